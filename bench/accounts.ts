@@ -16,7 +16,7 @@ export interface Account {
   readonly refreshToken: string;
 }
 
-export interface Called {
+export interface ApiResponse {
   readonly status: number;
   readonly body: Readonly<Record<string, unknown>>;
 }
@@ -34,7 +34,7 @@ export function call(
   method: string,
   path: string,
   options: { readonly body?: unknown; readonly token?: string } = {},
-): Promise<Called> {
+): Promise<ApiResponse> {
   const data = options.body === undefined ? undefined : Buffer.from(JSON.stringify(options.body));
   const headers: Record<string, string> = {};
   if (data !== undefined) headers['content-type'] = 'application/json';
@@ -46,7 +46,10 @@ export function call(
       const parts: Buffer[] = [];
       response.on('data', (part: Buffer) => parts.push(part));
       response.on('end', () =>
-        done({ status: response.statusCode ?? 0, body: parsed(Buffer.concat(parts).toString()) }),
+        done({
+          status: response.statusCode ?? 0,
+          body: parseBody(Buffer.concat(parts).toString()),
+        }),
       );
     });
     request.on('error', fail);
@@ -54,19 +57,19 @@ export function call(
   });
 }
 
-function parsed(text: string): Readonly<Record<string, unknown>> {
+function parseBody(text: string): Readonly<Record<string, unknown>> {
   const value: unknown = text === '' ? {} : JSON.parse(text);
   return typeof value === 'object' && value !== null ? { ...value } : {};
 }
 
 /** Creates `count` users with one device each. Signs in instead if a username already exists. */
-export function makeUsers(base: string, prefix: string, count: number): Promise<Account[]> {
-  return inParallel(count, (i) => signUp(base, `${prefix}${i}`, ''));
+export function createUsers(base: string, prefix: string, count: number): Promise<Account[]> {
+  return mapParallel(count, (i) => signUp(base, `${prefix}${i}`, ''));
 }
 
 /** Creates additional devices for one user. */
-export function makeDevices(base: string, name: string, count: number): Promise<Account[]> {
-  return inParallel(count, (i) => signUp(base, name, `device ${i}`));
+export function createDevices(base: string, name: string, count: number): Promise<Account[]> {
+  return mapParallel(count, (i) => signUp(base, name, `device ${i}`));
 }
 
 async function signUp(base: string, username: string, deviceName: string): Promise<Account> {
@@ -75,21 +78,21 @@ async function signUp(base: string, username: string, deviceName: string): Promi
     password: 'correct horse battery',
     device: { name: deviceName, platform: 'bench' },
   };
-  return accountOf(`sign-up of ${username}`, await call(base, 'POST', '/v1/auth/signup', { body }));
+  return toAccount(`sign-up of ${username}`, await call(base, 'POST', '/v1/auth/signup', { body }));
 }
 
 /** Returns a function that fetches a new access token for a device, using the refresh token from the previous call. */
-export function renewals(base: string, account: Account): () => Promise<string> {
+export function createTokenRefresher(base: string, account: Account): () => Promise<string> {
   let { refreshToken } = account;
   return async () => {
     const answer = await call(base, 'POST', '/v1/auth/refresh', { body: { refreshToken } });
-    const renewed = accountOf(`token refresh for ${account.userId}`, answer);
+    const renewed = toAccount(`token refresh for ${account.userId}`, answer);
     refreshToken = renewed.refreshToken;
     return renewed.accessToken;
   };
 }
 
-function accountOf(what: string, { status, body }: Called): Account {
+function toAccount(what: string, { status, body }: ApiResponse): Account {
   const tokens = body['tokens'];
   if (
     typeof tokens === 'object' &&
@@ -109,10 +112,10 @@ function accountOf(what: string, { status, body }: Called): Account {
 }
 
 /** Creates a group of all `members`, owned by the first, and returns its conversation ID. */
-export async function makeGroup(base: string, members: readonly Account[]): Promise<string> {
+export async function createGroup(base: string, members: readonly Account[]): Promise<string> {
   const [owner, ...others] = members;
   const token = owner?.accessToken ?? '';
-  const ask = async (path: string, body: object): Promise<Called['body']> => {
+  const post = async (path: string, body: object): Promise<ApiResponse['body']> => {
     const answer = await call(base, 'POST', path, { body, token });
     if (answer.status < 300) return answer.body;
     throw new TypeError(`cannot create a group: ${answer.status} ${JSON.stringify(answer.body)}`);
@@ -120,16 +123,16 @@ export async function makeGroup(base: string, members: readonly Account[]): Prom
   const ids = others.map(({ userId }) => userId);
   const first = ids.slice(0, ADDED_AT_ONCE);
   const group = { requestId: crypto.randomUUID(), name: 'bench', members: first };
-  const conversationId = String((await ask('/v1/conversations', group))['conversationId']);
+  const conversationId = String((await post('/v1/conversations', group))['conversationId']);
   for (let at = first.length; at < ids.length; at += ADDED_AT_ONCE)
-    await ask(`/v1/conversations/${conversationId}/members`, {
+    await post(`/v1/conversations/${conversationId}/members`, {
       userIds: ids.slice(at, at + ADDED_AT_ONCE),
     });
   return conversationId;
 }
 
 /** Returns the text of every message in a conversation, oldest first. */
-export async function textsIn(base: string, reader: Account, of: string): Promise<string[]> {
+export async function fetchTexts(base: string, reader: Account, of: string): Promise<string[]> {
   const texts: string[] = [];
   for (let after = 0; ; ) {
     const path = `/v1/conversations/${of}/messages?limit=200&after=${after}`;
@@ -143,7 +146,7 @@ export async function textsIn(base: string, reader: Account, of: string): Promis
   }
 }
 
-async function inParallel<T>(count: number, make: (i: number) => Promise<T>): Promise<T[]> {
+async function mapParallel<T>(count: number, make: (i: number) => Promise<T>): Promise<T[]> {
   const made: T[] = [];
   let next = 0;
   const worker = async (): Promise<void> => {

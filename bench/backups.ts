@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { round, type Figures, type Timing } from './fleet.ts';
-import { diskBytes, processTree } from './machine.ts';
-import { medians } from './medians.ts';
+import { round, type Measurements, type Timing } from './fleet.ts';
+import { measureDiskBytes, getProcessTree } from './machine.ts';
+import { computeMedians } from './medians.ts';
 import type { BenchOptions, Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
@@ -23,42 +23,42 @@ const FILL_BYTES_PER_SECOND: number = 100 * MB;
 const WARM_SECONDS = 1;
 
 /** Runs a write load with messages of the given size. */
-type Write = (timing: Timing, bytes: number) => Promise<Figures>;
+type WriteLoad = (timing: Timing, bytes: number) => Promise<Measurements>;
 
-interface Turn {
-  readonly alone: Figures;
-  readonly beside: Figures;
+interface Round {
+  readonly alone: Measurements;
+  readonly beside: Measurements;
 }
 
 /**
  * Runs one full backup. The backup process is paused (SIGSTOP) during the baseline rounds, so that rounds with and
  * without the backup run against the same store. The rest of the backup then runs without load.
  */
-export async function backups(
+export async function measureBackup(
   server: ServerUnderLoad,
   options: BenchOptions,
-  write: Write,
+  write: WriteLoad,
 ): Promise<Report> {
   const folder = mkdtempSync(join(tmpdir(), 'parley-bench-backup-'));
   const place = join(folder, 'backups');
   try {
     await fill(options.megabytes * MB, write);
-    const backup = await Backup.begin(server, place);
-    const turns = await takeTurns(backup, options, write);
-    const besideMbPerSecond = backup.mbPerSecond();
-    backup.run(true);
+    const backup = await Backup.start(server, place);
+    const turns = await measureRounds(backup, options, write);
+    const besideMbPerSecond = backup.sampleMbPerSecond();
+    backup.setRunning(true);
     const { bytes } = await backup.made;
-    backup.run(false);
-    const sum = (side: keyof Turn): number =>
+    backup.setRunning(false);
+    const sum = (side: keyof Round): number =>
       turns.reduce((all, turn) => all + turn[side].sendsPerSecond, 0);
     return {
       sendsShare: round(sum('beside') / sum('alone')),
       sendsShares: turns.map((one) => round(one.beside.sendsPerSecond / one.alone.sendsPerSecond)),
       megabytes: Math.round(bytes / MB),
       besideMbPerSecond,
-      unloadedMbPerSecond: backup.mbPerSecond(),
-      restoreMbPerSecond: await restore(server, place, bytes),
-      ...(medians(turns) as Report),
+      unloadedMbPerSecond: backup.sampleMbPerSecond(),
+      restoreMbPerSecond: await measureRestore(server, place, bytes),
+      ...(computeMedians(turns) as Report),
     };
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -66,29 +66,32 @@ export async function backups(
 }
 
 /** Measures progress in bytes sent, because the log preallocates its disk space. */
-async function fill(bytes: number, write: Write): Promise<void> {
+async function fill(bytes: number, write: WriteLoad): Promise<void> {
   for (let sent = 0; sent < bytes; ) {
     const guessed = Math.ceil((bytes - sent) / FILL_BYTES_PER_SECOND);
     const seconds = Math.min(FILL_SECONDS_MAX, Math.max(FILL_SECONDS_MIN, guessed));
-    const { sendsPerSecond, refusals } = await write({ warmSeconds: 0, seconds }, FILL_BYTES);
+    const { sendsPerSecond, refusals: rejections } = await write(
+      { warmSeconds: 0, seconds },
+      FILL_BYTES,
+    );
     if (sendsPerSecond === 0)
-      throw new TypeError(`no messages were stored: ${JSON.stringify(refusals)}`);
+      throw new TypeError(`no messages were stored: ${JSON.stringify(rejections)}`);
     sent += sendsPerSecond * seconds * FILL_BYTES;
   }
 }
 
 /** Returns the measurement rounds that completed while the backup was still running. */
-async function takeTurns(
+async function measureRounds(
   backup: Backup,
   { turns: count, seconds, bytes }: BenchOptions,
-  write: Write,
-): Promise<readonly Turn[]> {
+  write: WriteLoad,
+): Promise<readonly Round[]> {
   const timing = { warmSeconds: WARM_SECONDS, seconds };
-  const turns: Turn[] = [];
+  const turns: Round[] = [];
   while (turns.length < count) {
     // Alternate which measurement runs first, so that store growth affects both equally.
     const before = turns.length % 2 === 0 ? await write(timing, bytes) : undefined;
-    const beside = await write({ ...timing, running: (isOn) => backup.run(isOn) }, bytes);
+    const beside = await write({ ...timing, onRunning: (isOn) => backup.setRunning(isOn) }, bytes);
     if (backup.isOver) break;
     turns.push({ alone: before ?? (await write(timing, bytes)), beside });
   }
@@ -100,7 +103,7 @@ async function takeTurns(
 /** A backup in progress whose process can be paused and resumed. */
 class Backup {
   readonly made: Promise<{ readonly bytes: number }>;
-  readonly #place: string;
+  readonly #directory: string;
   isOver = false;
   #pid: number | undefined;
   #sinceMs: number | undefined;
@@ -109,22 +112,22 @@ class Backup {
 
   private constructor(server: ServerUnderLoad, place: string) {
     const over = (): void => void (this.isOver = true);
-    this.#place = place;
-    this.made = server.told(['backup', 'to', place]);
+    this.#directory = place;
+    this.made = server.runJsonCommand(['backup', 'to', place]);
     this.made.then(over, over);
   }
 
   /** Resolves once the backup has stored its first part and is paused. */
-  static async begin(server: ServerUnderLoad, place: string): Promise<Backup> {
+  static async start(server: ServerUnderLoad, place: string): Promise<Backup> {
     const backup = new Backup(server, place);
     while (!backup.isOver && !existsSync(join(place, 'parts'))) await sleep(20);
-    backup.#pid = processTree(server.pid ?? process.pid).find(isBackupProcess);
-    backup.run(false);
-    backup.#countedBytes = diskBytes(place);
+    backup.#pid = getProcessTree(server.pid ?? process.pid).find(isBackupProcess);
+    backup.setRunning(false);
+    backup.#countedBytes = measureDiskBytes(place);
     return backup;
   }
 
-  run(isOn: boolean): void {
+  setRunning(isOn: boolean): void {
     if (this.#sinceMs !== undefined) this.#ranMs += performance.now() - this.#sinceMs;
     this.#sinceMs = isOn ? performance.now() : undefined;
     if (this.#pid !== undefined && isBackupProcess(this.#pid))
@@ -133,8 +136,8 @@ class Backup {
   }
 
   /** The throughput since the last call, excluding time spent paused. */
-  mbPerSecond(): number {
-    const bytes = diskBytes(this.#place);
+  sampleMbPerSecond(): number {
+    const bytes = measureDiskBytes(this.#directory);
     const rate = ((bytes - this.#countedBytes) / MB / Math.max(1, this.#ranMs)) * 1000;
     [this.#countedBytes, this.#ranMs] = [bytes, 0];
     return Math.round(rate);
@@ -151,11 +154,15 @@ function isBackupProcess(pid: number): boolean {
 }
 
 /** Times the whole restore command, including the accounts and the new epoch. */
-async function restore(server: ServerUnderLoad, place: string, bytes: number): Promise<number> {
-  const { dataDir } = await server.told<{ readonly dataDir: string }>(['status']);
+async function measureRestore(
+  server: ServerUnderLoad,
+  place: string,
+  bytes: number,
+): Promise<number> {
+  const { dataDir } = await server.runJsonCommand<{ readonly dataDir: string }>(['status']);
   const env = { ...process.env, PARLEY_KEY_FILE: `${dataDir}.key` };
   const beganMs = performance.now();
-  const asked = [PARLEY, 'restore', place, '--data-dir', `${place}-restored`];
-  await promisify(execFile)(process.execPath, asked, { env });
+  const args = [PARLEY, 'restore', place, '--data-dir', `${place}-restored`];
+  await promisify(execFile)(process.execPath, args, { env });
   return Math.round((bytes / MB / (performance.now() - beganMs)) * 1000);
 }

@@ -8,12 +8,12 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { makeGroup, makeUsers, type Account } from './accounts.ts';
+import { createGroup, createUsers, type Account } from './accounts.ts';
 import { startCluster } from './cluster-process.ts';
-import { round, runLoads, type Figures } from './fleet.ts';
+import { round, runLoads, type Measurements } from './fleet.ts';
 import type { SendLoad } from './load.ts';
 import type { BenchOptions, Report } from './options.ts';
-import { direct, sendLoad } from './send-load.ts';
+import { toDirectTarget, buildSendLoad } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
 interface Case {
@@ -30,13 +30,13 @@ interface ClusterCases {
   readonly cases: readonly Case[];
 }
 
-interface Predicted {
+interface Prediction {
   readonly nodeCores: number;
   readonly messagesPerSecondMax: number;
   readonly p99Ms: number | null;
 }
 
-interface Compared {
+interface Comparison {
   readonly measured: number;
   readonly predicted: number | null;
   /** The prediction error, as a fraction of the measured value. */
@@ -69,16 +69,20 @@ const CLUSTERS: readonly ClusterCases[] = [
 ];
 
 /** `given` is a file written by `parley capacity --save-costs`. If it is omitted, the costs are measured first. */
-export async function capacity(options: BenchOptions, given: string | undefined): Promise<Report> {
+export async function runCapacity(
+  options: BenchOptions,
+  given: string | undefined,
+): Promise<Report> {
   const folder = mkdtempSync(join(tmpdir(), 'parley-bench-'));
   try {
     const costs = given ?? join(folder, 'costs.json');
-    if (given === undefined) await parley(['--save-costs', costs, '--directory', folder]);
-    const runs: Record<string, Readonly<Record<string, Compared>>> = {};
+    if (given === undefined)
+      await runCapacityCommand(['--save-costs', costs, '--directory', folder]);
+    const runs: Record<string, Readonly<Record<string, Comparison>>> = {};
     for (const cluster of CLUSTERS)
-      for (const [one, figures] of await measured(cluster, options)) {
-        const name = nameOf(cluster, one);
-        runs[name] = await compared({ cluster, one, figures, costs });
+      for (const [one, figures] of await measureCases(cluster, options)) {
+        const name = formatCaseName(cluster, one);
+        runs[name] = await compareToModel({ cluster, one, figures, costs });
         process.stderr.write(`${name}: ${JSON.stringify({ ...runs[name], run: figures })}\n`);
       }
     const all = Object.values(runs).flatMap((run) => Object.values(run));
@@ -89,35 +93,38 @@ export async function capacity(options: BenchOptions, given: string | undefined)
   }
 }
 
-function nameOf({ nodes, hasSearch }: ClusterCases, { rate, members, marks }: Case): string {
+function formatCaseName(
+  { nodes, hasSearch }: ClusterCases,
+  { rate, members, marks }: Case,
+): string {
   const load = `${rate === 0 ? 'all it takes' : `${rate}/s`} to ${members === 2 ? 'directs' : `groups of ${members}`}`;
   return `${nodes} nodes, ${load}${marks ? ', marks' : ''}${hasSearch ? ', search' : ''}`;
 }
 
-async function measured(
+async function measureCases(
   { nodes, hasSearch, cases }: ClusterCases,
   options: BenchOptions,
-): Promise<readonly (readonly [Case, Figures])[]> {
+): Promise<readonly (readonly [Case, Measurements])[]> {
   const server = await startCluster(hasSearch ? {} : { PARLEY_FEATURES_OFF: 'search' }, nodes);
   try {
-    const users = await makeUsers(server.url, 'model', PEOPLE);
+    const users = await createUsers(server.url, 'model', PEOPLE);
     const senders = users.map((_, user) => ({
       user,
       targets: Array.from({ length: DIRECTS_EACH }, (_, k) =>
-        direct(users[(user + k + 1) % PEOPLE]),
+        toDirectTarget(users[(user + k + 1) % PEOPLE]),
       ),
     }));
-    const load = { ...sendLoad(options, server), users, senders, readsBack: true };
+    const load = { ...buildSendLoad(options, server), users, senders, readsBack: true };
     // The first message in a conversation costs more, and the model does not account for that.
     const first = { ...load, window: 1, sendsMax: DIRECTS_EACH };
     await runLoads(server, [first], { warmSeconds: 0, seconds: 60 });
     await runLoads(server, [{ ...load, ...WARMING }], { warmSeconds: 0, seconds: WARMING_SECONDS });
     const timing = { warmSeconds: options.warm, seconds: options.seconds };
-    const runs: (readonly [Case, Figures])[] = [];
+    const runs: (readonly [Case, Measurements])[] = [];
     for (const one of cases) {
       const { rate, members, marks } = one;
       const groups = members > 2 && {
-        senders: await groupsOf(server, users, members),
+        senders: await createGroupSenders(server, users, members),
         deliveriesPerSend: members - 1,
       };
       const paced = { ratePerSecond: rate, window: rate === 0 ? 2 : 0 };
@@ -129,7 +136,7 @@ async function measured(
   }
 }
 
-async function groupsOf(
+async function createGroupSenders(
   server: ServerUnderLoad,
   users: readonly Account[],
   members: number,
@@ -137,17 +144,17 @@ async function groupsOf(
   const senders = [];
   for (let user = 0; user < PEOPLE; user += PEOPLE / GROUPS) {
     const all = [...users, ...users].slice(user, user + members);
-    senders.push({ user, targets: [await makeGroup(server.url, all)] });
+    senders.push({ user, targets: [await createGroup(server.url, all)] });
   }
   return senders;
 }
 
-async function compared(run: {
+async function compareToModel(run: {
   readonly cluster: ClusterCases;
   readonly one: Case;
-  readonly figures: Figures;
+  readonly figures: Measurements;
   readonly costs: string;
-}): Promise<Readonly<Record<string, Compared>>> {
+}): Promise<Readonly<Record<string, Comparison>>> {
   const { cluster, one, figures, costs } = run;
   // The nodes share this machine with the generator, so divide the remaining cores among them.
   const cores = (availableParallelism() - figures.generatorCores) / cluster.nodes;
@@ -166,18 +173,22 @@ async function compared(run: {
     'round-trip': 0,
   };
   const flags = Object.entries(inputs).map(([name, value]) => `--${name}=${value}`);
-  const said = await parley([...flags, ...(cluster.hasSearch ? [] : ['--no-search']), '--json']);
-  const predicted = JSON.parse(said) as Predicted;
+  const output = await runCapacityCommand([
+    ...flags,
+    ...(cluster.hasSearch ? [] : ['--no-search']),
+    '--json',
+  ]);
+  const predicted = JSON.parse(output) as Prediction;
   // At full load, core usage is fixed and latency only reflects the generator's own queue.
   if (one.rate === 0)
-    return { sendsPerSecond: beside(figures.sendsPerSecond, predicted.messagesPerSecondMax) };
+    return { sendsPerSecond: toComparison(figures.sendsPerSecond, predicted.messagesPerSecondMax) };
   return {
-    coresPerNode: beside(figures.coresPerNode, predicted.nodeCores),
-    p99Ms: beside(figures.endToEndMs.p99, predicted.p99Ms),
+    coresPerNode: toComparison(figures.coresPerNode, predicted.nodeCores),
+    p99Ms: toComparison(figures.endToEndMs.p99, predicted.p99Ms),
   };
 }
 
-function beside(measured: number, predicted: number | null): Compared {
+function toComparison(measured: number, predicted: number | null): Comparison {
   return {
     measured,
     predicted,
@@ -185,6 +196,6 @@ function beside(measured: number, predicted: number | null): Compared {
   };
 }
 
-async function parley(flags: readonly string[]): Promise<string> {
+async function runCapacityCommand(flags: readonly string[]): Promise<string> {
   return (await promisify(execFile)(process.execPath, [PARLEY, 'capacity', ...flags])).stdout;
 }

@@ -5,23 +5,23 @@ import { mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { metricOf } from './fleet.ts';
+import { fetchMetric } from './fleet.ts';
 import {
   LOAD_SETTINGS,
-  readyUrl,
-  storeBytes,
+  waitForReadyUrl,
+  measureStoreBytes,
   type Cluster,
   type ClusterNode,
   type ServerUnderLoad,
-  noCommands,
-  tokenGiven,
+  rejectCommand,
+  readEnvToken,
 } from './server-process.ts';
 
 const PROGRAM = fileURLToPath(new URL('../tools/parley.ts', import.meta.url));
 const SERVES = /^node (\d+) serves: process (\d+), (\S+), (\S+)$/gm;
 /** Allows for three nodes starting at once on a busy machine. */
 const SERVE_DEADLINE_MS = 180_000;
-const LOOK_MS = 20;
+const POLL_MS = 20;
 const SETTLE_DEADLINE_MS = 120_000;
 /** A store transfers leadership of one shard per second, so if nothing changes for this long, all transfers are complete. */
 const SETTLED_AFTER_MS = 2_500;
@@ -31,7 +31,7 @@ export class ClusterProcess implements Cluster {
   readonly #root: string = mkdtempSync(join(tmpdir(), 'parley-cluster-'));
   readonly dataDir: string = join(this.#root, 'data');
   readonly #child: ChildProcess;
-  #said = '';
+  #output = '';
   url = '';
 
   private constructor(env: Readonly<Record<string, string>>, nodes: number) {
@@ -46,7 +46,7 @@ export class ClusterProcess implements Cluster {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     this.#child.stdout?.on('data', (bytes: Buffer) => {
-      this.#said += bytes.toString();
+      this.#output += bytes.toString();
     });
   }
 
@@ -57,7 +57,7 @@ export class ClusterProcess implements Cluster {
   ): Promise<ClusterProcess> {
     const cluster = new ClusterProcess(env, nodes);
     try {
-      cluster.url = await readyUrl(cluster.#child, SERVE_DEADLINE_MS);
+      cluster.url = await waitForReadyUrl(cluster.#child, SERVE_DEADLINE_MS);
       return cluster;
     } catch (error) {
       await cluster.remove();
@@ -71,43 +71,43 @@ export class ClusterProcess implements Cluster {
 
   /** The command's output so far. */
   get said(): string {
-    return this.#said;
+    return this.#output;
   }
 
   get nodes(): readonly ClusterNode[] {
     const nodes = new Map<number, ClusterNode>();
-    for (const [, id, pid, url = '', webSocketUrl = ''] of this.#said.matchAll(SERVES))
+    for (const [, id, pid, url = '', webSocketUrl = ''] of this.#output.matchAll(SERVES))
       nodes.set(Number(id), { id: Number(id), pid: Number(pid), url, webSocketUrl });
     return [...nodes.values()].sort((a, b) => a.id - b.id);
   }
 
   /** Sends SIGKILL and resolves once the command reports that the node has exited. */
   async kill({ id, pid }: ClusterNode): Promise<void> {
-    const before = this.#said.length;
+    const before = this.#output.length;
     process.kill(pid, 'SIGKILL');
-    while (!this.#said.slice(before).includes(`node ${id} was killed by SIGKILL`))
-      await new Promise((done) => setTimeout(done, LOOK_MS));
+    while (!this.#output.slice(before).includes(`node ${id} was killed by SIGKILL`))
+      await new Promise((done) => setTimeout(done, POLL_MS));
   }
 
-  async servesAgain(killed: ClusterNode): Promise<ClusterNode> {
+  async waitForRestart(killed: ClusterNode): Promise<ClusterNode> {
     const deadline = performance.now() + SERVE_DEADLINE_MS;
     while (performance.now() < deadline) {
       const node = this.nodes.find(({ id }) => id === killed.id);
       if (node !== undefined && node.pid !== killed.pid) return node;
-      await new Promise((done) => setTimeout(done, LOOK_MS));
+      await new Promise((done) => setTimeout(done, POLL_MS));
     }
-    throw new TypeError(`node ${killed.id} did not become ready again:\n${this.#said}`);
+    throw new TypeError(`node ${killed.id} did not become ready again:\n${this.#output}`);
   }
 
   /** Deletes the node's data to simulate a disk replacement. Call this right after killing the node. */
-  loseDisk({ id }: ClusterNode): void {
+  wipeDisk({ id }: ClusterNode): void {
     const lost = join(this.#root, `lost-${id}`);
     // The node restarts after two seconds, so rename the directory first to make the data disappear immediately.
     renameSync(join(this.dataDir, `node-${id}`), lost);
     rmSync(lost, { recursive: true, force: true });
   }
 
-  async operate({ id }: ClusterNode, command: readonly string[]): Promise<void> {
+  async runCommand({ id }: ClusterNode, command: readonly string[]): Promise<void> {
     const dataDir = join(this.dataDir, `node-${id}`);
     const child = spawn(process.execPath, [PROGRAM, '--data-dir', dataDir, ...command], {
       stdio: ['ignore', 'ignore', 'inherit'],
@@ -143,15 +143,17 @@ export async function startCluster(
     pid: cluster.pid,
     readyMs: Math.round(performance.now() - began),
     bytesOnDisk: () => {
-      const each = cluster.nodes.map(({ id }) => storeBytes(join(cluster.dataDir, `node-${id}`)));
+      const each = cluster.nodes.map(({ id }) =>
+        measureStoreBytes(join(cluster.dataDir, `node-${id}`)),
+      );
       return {
         state: each.reduce((sum, { state }) => sum + state, 0),
         wal: each.reduce((sum, { wal }) => sum + wal, 0),
       };
     },
     restart: () => Promise.reject(new TypeError('restarting a whole cluster is not supported')),
-    serviceToken: tokenGiven,
-    told: noCommands,
+    createServiceToken: readEnvToken,
+    runJsonCommand: rejectCommand,
     stop: () => cluster.remove(),
   };
 }
@@ -161,14 +163,14 @@ export async function startCluster(
  * transferring leadership ten seconds after the third node joins. A benchmark run during that time would be measuring
  * leader changes.
  */
-export async function settled(server: ServerUnderLoad): Promise<ServerUnderLoad> {
+export async function waitForBalance(server: ServerUnderLoad): Promise<ServerUnderLoad> {
   const deadline = performance.now() + SETTLE_DEADLINE_MS;
   let led: readonly number[] = [];
   try {
     while (performance.now() < deadline) {
       const before = led.join();
       led = await Promise.all(
-        server.nodeUrls.map((url) => metricOf(url, 'parley_store_shards_led')),
+        server.nodeUrls.map((url) => fetchMetric(url, 'parley_store_shards_led')),
       );
       if (led.join() === before && Math.max(...led) - Math.min(...led) <= 1) return server;
       await new Promise((done) => setTimeout(done, SETTLED_AFTER_MS));

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { call, makeDevices, makeGroup, makeUsers, type Called } from './accounts.ts';
+import { call, createDevices, createGroup, createUsers, type ApiResponse } from './accounts.ts';
 import type { BenchOptions, Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
@@ -14,23 +14,23 @@ const ACCOUNTS_A_GROUP = 100;
 const MEMBERS = 10;
 const OPENED_TIMES = 3;
 
-type Ask = (method: string, request?: object) => Promise<Called['body']>;
+type CallApi = (method: string, request?: object) => Promise<ApiResponse['body']>;
 
-interface Known {
+interface SeedData {
   readonly user: string;
   readonly username: string;
   readonly conversationId: string;
   readonly message: string;
 }
 
-export async function consolePages(
+export async function runConsole(
   server: ServerUnderLoad,
   { accounts }: BenchOptions,
 ): Promise<Report> {
-  const known = await fill(server, accounts);
-  const [operator] = await makeDevices(server.url, 'operator', 1);
-  await server.told(['user', 'role', 'operator', 'admin']);
-  const ask: Ask = async (method, body = {}) => {
+  const known = await seed(server, accounts);
+  const [operator] = await createDevices(server.url, 'operator', 1);
+  await server.runJsonCommand(['user', 'role', 'operator', 'admin']);
+  const request: CallApi = async (method, body = {}) => {
     const token = operator?.accessToken ?? '';
     const answer = await call(server.url, 'POST', SERVICE + method, { body, token });
     if (answer.status === 200) return answer.body;
@@ -38,7 +38,7 @@ export async function consolePages(
   };
   const longestMs: Record<string, number> = {};
   for (let time = 0; time < OPENED_TIMES; time++)
-    for (const [page, open] of Object.entries(pagesOf(ask, known))) {
+    for (const [page, open] of Object.entries(buildPageLoaders(request, known))) {
       const beganMs = performance.now();
       await open();
       longestMs[page] = Math.max(longestMs[page] ?? 0, Math.round(performance.now() - beganMs));
@@ -47,14 +47,14 @@ export async function consolePages(
 }
 
 /** Inserts most accounts directly into the database, then signs up a few users who create the groups. */
-async function fill(server: ServerUnderLoad, accounts: number): Promise<Known> {
+async function seed(server: ServerUnderLoad, accounts: number): Promise<SeedData> {
   const { url } = server;
-  const { dataDir } = await server.told<{ readonly dataDir: string }>(['status']);
+  const { dataDir } = await server.runJsonCommand<{ readonly dataDir: string }>(['status']);
   await promisify(execFile)(process.execPath, [FILL, dataDir, String(accounts)]);
-  const users = await makeUsers(url, 'member', MEMBERS);
+  const users = await createUsers(url, 'member', MEMBERS);
   let conversationId = '';
   for (let at = 0; at < accounts; at += ACCOUNTS_A_GROUP)
-    conversationId = await makeGroup(url, users);
+    conversationId = await createGroup(url, users);
   const last = users.at(-1);
   const { body } = await call(url, 'POST', `/v1/conversations/direct:${last?.userId}/messages`, {
     token: users[0]?.accessToken ?? '',
@@ -65,53 +65,60 @@ async function fill(server: ServerUnderLoad, accounts: number): Promise<Known> {
 }
 
 /** The calls made by each page of the web client's console. Calls run concurrently if they do on the real page. */
-function pagesOf(ask: Ask, known: Known): Readonly<Record<string, () => Promise<unknown>>> {
-  const { user, username, conversationId, message } = known;
-  const all = (...asked: Promise<unknown>[]): Promise<unknown> => Promise.all(asked);
+function buildPageLoaders(
+  request: CallApi,
+  data: SeedData,
+): Readonly<Record<string, () => Promise<unknown>>> {
+  const { user, username, conversationId, message } = data;
+  const all = (...requests: Promise<unknown>[]): Promise<unknown> => Promise.all(requests);
   return {
     overview: () =>
       all(
-        ask('GetStatus'),
-        ask('GetCluster'),
-        ask('ListTroubles'),
-        ask('ListBackups'),
-        ask('ListReports', { limit }),
+        request('GetStatus'),
+        request('GetCluster'),
+        request('ListTroubles'),
+        request('ListBackups'),
+        request('ListReports', { limit }),
       ),
-    people: () => ask('ListUsers', { limit }),
-    peopleDisabled: () => ask('ListUsers', { limit, disabledOnly: true }),
-    peopleAllFound: () => ask('ListUsers', { limit, search: 'pers' }),
-    peopleNoneFound: () => ask('ListUsers', { limit, search: 'nobody' }),
+    people: () => request('ListUsers', { limit }),
+    peopleDisabled: () => request('ListUsers', { limit, disabledOnly: true }),
+    peopleAllFound: () => request('ListUsers', { limit, search: 'pers' }),
+    peopleNoneFound: () => request('ListUsers', { limit, search: 'nobody' }),
     peopleLastFound: async () => {
-      const found = await ask('ListUsers', { limit, search: username });
+      const found = await request('ListUsers', { limit, search: username });
       if (!JSON.stringify(found).includes(user)) throw new TypeError(`${username} was not found`);
     },
     person: async () => {
-      await ask('GetUser', { user });
-      await all(ask('ListSessions', { user, limit }), ask('GetQuota', { user }));
+      await request('GetUser', { user });
+      await all(request('ListSessions', { user, limit }), request('GetQuota', { user }));
     },
-    groups: () => groups(ask, ''),
-    groupsNoneFound: () => groups(ask, 'nothing'),
-    group: () => ask('GetGroup', { conversationId }),
-    reports: () => ask('ListReports', { limit }),
-    invitations: () => ask('ListInvites', { limit }),
+    groups: () => listGroups(request, ''),
+    groupsNoneFound: () => listGroups(request, 'nothing'),
+    group: () => request('GetGroup', { conversationId }),
+    reports: () => request('ListReports', { limit }),
+    invitations: () => request('ListInvites', { limit }),
     programs: () =>
-      all(ask('ListBots', { limit }), ask('ListWebhooks'), ask('ListTokens', { limit })),
-    message: () => all(ask('TraceMessage', { message }), ask('TracePush', { message })),
-    server: () => all(ask('GetStatus'), ask('GetSearch')),
-    settings: () => ask('ListSettings'),
-    backups: () => ask('ListBackups'),
-    audit: () => ask('ListAudit', { limit }),
-    auditOfPerson: () => ask('ListAudit', { limit, about: username }),
-    auditNoneFound: () => ask('ListAudit', { limit, act: 'nothing' }),
+      all(
+        request('ListBots', { limit }),
+        request('ListWebhooks'),
+        request('ListTokens', { limit }),
+      ),
+    message: () => all(request('TraceMessage', { message }), request('TracePush', { message })),
+    server: () => all(request('GetStatus'), request('GetSearch')),
+    settings: () => request('ListSettings'),
+    backups: () => request('ListBackups'),
+    audit: () => request('ListAudit', { limit }),
+    auditOfPerson: () => request('ListAudit', { limit, about: username }),
+    auditNoneFound: () => request('ListAudit', { limit, act: 'nothing' }),
   };
 }
 
 /** Keeps fetching until the page is full or all groups have been scanned, as the console does. */
-async function groups(ask: Ask, search: string): Promise<void> {
+async function listGroups(request: CallApi, search: string): Promise<void> {
   let after = '';
   let count = 0;
   do {
-    const page = await ask('ListGroups', { search, after });
+    const page = await request('ListGroups', { search, after });
     count += Array.isArray(page['groups']) ? page['groups'].length : 0;
     after = typeof page['next'] === 'string' ? page['next'] : '';
   } while (after !== '' && count < limit);

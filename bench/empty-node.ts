@@ -4,37 +4,37 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { call, type Account } from './accounts.ts';
-import { metric, round } from './fleet.ts';
+import { sumMetric, round } from './fleet.ts';
 import type { BenchOptions, Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
 const MB = 1e6;
 const WRITE_SECONDS = 5;
 const SERVES_MS_MAX = 600_000;
-const LOOK_MS = 250;
+const POLL_MS = 250;
 
 /** `write` runs a write load from these users for the given number of seconds. */
-export async function emptyNode(
+export async function measureEmptyNode(
   server: ServerUnderLoad,
   options: BenchOptions,
   people: { readonly users: readonly Account[]; write(seconds: number): Promise<unknown> },
 ): Promise<Report> {
-  const logged = (): Promise<number> => metric(server, 'parley_store_engine_bytes_total');
-  if (server.loseDisk === undefined || (await logged()) === 0)
+  const logged = (): Promise<number> => sumMetric(server, 'parley_store_engine_bytes_total');
+  if (server.wipeDisk === undefined || (await logged()) === 0)
     throw new TypeError('the empty scenario requires --log-url and a single node');
   while ((await logged()) < options.megabytes * MB) await people.write(WRITE_SECONDS);
   const megabytes = Math.round((await logged()) / MB);
-  const heads = await headsOf(server.url, people.users);
+  const heads = await fetchHeads(server.url, people.users);
   if (heads === undefined) throw new TypeError('the conversations cannot be listed');
-  const { url, beganMs } = await server.loseDisk();
+  const { url, beganMs } = await server.wipeDisk();
   for (;;) {
-    const found = await headsOf(url, people.users);
+    const found = await fetchHeads(url, people.users);
     if (found?.join() === heads.join()) break;
     if (found !== undefined)
       throw new TypeError('the node is ready, but its data differs from before');
     if (performance.now() - beganMs > SERVES_MS_MAX)
       throw new TypeError('the node did not become ready');
-    await sleep(LOOK_MS);
+    await sleep(POLL_MS);
   }
   return {
     megabytes,
@@ -44,7 +44,7 @@ export async function emptyNode(
 }
 
 /** Returns the head of each conversation of each user, or undefined if a list request was rejected. */
-async function headsOf(url: string, users: readonly Account[]): Promise<number[] | undefined> {
+async function fetchHeads(url: string, users: readonly Account[]): Promise<number[] | undefined> {
   const heads: number[] = [];
   for (const { accessToken: token } of users) {
     const { status, body } = await call(url, 'GET', '/v1/conversations', { token });

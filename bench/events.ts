@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { round } from './fleet.ts';
 import type { Report } from './options.ts';
-import { indexed } from './search.ts';
+import { waitForIndex } from './search.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
 const TOPIC = 'message-events';
@@ -25,13 +25,13 @@ interface Page {
 }
 
 /** Counts the events that one topic consumer receives. */
-class Follower {
+class TopicConsumer {
   events = 0;
   twice = 0;
   firstMs = 0;
   lastMs = 0;
   /** The sequences received, by conversation. */
-  readonly #told = new Map<string, Set<string>>();
+  readonly #received = new Map<string, Set<string>>();
   readonly #stop = new AbortController();
   #failure: unknown;
   #following: Promise<void> = Promise.resolve();
@@ -42,12 +42,12 @@ class Follower {
     this.#following = this.#follow(url, token).catch((thrown: unknown) => {
       this.#failure = thrown;
     });
-    await this.settled(0);
+    await this.waitUntilIdle(0);
     return Math.round((this.events * 1000) / Math.max(1, this.lastMs - this.firstMs));
   }
 
   async #follow(url: string, token: string): Promise<void> {
-    const asked = Buffer.from(
+    const request = Buffer.from(
       JSON.stringify({ topic: TOPIC, group: `bench-${Date.now()}`, from: 'earliest' }),
     );
     const response = await fetch(`${url}/parley.events.v1.TopicsService/Subscribe`, {
@@ -57,7 +57,7 @@ class Follower {
         'connect-protocol-version': '1',
         authorization: `Bearer ${token}`,
       },
-      body: enveloped(asked),
+      body: encodeEnvelope(request),
       signal: this.#stop.signal,
     });
     if (response.body === null || !response.ok)
@@ -75,7 +75,7 @@ class Follower {
         if (rest.length < wanted) break;
         const text = rest.toString('utf8', ENVELOPE_BYTES, wanted);
         if (rest[0] !== 0) throw new TypeError(`the stream ended: ${text}`);
-        this.#take(JSON.parse(text) as Page);
+        this.#countPage(JSON.parse(text) as Page);
         rest = rest.subarray(wanted);
       }
       chunks = [rest];
@@ -84,7 +84,7 @@ class Follower {
   }
 
   /** Waits until events stop arriving. Rejects unless the event count has grown past `before`. */
-  async settled(before: number): Promise<void> {
+  async waitUntilIdle(before: number): Promise<void> {
     do await sleep(100);
     while (performance.now() - this.lastMs < QUIET_MS);
     if (this.events === before || this.#failure !== undefined)
@@ -99,18 +99,18 @@ class Follower {
   /** The number of messages that are missing from the received sequence range. */
   get lost(): number {
     let lost = 0;
-    for (const sequences of this.#told.values())
+    for (const sequences of this.#received.values())
       lost += Math.max(...[...sequences].map(Number)) - sequences.size;
     return lost;
   }
 
-  #take(page: Page): void {
+  #countPage(page: Page): void {
     for (const { type, key, data } of page.events ?? []) {
       if (type !== 'message_sent') continue;
       this.lastMs = performance.now();
       if (this.events++ === 0) this.firstMs = this.lastMs;
-      const known = this.#told.get(key) ?? new Set<string>();
-      this.#told.set(key, known);
+      const known = this.#received.get(key) ?? new Set<string>();
+      this.#received.set(key, known);
       const sequence = data['sequence'] ?? '';
       if (known.has(sequence)) this.twice++;
       known.add(sequence);
@@ -118,7 +118,7 @@ class Follower {
   }
 }
 
-function enveloped(message: Uint8Array): Uint8Array<ArrayBuffer> {
+function encodeEnvelope(message: Uint8Array): Uint8Array<ArrayBuffer> {
   const bytes = new Uint8Array(ENVELOPE_BYTES + message.length);
   new DataView(bytes.buffer).setUint32(1, message.length);
   bytes.set(message, ENVELOPE_BYTES);
@@ -126,23 +126,23 @@ function enveloped(message: Uint8Array): Uint8Array<ArrayBuffer> {
 }
 
 /** `write` runs a write load for the measurement period and returns the sends per second. */
-export async function events(
+export async function measureEvents(
   server: ServerUnderLoad,
   write: () => Promise<{ readonly sendsPerSecond: number }>,
 ): Promise<Report> {
-  const token = await server.serviceToken('events:read');
+  const token = await server.createServiceToken('events:read');
   await write();
   const storedMs = performance.now();
-  const early = new Follower();
+  const early = new TopicConsumer();
   const besideIndexingPerSecond = await early.catchUp(server.url, token);
   await early.stop();
-  await indexed(server, storedMs);
-  const follower = new Follower();
+  await waitForIndex(server, storedMs);
+  const follower = new TopicConsumer();
   const eventsPerSecond = await follower.catchUp(server.url, token);
   const stored = follower.events;
   const { sendsPerSecond } = await write();
   const writtenMs = performance.now();
-  await follower.settled(stored);
+  await follower.waitUntilIdle(stored);
   await follower.stop();
   const { events: all, lost, twice, lastMs } = follower;
   return {

@@ -4,12 +4,12 @@
  * connect to the other two nodes, so this does not measure how quickly clients reconnect to another gateway.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { makeUsers, type Account } from './accounts.ts';
-import { metricOf, round } from './fleet.ts';
+import { createUsers, type Account } from './accounts.ts';
+import { fetchMetric, round } from './fleet.ts';
 import { LoadClient } from './load-client.ts';
 import { now } from './load.ts';
 import type { BenchOptions, Report } from './options.ts';
-import { direct } from './send-load.ts';
+import { toDirectTarget } from './send-load.ts';
 import type { Cluster, ClusterNode, ServerUnderLoad } from './server-process.ts';
 
 /** Keeps the per-sender rate low enough that each stays below 32 unacknowledged sends during a pause of several seconds. */
@@ -20,11 +20,11 @@ const STEADY_MS = 1_000;
 const PAUSE_MS_MAX = 30_000;
 /** How long commits must keep arriving before the pause is considered over. */
 const AGAIN_MS = 1_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 /** The annual downtime allowed at 99.99% availability: 52.56 minutes. */
 const YEAR_MS_OF_9999 = 52.56 * 60_000;
 
-interface Commits {
+interface CommitStats {
   last: number;
   longestMs: number;
   /** The longest time that any send waited for its commit, as seen by the sender. */
@@ -32,21 +32,25 @@ interface Commits {
   refused: number;
 }
 
-export async function failover(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+export async function runFailover(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const { cluster } = server;
   if (cluster === undefined)
     throw new TypeError('failover requires --nodes 3 and does not support --url');
-  const users = await makeUsers(server.url, 'failover', 2 * SENDERS);
-  const strike = options.drain ? drain : kill;
+  const users = await createUsers(server.url, 'failover', 2 * SENDERS);
+  const strike = options.drain ? drainLeader : killLeader;
   const pausesMs: number[] = [];
   const slowestMs: number[] = [];
   const steadyMs: number[] = [];
   let refused = 0;
   for (let turn = 1; turn <= options.kills; turn++) {
-    const leader = await leaderOf(cluster);
-    const commits: Commits = { last: now(), longestMs: 0, slowestMs: 0, refused: 0 };
+    const leader = await waitForLeader(cluster);
+    const commits: CommitStats = { last: now(), longestMs: 0, slowestMs: 0, refused: 0 };
     const others = cluster.nodes.filter(({ id }) => id !== leader.id);
-    const stop = await write(cluster, others, { users, commits, ratePerSecond: options.rate });
+    const stop = await startWriters(cluster, others, {
+      users,
+      commits,
+      ratePerSecond: options.rate,
+    });
     await sleep(STEADY_MS);
     commits.longestMs = 0;
     await sleep(STEADY_MS);
@@ -54,21 +58,21 @@ export async function failover(server: ServerUnderLoad, options: BenchOptions): 
     commits.longestMs = 0;
     commits.slowestMs = 0;
     const struck = strike(cluster, leader);
-    pausesMs.push(await pauseOf(commits, struck.gone));
+    pausesMs.push(await measurePause(commits, struck.gone));
     slowestMs.push(commits.slowestMs);
     stop();
     refused += commits.refused;
-    await struck.mend();
+    await struck.recover();
     process.stderr.write(
       `${turn} of ${options.kills}: node ${leader.id}, ${round(pausesMs.at(-1) ?? 0)} ms\n`,
     );
   }
-  const p50 = share(pausesMs, 0.5);
+  const p50 = getQuantile(pausesMs, 0.5);
   return {
     [options.drain ? 'drains' : 'kills']: pausesMs.length,
-    pauseMs: spread(pausesMs),
-    slowestSendMs: spread(slowestMs),
-    longestGapBeforeMs: round(share(steadyMs, 0.5)),
+    pauseMs: summarize(pausesMs),
+    slowestSendMs: summarize(slowestMs),
+    longestGapBeforeMs: round(getQuantile(steadyMs, 0.5)),
     refused,
     ...(options.drain
       ? {}
@@ -77,51 +81,51 @@ export async function failover(server: ServerUnderLoad, options: BenchOptions): 
 }
 
 /** The fault injected into the leader. */
-interface Struck {
+interface Fault {
   /** Resolves when the node is no longer the leader. */
   readonly gone: Promise<unknown>;
   /** Resolves when the node has rejoined the cluster. */
-  readonly mend: () => Promise<unknown>;
+  readonly recover: () => Promise<unknown>;
 }
 
-function kill(cluster: Cluster, leader: ClusterNode): Struck {
+function killLeader(cluster: Cluster, leader: ClusterNode): Fault {
   process.kill(leader.pid, 'SIGKILL');
-  return { gone: Promise.resolve(), mend: () => cluster.servesAgain(leader) };
+  return { gone: Promise.resolve(), recover: () => cluster.waitForRestart(leader) };
 }
 
-function drain(cluster: Cluster, leader: ClusterNode): Struck {
+function drainLeader(cluster: Cluster, leader: ClusterNode): Fault {
   const command = (name: string): Promise<void> =>
-    cluster.operate(leader, ['node', name, String(leader.id), '--json']);
-  return { gone: command('drain'), mend: () => command('undrain') };
+    cluster.runCommand(leader, ['node', name, String(leader.id), '--json']);
+  return { gone: command('drain'), recover: () => command('undrain') };
 }
 
 /** Waits until there is a leader, for example after a restart. */
-async function leaderOf(cluster: Cluster): Promise<ClusterNode> {
+async function waitForLeader(cluster: Cluster): Promise<ClusterNode> {
   const deadline = now() + PAUSE_MS_MAX;
   while (now() < deadline) {
     for (const node of cluster.nodes)
-      if ((await metricOf(node.url, 'parley_store_shards_led')) > 0) return node;
-    await sleep(LOOK_MS);
+      if ((await fetchMetric(node.url, 'parley_store_shards_led')) > 0) return node;
+    await sleep(POLL_MS);
   }
   throw new TypeError('no node is a leader');
 }
 
-interface Writing {
+interface WriteOptions {
   readonly users: readonly Account[];
-  readonly commits: Commits;
+  readonly commits: CommitStats;
   readonly ratePerSecond: number;
 }
 
 /** Starts an open-loop load, which keeps sending regardless of responses. Returns a function that stops it. */
-async function write(
+async function startWriters(
   cluster: Cluster,
   nodes: readonly ClusterNode[],
-  { users, commits, ratePerSecond }: Writing,
+  { users, commits, ratePerSecond }: WriteOptions,
 ): Promise<() => void> {
   const where = { url: cluster.url, webSocketUrls: nodes.map(({ webSocketUrl }) => webSocketUrl) };
   const clients = await Promise.all(
     users.slice(0, SENDERS).map(async (user, turn) => {
-      const client = new LoadClient({ row: () => undefined, closed: () => undefined });
+      const client = new LoadClient({ onRow: () => undefined, closed: () => undefined });
       await client.connect(where, user, { marks: false, turn });
       return client;
     }),
@@ -134,7 +138,7 @@ async function write(
     for (; sent < ((now() - began) * ratePerSecond) / 1000; sent++) {
       const sender = sent % SENDERS;
       const sentAt = now();
-      clients[sender]?.send(direct(users[SENDERS + sender]), text, (outcome) => {
+      clients[sender]?.send(toDirectTarget(users[SENDERS + sender]), text, (outcome) => {
         if (outcome === 'error') commits.refused++;
         if (outcome !== 'commit') return;
         const at = now();
@@ -151,23 +155,23 @@ async function write(
 }
 
 /** Waits until commits have resumed for a while, then returns the longest gap between commits. */
-async function pauseOf(commits: Commits, gone: Promise<unknown>): Promise<number> {
+async function measurePause(commits: CommitStats, gone: Promise<unknown>): Promise<number> {
   await gone;
   const killedMs = now();
   while (now() - killedMs < PAUSE_MS_MAX) {
     await sleep(AGAIN_MS);
-    const isBack = now() - commits.last < LOOK_MS;
+    const isBack = now() - commits.last < POLL_MS;
     if (isBack) return commits.longestMs;
   }
   throw new TypeError(`no commit in ${PAUSE_MS_MAX} ms after a kill`);
 }
 
-function spread(values: readonly number[]): Report {
-  const [p50, p99, max] = [0.5, 0.99, 1].map((part) => round(share(values, part)));
+function summarize(values: readonly number[]): Report {
+  const [p50, p99, max] = [0.5, 0.99, 1].map((part) => round(getQuantile(values, part)));
   return { p50, p99, max };
 }
 
-function share(values: readonly number[], part: number): number {
+function getQuantile(values: readonly number[], part: number): number {
   const sorted = [...values].sort((a, b) => a - b);
   return sorted[Math.max(0, Math.ceil(part * sorted.length) - 1)] ?? 0;
 }

@@ -3,8 +3,13 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Histogram } from './histogram.ts';
-import { now, type Counted, type FromGenerator, type Load, type ToGenerator } from './load.ts';
-import { contextSwitches, cpuSeconds, processTree, residentBytes } from './machine.ts';
+import { now, type LoadResult, type FromGenerator, type Load, type ToGenerator } from './load.ts';
+import {
+  countContextSwitches,
+  readCpuSeconds,
+  getProcessTree,
+  readResidentBytes,
+} from './machine.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
 const GENERATOR = fileURLToPath(new URL('./generator.ts', import.meta.url));
@@ -13,7 +18,7 @@ const GENERATOR = fileURLToPath(new URL('./generator.ts', import.meta.url));
 const MEMORY_READ_MS = 200;
 
 /** The fields in the last output line of every scenario. */
-export interface Figures {
+export interface Measurements {
   readonly sendsPerSecond: number;
   readonly deliveriesPerSecond: number;
   readonly ackMs: { readonly p50: number; readonly p99: number; readonly p999: number };
@@ -42,7 +47,7 @@ export interface Timing {
   readonly warmSeconds: number;
   readonly seconds: number;
   /** Called shortly before the measurement period starts, and again when it ends. */
-  readonly running?: ((isRunning: boolean) => void) | undefined;
+  readonly onRunning?: ((isRunning: boolean) => void) | undefined;
 }
 
 /** Runs each load in its own process and aggregates the results. */
@@ -50,38 +55,38 @@ export async function runLoads(
   server: ServerUnderLoad,
   loads: readonly Load[],
   timing: Timing,
-): Promise<Figures> {
+): Promise<Measurements> {
   const generators = loads.map(() =>
     fork(GENERATOR, ['generate'], { execArgv: ['--max-old-space-size=4096'] }),
   );
   try {
     await Promise.all(
       generators.map((generator, i) => {
-        const ready = next(generator, 'ready');
-        tell(generator, { is: 'load', load: loads[i] as Load });
+        const ready = waitForMessage(generator, 'ready');
+        sendCommand(generator, { is: 'load', load: loads[i] as Load });
         return ready;
       }),
     );
     const fromMs = now() + timing.warmSeconds * 1000;
     const untilMs = fromMs + timing.seconds * 1000;
-    const done = generators.map((generator) => next(generator, 'done'));
-    for (const generator of generators) tell(generator, { is: 'run', fromMs, untilMs });
+    const done = generators.map((generator) => waitForMessage(generator, 'done'));
+    for (const generator of generators) sendCommand(generator, { is: 'run', fromMs, untilMs });
     await sleepUntil(fromMs - MEMORY_READ_MS);
-    timing.running?.(true);
-    const rssBefore = resident(server);
+    timing.onRunning?.(true);
+    const rssBefore = getServerRss(server);
     await sleepUntil(fromMs);
-    const before = await sample(server);
+    const before = await takeSample(server);
     // Senders with a send limit may finish early.
     const timeIsUp = new AbortController();
     const time = sleepUntil(untilMs, timeIsUp.signal);
     await Promise.race([time, Promise.all(done)]);
     timeIsUp.abort();
-    timing.running?.(false);
-    const after = await sample(server);
-    const rss = resident(server);
-    const counted = (await Promise.all(done)).map((message) => message as Counted);
+    timing.onRunning?.(false);
+    const after = await takeSample(server);
+    const rss = getServerRss(server);
+    const counted = (await Promise.all(done)).map((message) => message as LoadResult);
     const endedMs = Math.max(...counted.map((part) => part.endedMs));
-    return figures(
+    return aggregate(
       counted,
       {
         cpu: after.cpu - before.cpu,
@@ -98,21 +103,21 @@ export async function runLoads(
   }
 }
 
-function figures(
-  counted: readonly Counted[],
+function aggregate(
+  counted: readonly LoadResult[],
   cost: Sample & { readonly rssBefore: number; readonly rss: number },
   seconds: number,
-): Figures {
-  const sum = (of: (part: Counted) => number): number =>
+): Measurements {
+  const sum = (of: (part: LoadResult) => number): number =>
     counted.reduce((total, part) => total + of(part), 0);
   const ack = new Histogram();
   const endToEnd = new Histogram();
-  const refusals: Record<string, number> = {};
+  const rejections: Record<string, number> = {};
   for (const part of counted) {
     ack.merge({ counts: part.ack });
     endToEnd.merge({ counts: part.endToEnd });
     for (const [reason, count] of Object.entries(part.refusals))
-      refusals[reason] = (refusals[reason] ?? 0) + count;
+      rejections[reason] = (rejections[reason] ?? 0) + count;
   }
   const sends = sum((part) => part.sends);
   return {
@@ -136,7 +141,7 @@ function figures(
       notInHistory: sum((part) => part.notInHistory ?? 0),
     }),
     closed: sum((part) => part.closed),
-    refusals,
+    refusals: rejections,
     seconds: round(seconds),
   };
 }
@@ -152,25 +157,25 @@ interface Sample {
   readonly syncs: number;
 }
 
-async function sample(server: ServerUnderLoad): Promise<Sample> {
-  const pids = server.pid === undefined ? [] : processTree(server.pid);
-  const [cpu, switches] = [cpuSeconds(pids), contextSwitches(pids)];
+async function takeSample(server: ServerUnderLoad): Promise<Sample> {
+  const pids = server.pid === undefined ? [] : getProcessTree(server.pid);
+  const [cpu, switches] = [readCpuSeconds(pids), countContextSwitches(pids)];
   const nodes = server.cluster?.nodes.map(({ pid }) => pid) ?? [];
-  const nodeCpu = nodes.length === 0 ? cpu : cpuSeconds(nodes) / nodes.length;
-  return { cpu, nodeCpu, switches, syncs: await metric(server, 'parley_store_frames_total') };
+  const nodeCpu = nodes.length === 0 ? cpu : readCpuSeconds(nodes) / nodes.length;
+  return { cpu, nodeCpu, switches, syncs: await sumMetric(server, 'parley_store_frames_total') };
 }
 
-function resident(server: ServerUnderLoad): number {
-  return server.pid === undefined ? 0 : residentBytes(processTree(server.pid));
+function getServerRss(server: ServerUnderLoad): number {
+  return server.pid === undefined ? 0 : readResidentBytes(getProcessTree(server.pid));
 }
 
 /** Sums a metric across all nodes. Returns 0 if the metric is missing. */
-export async function metric({ nodeUrls }: ServerUnderLoad, name: string): Promise<number> {
-  const values = await Promise.all(nodeUrls.map((url) => metricOf(url, name)));
+export async function sumMetric({ nodeUrls }: ServerUnderLoad, name: string): Promise<number> {
+  const values = await Promise.all(nodeUrls.map((url) => fetchMetric(url, name)));
   return values.reduce((sum, value) => sum + value, 0);
 }
 
-export async function metricOf(nodeUrl: string, name: string): Promise<number> {
+export async function fetchMetric(nodeUrl: string, name: string): Promise<number> {
   const text = await (await fetch(new URL('/metrics', nodeUrl))).text();
   return text
     .split('\n')
@@ -178,22 +183,25 @@ export async function metricOf(nodeUrl: string, name: string): Promise<number> {
     .reduce((sum, line) => sum + Number(line.slice(line.lastIndexOf(' ') + 1)), 0);
 }
 
-function tell(generator: ChildProcess, message: ToGenerator): void {
+function sendCommand(generator: ChildProcess, message: ToGenerator): void {
   generator.send(message);
 }
 
-function next(generator: ChildProcess, wanted: FromGenerator['is']): Promise<FromGenerator> {
+function waitForMessage(
+  generator: ChildProcess,
+  wanted: FromGenerator['is'],
+): Promise<FromGenerator> {
   return new Promise((done, fail) => {
     const exited = (code: number | null): void =>
       fail(new TypeError(`a load generator exited with code ${code}`));
-    const heard = (message: FromGenerator): void => {
+    const onMessage = (message: FromGenerator): void => {
       if (message.is === 'failed') fail(new TypeError(message.why));
       if (message.is !== wanted) return;
-      generator.off('message', heard);
+      generator.off('message', onMessage);
       generator.off('exit', exited);
       done(message);
     };
-    generator.on('message', heard);
+    generator.on('message', onMessage);
     generator.on('exit', exited);
   });
 }

@@ -4,7 +4,7 @@
  */
 
 /** A writer for a length-delimited protobuf message. */
-class Out {
+class ProtoWriter {
   readonly #bytes: Buffer;
   #at = 0;
 
@@ -36,27 +36,30 @@ class Out {
     return this.bytes(field, Buffer.from(value, 'latin1'));
   }
 
-  done(): Buffer {
+  finish(): Buffer {
     return this.#bytes.subarray(0, this.#at);
   }
 }
 
-function delimited(frame: Buffer): Buffer {
-  return Buffer.concat([new Out(5).varint(frame.length).done(), frame]);
+function encodeDelimited(frame: Buffer): Buffer {
+  return Buffer.concat([new ProtoWriter(5).varint(frame.length).finish(), frame]);
 }
 
 /** Encodes a hello frame. The client resumes only if a sync token is given. */
-export function helloFrame(token: string, syncToken = ''): Buffer {
-  const hello = new Out(token.length + syncToken.length + 24).text(1, token);
-  if (syncToken !== '') hello.bytes(4, new Out(syncToken.length + 8).text(1, syncToken).done());
-  const body = hello.done();
-  return delimited(new Out(body.length + 16).number(1, 1).bytes(2, body).done());
+export function encodeHello(token: string, syncToken = ''): Buffer {
+  const hello = new ProtoWriter(token.length + syncToken.length + 24).text(1, token);
+  if (syncToken !== '')
+    hello.bytes(4, new ProtoWriter(syncToken.length + 8).text(1, syncToken).finish());
+  const body = hello.finish();
+  return encodeDelimited(new ProtoWriter(body.length + 16).number(1, 1).bytes(2, body).finish());
 }
 
 /** Encodes an auth frame, which supplies a new access token before the connection's current token expires. */
-export function authFrame(token: string): Buffer {
-  return delimited(
-    new Out(token.length + 32).bytes(8, new Out(token.length + 8).text(1, token).done()).done(),
+export function encodeAuth(token: string): Buffer {
+  return encodeDelimited(
+    new ProtoWriter(token.length + 32)
+      .bytes(8, new ProtoWriter(token.length + 8).text(1, token).finish())
+      .finish(),
   );
 }
 
@@ -71,88 +74,93 @@ export interface OutgoingSend {
 }
 
 /** Encodes a unary send request for a caller that has no outbox. */
-export function sendRequest(send: Pick<OutgoingSend, 'to' | 'clientMessageId' | 'text'>): Buffer {
-  return new Out(send.text.length + 320)
+export function encodeSendRequest(
+  send: Pick<OutgoingSend, 'to' | 'clientMessageId' | 'text'>,
+): Buffer {
+  return new ProtoWriter(send.text.length + 320)
     .text(1, send.to)
     .text(5, send.clientMessageId)
-    .bytes(6, contentOf(send.text))
-    .done();
+    .bytes(6, encodeContent(send.text))
+    .finish();
 }
 
-function contentOf(body: Buffer): Buffer {
+function encodeContent(body: Buffer): Buffer {
   const size = body.length + 64;
-  const text = new Out(size).bytes(1, body).done();
-  const message = new Out(size).bytes(1, text).done();
-  return new Out(size).bytes(1, message).done();
+  const text = new ProtoWriter(size).bytes(1, body).finish();
+  const message = new ProtoWriter(size).bytes(1, text).finish();
+  return new ProtoWriter(size).bytes(1, message).finish();
 }
 
-export function sendFrame(send: OutgoingSend): Buffer {
+export function encodeSend(send: OutgoingSend): Buffer {
   const size = send.text.length + 64;
-  const content = contentOf(send.text);
-  const request = new Out(size + 256)
+  const content = encodeContent(send.text);
+  const request = new ProtoWriter(size + 256)
     .text(1, send.to)
     .text(2, send.outboxId)
     .number(3, send.clientSeq)
     .number(4, send.after)
     .text(5, send.clientMessageId)
     .bytes(6, content)
-    .done();
-  return delimited(new Out(size + 300).number(1, send.id).bytes(3, request).done());
+    .finish();
+  return encodeDelimited(new ProtoWriter(size + 300).number(1, send.id).bytes(3, request).finish());
 }
 
 /** Encodes delivery markers, given as (conversation, sequence) pairs. */
-export function receiptFrame(epoch: number, marks: Iterable<readonly [string, number]>): Buffer {
+export function encodeReceipt(epoch: number, marks: Iterable<readonly [string, number]>): Buffer {
   const parts: Buffer[] = [];
   for (const [conversation, sequence] of marks)
     parts.push(
-      new Out(80)
-        .bytes(2, new Out(64).text(1, conversation).number(2, epoch).number(3, sequence).done())
-        .done(),
+      new ProtoWriter(80)
+        .bytes(
+          2,
+          new ProtoWriter(64).text(1, conversation).number(2, epoch).number(3, sequence).finish(),
+        )
+        .finish(),
     );
   const report = Buffer.concat(parts);
-  return delimited(new Out(report.length + 16).bytes(5, report).done());
+  return encodeDelimited(new ProtoWriter(report.length + 16).bytes(5, report).finish());
 }
 
 /** Encodes a unary method call as a frame. */
-export function callFrame(id: number, method: string, request: Buffer): Buffer {
-  const call = new Out(request.length + 80).text(1, method).bytes(2, request).done();
-  return delimited(new Out(call.length + 24).number(1, id).bytes(4, call).done());
+export function encodeCall(id: number, method: string, request: Buffer): Buffer {
+  const call = new ProtoWriter(request.length + 80).text(1, method).bytes(2, request).finish();
+  return encodeDelimited(new ProtoWriter(call.length + 24).number(1, id).bytes(4, call).finish());
 }
 
-export function focusFrame(
+export function encodeFocus(
   conversations: readonly string[],
   users: readonly string[] = [],
 ): Buffer {
-  const focus = new Out(40 * (conversations.length + users.length) + 8);
+  const focus = new ProtoWriter(40 * (conversations.length + users.length) + 8);
   for (const conversation of conversations) focus.text(1, conversation);
   for (const user of users) focus.text(2, user);
-  const body = focus.done();
-  return delimited(new Out(body.length + 16).bytes(7, body).done());
+  const body = focus.finish();
+  return encodeDelimited(new ProtoWriter(body.length + 16).bytes(7, body).finish());
 }
 
 /** The `pong` that a client must send in response to the server's ping. */
-export const PONG: Buffer = delimited(new Out(8).bytes(10, Buffer.alloc(0)).done());
+export const PONG: Buffer = encodeDelimited(new ProtoWriter(8).bytes(10, Buffer.alloc(0)).finish());
 
-export function setPresenceRequest(status: string): Buffer {
-  return new Out(16).text(1, status).done();
+export function encodeSetPresence(status: string): Buffer {
+  return new ProtoWriter(16).text(1, status).finish();
 }
 
-export function listMessagesRequest(conversation: string, limit: number): Buffer {
-  return new Out(64).text(1, conversation).number(6, limit).done();
+export function encodeListMessages(conversation: string, limit: number): Buffer {
+  return new ProtoWriter(64).text(1, conversation).number(6, limit).finish();
 }
 
-export function listConversationsRequest(question: {
+export function encodeListConversations(question: {
   readonly pageSize: number;
   readonly pageToken: string;
   readonly since: string;
 }): Buffer {
   const { pageSize, pageToken, since } = question;
-  const out = new Out(since.length + pageToken.length + 32);
-  return out.text(1, since).number(3, pageSize).text(4, pageToken).done();
+  const out = new ProtoWriter(since.length + pageToken.length + 32);
+  return out.text(1, since).number(3, pageSize).text(4, pageToken).finish();
 }
 
 /** Iterates over the fields of a protobuf message without building objects. */
-export class In {
+export class ProtoReader {
   field = 0;
   wire = 0;
   /** The value of a varint field, or the start offset of a length-delimited field. */
@@ -194,8 +202,8 @@ export class In {
     return true;
   }
 
-  inside(): In {
-    return new In(this.#bytes, this.value, this.until);
+  nested(): ProtoReader {
+    return new ProtoReader(this.#bytes, this.value, this.until);
   }
 
   text(): string {

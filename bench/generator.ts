@@ -1,11 +1,11 @@
 /** A load generator process. Receives one load, prepares it, runs it, and reports its counts. */
-import { textsIn, type Account } from './accounts.ts';
-import { focusFrame, In, listMessagesRequest } from './frames.ts';
+import { fetchTexts, type Account } from './accounts.ts';
+import { encodeFocus, ProtoReader, encodeListMessages } from './frames.ts';
 import { Histogram } from './histogram.ts';
 import { LoadClient } from './load-client.ts';
 import {
   now,
-  type Counted,
+  type LoadResult,
   type FromGenerator,
   type HistoryLoad,
   type IdleLoad,
@@ -21,10 +21,10 @@ const RETRY_MS = 20;
 const SENDS_AT_ONCE = 1_000;
 
 interface Run {
-  run(fromMs: number, untilMs: number): Promise<Counted>;
+  run(fromMs: number, untilMs: number): Promise<LoadResult>;
 }
 
-function say(message: FromGenerator): void {
+function sendToParent(message: FromGenerator): void {
   process.send?.(message);
 }
 
@@ -40,11 +40,11 @@ class Counters {
   readonly ack: Histogram = new Histogram();
   readonly endToEnd: Histogram = new Histogram();
 
-  refused(reason: string): void {
+  countRejection(reason: string): void {
     this.refusals[reason] = (this.refusals[reason] ?? 0) + 1;
   }
 
-  counted(clients: readonly LoadClient[], cpuSeconds: number, endedMs: number): Counted {
+  toResult(clients: readonly LoadClient[], cpuSeconds: number, endedMs: number): LoadResult {
     const sum = (of: (client: LoadClient) => number): number =>
       clients.reduce((total, client) => total + of(client), 0);
     return {
@@ -67,7 +67,7 @@ class Counters {
   }
 }
 
-function cpuNow(): number {
+function getCpuSeconds(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1e6;
 }
@@ -85,11 +85,11 @@ async function connectAll(
 
 class SendRun implements Run {
   readonly #load: SendLoad;
-  readonly #count = new Counters();
+  readonly #counters = new Counters();
   readonly #clients: LoadClient[];
   readonly #filler: Buffer;
   /** For group loads, the outstanding deliveries of each in-flight message. */
-  readonly #awaited = new Map<string, { left: number; acked: boolean; next: () => void }>();
+  readonly #inFlight = new Map<string, { left: number; acked: boolean; next: () => void }>();
   /** Only tracked for loads that read history back. */
   readonly #acknowledgedKeys = new Set<string>();
   #fromMs = Infinity;
@@ -102,45 +102,45 @@ class SendRun implements Run {
     this.#clients = load.users.map(
       () =>
         new LoadClient({
-          row: (_conversation, _sequence, { bytes, start, end }) =>
-            this.#arrived(bytes, start, end),
-          closed: () => this.#count.closed++,
+          onRow: (_conversation, _sequence, { bytes, start, end }) =>
+            this.#onRow(bytes, start, end),
+          closed: () => this.#counters.closed++,
         }),
     );
   }
 
   async prepare(): Promise<void> {
-    const { users, marks, focus, carrier } = this.#load;
+    const { users, marks, focus, carrier: transport } = this.#load;
     await connectAll(this.#clients, async (client, i) => {
-      await client.connect(this.#load, users[i] as Account, { marks, turn: i, carrier });
-      if (focus.length > 0) client.raw(focusFrame(focus));
+      await client.connect(this.#load, users[i] as Account, { marks, turn: i, carrier: transport });
+      if (focus.length > 0) client.sendRaw(encodeFocus(focus));
     });
   }
 
-  async run(fromMs: number, untilMs: number): Promise<Counted> {
+  async run(fromMs: number, untilMs: number): Promise<LoadResult> {
     this.#fromMs = fromMs;
     this.#untilMs = untilMs;
     let cpu = 0;
-    setTimeout(() => (cpu = -cpuNow()), Math.max(0, fromMs - now()));
-    const senders = this.#load.window > 0 ? this.#closedLoop() : this.#openLoop();
+    setTimeout(() => (cpu = -getCpuSeconds()), Math.max(0, fromMs - now()));
+    const senders = this.#load.window > 0 ? this.#runClosedLoop() : this.#runOpenLoop();
     await senders;
     const endedMs = Math.min(now(), untilMs);
-    cpu += cpuNow();
-    await this.#lastOnes();
-    const isAnyMissed = this.#count.lost > 0 || this.#clients.some(({ skips }) => skips > 0);
+    cpu += getCpuSeconds();
+    await this.#waitForDeliveries();
+    const isAnyMissed = this.#counters.lost > 0 || this.#clients.some(({ skips }) => skips > 0);
     if (this.#load.readsBack === true && isAnyMissed) await this.#readBack();
     for (const client of this.#clients) client.close();
-    return this.#count.counted(this.#clients, cpu, endedMs);
+    return this.#counters.toResult(this.#clients, cpu, endedMs);
   }
 
   /** Waits until every acknowledged message is delivered or progress stops. */
-  async #lastOnes(): Promise<void> {
+  async #waitForDeliveries(): Promise<void> {
     const deadline = now() + LAST_ONES_MS;
     const wanted = (): number =>
-      this.#count.acknowledged * Math.max(this.#load.deliveriesPerSend, 1);
-    while (now() < deadline && this.#count.delivered < wanted())
+      this.#counters.acknowledged * Math.max(this.#load.deliveriesPerSend, 1);
+    while (now() < deadline && this.#counters.delivered < wanted())
       await new Promise((done) => setTimeout(done, 50));
-    this.#count.lost = Math.max(0, wanted() - this.#count.delivered);
+    this.#counters.lost = Math.max(0, wanted() - this.#counters.delivered);
   }
 
   /**
@@ -152,12 +152,12 @@ class SendRun implements Run {
     const missing = this.#acknowledgedKeys;
     for (const { user, targets } of senders)
       for (const target of targets)
-        for (const text of await textsIn(url, users[user] as Account, target))
+        for (const text of await fetchTexts(url, users[user] as Account, target))
           missing.delete(text.slice(2, 22).trimEnd());
-    this.#count.notInHistory = missing.size;
+    this.#counters.notInHistory = missing.size;
   }
 
-  async #closedLoop(): Promise<void> {
+  async #runClosedLoop(): Promise<void> {
     const { senders, window } = this.#load;
     await Promise.all(
       senders.flatMap((sender) => {
@@ -178,7 +178,7 @@ class SendRun implements Run {
   }
 
   /** Measures latency from the scheduled send time, so that stalls show up in the results. */
-  async #openLoop(): Promise<void> {
+  async #runOpenLoop(): Promise<void> {
     const { senders, ratePerSecond } = this.#load;
     const began = now();
     let n = 0;
@@ -214,19 +214,19 @@ class SendRun implements Run {
       acked: false,
       next: () => next('commit'),
     };
-    if (group) this.#awaited.set(key, awaited);
+    if (group) this.#inFlight.set(key, awaited);
     this.#clients[user]?.send(target, text, (outcome, reason) => {
       if (outcome !== 'commit') {
-        this.#awaited.delete(key);
-        this.#count.refused(reason);
+        this.#inFlight.delete(key);
+        this.#counters.countRejection(reason);
         return next(outcome);
       }
       const at = now();
-      this.#count.acknowledged++;
+      this.#counters.acknowledged++;
       if (this.#load.readsBack === true) this.#acknowledgedKeys.add(key);
       if (at >= this.#fromMs && at < this.#untilMs) {
-        this.#count.sends++;
-        this.#count.ack.add((at - dueMs) * 1000);
+        this.#counters.sends++;
+        this.#counters.ack.add((at - dueMs) * 1000);
       }
       awaited.acked = true;
       if (!group) next('commit');
@@ -236,22 +236,24 @@ class SendRun implements Run {
 
   #settle(key: string, awaited: { left: number; acked: boolean; next: () => void }): void {
     if (!awaited.acked || awaited.left > 0) return;
-    this.#awaited.delete(key);
+    this.#inFlight.delete(key);
     awaited.next();
   }
 
-  #arrived(bytes: Buffer, start: number, end: number): void {
+  #onRow(bytes: Buffer, start: number, end: number): void {
     const at = bytes.indexOf('~P', start, 'latin1');
     if (at < 0 || at + HEADER_BYTES > end) return;
     const time = now();
-    this.#count.delivered++;
+    this.#counters.delivered++;
     if (time >= this.#fromMs && time < this.#untilMs) {
-      this.#count.deliveries++;
-      this.#count.endToEnd.add((time - Number(bytes.toString('latin1', at + 22, at + 42))) * 1000);
+      this.#counters.deliveries++;
+      this.#counters.endToEnd.add(
+        (time - Number(bytes.toString('latin1', at + 22, at + 42))) * 1000,
+      );
     }
-    if (this.#awaited.size === 0) return;
+    if (this.#inFlight.size === 0) return;
     const key = bytes.toString('latin1', at + 2, at + 22).trimEnd();
-    const awaited = this.#awaited.get(key);
+    const awaited = this.#inFlight.get(key);
     if (awaited === undefined) return;
     awaited.left--;
     this.#settle(key, awaited);
@@ -261,12 +263,12 @@ class SendRun implements Run {
 class IdleRun implements Run {
   readonly #load: IdleLoad;
   readonly #clients: LoadClient[];
-  readonly #count = new Counters();
+  readonly #counters = new Counters();
 
   constructor(load: IdleLoad) {
     this.#load = load;
     this.#clients = load.users.map(
-      () => new LoadClient({ row: () => undefined, closed: () => this.#count.closed++ }),
+      () => new LoadClient({ onRow: () => undefined, closed: () => this.#counters.closed++ }),
     );
   }
 
@@ -277,9 +279,9 @@ class IdleRun implements Run {
     );
   }
 
-  async run(_fromMs: number, untilMs: number): Promise<Counted> {
+  async run(_fromMs: number, untilMs: number): Promise<LoadResult> {
     await new Promise((done) => setTimeout(done, untilMs - now()));
-    const counted = this.#count.counted(this.#clients, 0, untilMs);
+    const counted = this.#counters.toResult(this.#clients, 0, untilMs);
     for (const client of this.#clients) client.close();
     return counted;
   }
@@ -288,12 +290,12 @@ class IdleRun implements Run {
 class HistoryRun implements Run {
   readonly #load: HistoryLoad;
   readonly #clients: LoadClient[];
-  readonly #count = new Counters();
+  readonly #counters = new Counters();
 
   constructor(load: HistoryLoad) {
     this.#load = load;
     this.#clients = load.readers.map(
-      () => new LoadClient({ row: () => undefined, closed: () => this.#count.closed++ }),
+      () => new LoadClient({ onRow: () => undefined, closed: () => this.#counters.closed++ }),
     );
   }
 
@@ -304,12 +306,12 @@ class HistoryRun implements Run {
     );
   }
 
-  async run(fromMs: number, untilMs: number): Promise<Counted> {
-    const began = cpuNow();
+  async run(fromMs: number, untilMs: number): Promise<LoadResult> {
+    const began = getCpuSeconds();
     await Promise.all(this.#clients.map((_, reader) => this.#read(reader, fromMs, untilMs)));
-    const cpu = cpuNow() - began;
+    const cpu = getCpuSeconds() - began;
     for (const client of this.#clients) client.close();
-    return this.#count.counted(this.#clients, cpu, untilMs);
+    return this.#counters.toResult(this.#clients, cpu, untilMs);
   }
 
   /** When paced, measures latency from the scheduled time, so that stalls show up in the results. */
@@ -323,31 +325,31 @@ class HistoryRun implements Run {
           ? now()
           : began + ((turn * readers.length + reader) * 1000) / pagesPerSecond;
       while (now() < dueMs) await new Promise((done) => setTimeout(done, dueMs - now()));
-      const request = listMessagesRequest(mine[turn % mine.length] ?? '', pageSize);
-      const messages = await this.#clients[reader]?.call('Messages.List', request, messagesIn);
+      const request = encodeListMessages(mine[turn % mine.length] ?? '', pageSize);
+      const messages = await this.#clients[reader]?.call('Messages.List', request, countMessages);
       if (messages === undefined) return;
       const at = now();
-      if (messages !== pageSize) this.#count.lost++;
+      if (messages !== pageSize) this.#counters.lost++;
       if (at < fromMs || at >= untilMs) continue;
-      this.#count.sends++;
-      this.#count.deliveries += messages;
-      this.#count.ack.add((at - dueMs) * 1000);
+      this.#counters.sends++;
+      this.#counters.deliveries += messages;
+      this.#counters.ack.add((at - dueMs) * 1000);
     }
   }
 }
 
 /** `result{response}` contains a ListMessagesResponse, in which each occurrence of field 1 is one message. */
-function messagesIn(bytes: Buffer, start: number, end: number): number {
+function countMessages(bytes: Buffer, start: number, end: number): number {
   let messages = 0;
-  const result = new In(bytes, start, end);
+  const result = new ProtoReader(bytes, start, end);
   while (result.next()) {
-    const response = result.inside();
+    const response = result.nested();
     while (response.next()) if (response.field === 1) messages++;
   }
   return messages;
 }
 
-function runOf(load: SendLoad | IdleLoad | HistoryLoad): SendRun | IdleRun | HistoryRun {
+function createRun(load: SendLoad | IdleLoad | HistoryLoad): SendRun | IdleRun | HistoryRun {
   switch (load.is) {
     case 'send':
       return new SendRun(load);
@@ -361,15 +363,15 @@ function runOf(load: SendLoad | IdleLoad | HistoryLoad): SendRun | IdleRun | His
 /** The entry point of the forked process. */
 export function generate(): void {
   let run: SendRun | IdleRun | HistoryRun | undefined;
-  const failed = (error: unknown): void => say({ is: 'failed', why: String(error) });
+  const failed = (error: unknown): void => sendToParent({ is: 'failed', why: String(error) });
   process.on('message', (message: ToGenerator) => {
     if (message.is === 'load') {
-      run = runOf(message.load);
-      run.prepare().then(() => say({ is: 'ready' }), failed);
+      run = createRun(message.load);
+      run.prepare().then(() => sendToParent({ is: 'ready' }), failed);
     } else
       run
         ?.run(message.fromMs, message.untilMs)
-        .then((counted) => say({ is: 'done', ...counted }), failed);
+        .then((counted) => sendToParent({ is: 'done', ...counted }), failed);
   });
 }
 

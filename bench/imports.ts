@@ -6,7 +6,7 @@ import { closeSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { round } from './fleet.ts';
-import { cpuSeconds, processTree, residentBytes } from './machine.ts';
+import { readCpuSeconds, getProcessTree, readResidentBytes } from './machine.ts';
 import type { BenchOptions, Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
@@ -15,9 +15,9 @@ const CONVERSATIONS = 20;
 const FIRST_MS = 1_500_000_000_000;
 const MINUTE_MS = 60_000;
 const WORDS = 'the plan is to ship a test build after lunch unless somebody finds a reason not to';
-const LOOK_MS = 200;
+const POLL_MS = 200;
 
-export async function imports(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+export async function runImport(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   if (server.pid === undefined)
     throw new TypeError('the import scenario starts its own server: omit --url');
   const { pid } = server;
@@ -26,18 +26,21 @@ export async function imports(server: ServerUnderLoad, options: BenchOptions): P
   writeMessages(file, options.messages);
   const most = { command: 0, server: 0 };
   const looking = setInterval(() => {
-    const servers = processTree(pid);
+    const servers = getProcessTree(pid);
     const own = new Set([process.pid, ...servers]);
-    const commands = processTree(process.pid).filter((each) => !own.has(each));
-    most.command = Math.max(most.command, residentBytes(commands));
-    most.server = Math.max(most.server, residentBytes(servers));
-  }, LOOK_MS);
+    const commands = getProcessTree(process.pid).filter((each) => !own.has(each));
+    most.command = Math.max(most.command, readResidentBytes(commands));
+    most.server = Math.max(most.server, readResidentBytes(servers));
+  }, POLL_MS);
   try {
-    const cpuBefore = cpuSeconds(processTree(pid));
+    const cpuBefore = readCpuSeconds(getProcessTree(pid));
     const beganMs = performance.now();
-    const { messages } = await server.told<{ readonly messages: number }>(['import', file]);
+    const { messages } = await server.runJsonCommand<{ readonly messages: number }>([
+      'import',
+      file,
+    ]);
     const seconds = (performance.now() - beganMs) / 1000;
-    const cpu = cpuSeconds(processTree(pid)) - cpuBefore;
+    const cpu = readCpuSeconds(getProcessTree(pid)) - cpuBefore;
     return {
       messages,
       seconds: round(seconds),

@@ -8,9 +8,9 @@ import { accessSync, constants, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { freePort } from '../core/testing/free-port.ts';
+import { findFreePort } from '../core/testing/free-port.ts';
 import type { BenchOptions } from './options.ts';
-import { serverAt, startServer } from './server-process.ts';
+import { attachServer, startServer } from './server-process.ts';
 
 export const K6_SCRIPTS: readonly string[] = [
   'pairs',
@@ -73,11 +73,11 @@ export async function runK6(
   for (const [setting, option] of SETTINGS)
     if (isGiven(option)) settings[setting] = options[option];
   if (options.url !== undefined) {
-    const { url } = await serverAt(options.url);
+    const { url } = await attachServer(options.url);
     // For an external server, GRPC and TOKEN come from the caller's environment.
-    return run(k6, script, { ...settings, URL: url });
+    return spawnK6(k6, script, { ...settings, URL: url });
   }
-  return withServer(script, (more) => run(k6, script, { ...settings, ...more }));
+  return withServer(script, (more) => spawnK6(k6, script, { ...settings, ...more }));
 }
 
 async function withServer(
@@ -86,13 +86,13 @@ async function withServer(
 ): Promise<number> {
   const root = mkdtempSync(join(tmpdir(), 'parley-k6-'));
   const dataDir = join(root, 'data');
-  const grpcPort = await freePort();
+  const grpcPort = await findFreePort();
   const server = await startServer({
     PARLEY_DATA_DIR: dataDir,
     PARLEY_GRPC_PORT: String(grpcPort),
   });
   try {
-    const token = script === 'publish' ? makeToken(dataDir) : '';
+    const token = script === 'publish' ? createToken(dataDir) : '';
     return await use({ URL: server.url, GRPC: `127.0.0.1:${grpcPort}`, TOKEN: token });
   } finally {
     await server.stop();
@@ -100,14 +100,14 @@ async function withServer(
   }
 }
 
-function makeToken(dataDir: string): string {
+function createToken(dataDir: string): string {
   const args = ['token', 'create', '--name', 'k6', '--scope', 'broker,act_as'];
   return execFileSync(process.execPath, [PARLEY, '--data-dir', dataDir, ...args], {
     encoding: 'utf8',
   }).trim();
 }
 
-async function run(
+async function spawnK6(
   k6: string,
   script: string,
   settings: Readonly<Record<string, string | number>>,

@@ -4,18 +4,18 @@
  * message is lost.
  */
 import { randomUUID } from 'node:crypto';
-import { renewals, type Account } from './accounts.ts';
+import { createTokenRefresher, type Account } from './accounts.ts';
 import {
-  authFrame,
-  callFrame,
-  helloFrame,
-  In,
+  encodeAuth,
+  encodeCall,
+  encodeHello,
+  ProtoReader,
   PONG,
-  receiptFrame,
-  sendFrame,
+  encodeReceipt,
+  encodeSend,
   SERVER,
 } from './frames.ts';
-import type { Carrier } from './load.ts';
+import type { Transport } from './load.ts';
 import { openPoll } from './poll-wire.ts';
 import { openSocket, type RawSocket, type RawSocketEvents } from './wire.ts';
 
@@ -23,28 +23,28 @@ const MARKS_PERIOD_MS = 100;
 
 export interface LoadEvents {
   /** Called when a row with a body arrives. The text is in bytes [start, end). */
-  readonly row: (
+  readonly onRow: (
     conversation: string,
     sequence: number,
     text: { bytes: Buffer; start: number; end: number },
   ) => void;
   /** Called with the current presence of a user who is in focus. */
-  readonly presence?: (userId: string, status: string) => void;
+  readonly onPresence?: (userId: string, status: string) => void;
   readonly closed: (code: number) => void;
 }
 
-type Answer = (outcome: 'commit' | 'error' | 'closed', reason: string) => void;
+type SendCallback = (outcome: 'commit' | 'error' | 'closed', reason: string) => void;
 
 /** Reads a result from the given byte range of its message. */
-export type ReadResult<T> = (bytes: Buffer, start: number, end: number) => T;
+export type ResultReader<T> = (bytes: Buffer, start: number, end: number) => T;
 
-interface Waiting {
-  readonly done: ReadResult<void>;
-  readonly failed: (why: string) => void;
+interface PendingCall {
+  readonly onResult: ResultReader<void>;
+  readonly onError: (why: string) => void;
 }
 
 /** The send state of one conversation: the last number assigned, the last number accepted, and the count of pending sends. */
-interface Lane {
+interface SendState {
   last: number;
   accepted: number;
   pending: number;
@@ -55,20 +55,20 @@ interface Lane {
 export class LoadClient {
   readonly outboxId: string = randomUUID();
   readonly #events: LoadEvents;
-  readonly #answers = new Map<number, Answer>();
-  readonly #results = new Map<number, Waiting>();
-  readonly #lanes = new Map<string, Lane>();
-  readonly #marks = new Map<string, number>();
+  readonly #pendingSends = new Map<number, SendCallback>();
+  readonly #pendingCalls = new Map<number, PendingCall>();
+  readonly #sendStates = new Map<string, SendState>();
+  readonly #markers = new Map<string, number>();
   readonly #heads = new Map<string, number>();
   #socket: RawSocket | undefined;
   #nextId = 2;
   #epoch = 0;
-  #marksTimer: NodeJS.Timeout | undefined;
+  #markersTimer: NodeJS.Timeout | undefined;
   #renew: (() => Promise<string>) | undefined;
-  #renewal: NodeJS.Timeout | undefined;
-  #ready: (() => void) | undefined;
-  #refused: ((error: Error) => void) | undefined;
-  #caughtUp: ((syncToken: string) => void) | undefined;
+  #renewTimer: NodeJS.Timeout | undefined;
+  #onReady: (() => void) | undefined;
+  #onRejected: ((error: Error) => void) | undefined;
+  #onCaughtUp: ((syncToken: string) => void) | undefined;
   /** Resolves to the sync token once the client has caught up. Set by `connect`. */
   caughtUp: Promise<string> = Promise.resolve('');
   duplicates = 0;
@@ -86,42 +86,42 @@ export class LoadClient {
     options: {
       readonly marks: boolean;
       readonly turn?: number;
-      readonly carrier?: Carrier;
+      readonly carrier?: Transport;
       readonly syncToken?: string;
     },
   ): Promise<void> {
     const { url, webSocketUrls } = server;
     const webSocketUrl = webSocketUrls[(options.turn ?? 0) % webSocketUrls.length] ?? url;
-    this.#renew = renewals(url, account);
+    this.#renew = createTokenRefresher(url, account);
     const ready = new Promise<void>((done, fail) => {
-      this.#ready = done;
-      this.#refused = fail;
+      this.#onReady = done;
+      this.#onRejected = fail;
     });
-    this.caughtUp = new Promise((done) => (this.#caughtUp = done));
+    this.caughtUp = new Promise((done) => (this.#onCaughtUp = done));
     const events: RawSocketEvents = {
-      message: (bytes, start, end) => this.#message(bytes, start, end),
-      closed: (code) => this.#closed(code),
+      onMessage: (bytes, start, end) => this.#onMessage(bytes, start, end),
+      closed: (code) => this.#onClose(code),
     };
     this.#socket =
       options.carrier === 'poll' || options.carrier === 'connect'
         ? openPoll(new URL(url), account.accessToken, { events, carrier: options.carrier })
         : await openSocket(new URL(webSocketUrl), 'parley.v1.proto', events);
-    this.#socket.send(helloFrame(account.accessToken, options.syncToken));
+    this.#socket.send(encodeHello(account.accessToken, options.syncToken));
     await ready;
-    if (options.marks) this.#reportAt(performance.now() + Math.random() * MARKS_PERIOD_MS);
+    if (options.marks) this.#scheduleReport(performance.now() + Math.random() * MARKS_PERIOD_MS);
   }
 
   /** Sends are pipelined, and each send references its predecessor. */
-  send(to: string, text: Buffer, answer: Answer): void {
-    const lane = this.#lanes.get(to) ?? { last: 0, accepted: 0, pending: 0, isBroken: false };
-    this.#lanes.set(to, lane);
+  send(to: string, text: Buffer, answer: SendCallback): void {
+    const lane = this.#sendStates.get(to) ?? { last: 0, accepted: 0, pending: 0, isBroken: false };
+    this.#sendStates.set(to, lane);
     if (lane.pending === 0) lane.isBroken = false;
     if (lane.isBroken) return answer('error', 'BEHIND_A_REFUSED_ONE');
     const id = this.#nextId++;
     const after = lane.pending === 0 ? lane.accepted : lane.last;
     const clientSeq = ++lane.last;
     lane.pending++;
-    this.#answers.set(id, (outcome, reason) => {
+    this.#pendingSends.set(id, (outcome, reason) => {
       lane.pending--;
       if (outcome === 'commit') lane.accepted = Math.max(lane.accepted, clientSeq);
       else lane.isBroken = true;
@@ -129,19 +129,19 @@ export class LoadClient {
     });
     const clientMessageId = randomUUID();
     this.#socket?.send(
-      sendFrame({ id, to, outboxId: this.outboxId, clientSeq, after, clientMessageId, text }),
+      encodeSend({ id, to, outboxId: this.outboxId, clientSeq, after, clientMessageId, text }),
     );
   }
 
   /** Reads the result in place, while its bytes are still valid. Rejects if the call fails or the connection closes. */
-  call<T>(method: string, request: Buffer, read: ReadResult<T>): Promise<T> {
+  call<T>(method: string, request: Buffer, read: ResultReader<T>): Promise<T> {
     const id = this.#nextId++;
     return new Promise((done, fail) => {
-      this.#results.set(id, {
-        done: (bytes, start, end) => done(read(bytes, start, end)),
-        failed: (why) => fail(new TypeError(`${method}: ${why}`)),
+      this.#pendingCalls.set(id, {
+        onResult: (bytes, start, end) => done(read(bytes, start, end)),
+        onError: (why) => fail(new TypeError(`${method}: ${why}`)),
       });
-      this.#socket?.send(callFrame(id, method, request));
+      this.#socket?.send(encodeCall(id, method, request));
     });
   }
 
@@ -150,48 +150,49 @@ export class LoadClient {
     return this.#socket?.wireBytes() ?? 0;
   }
 
-  raw(frame: Buffer): void {
+  sendRaw(frame: Buffer): void {
     this.#socket?.send(frame);
   }
 
   close(): void {
-    clearTimeout(this.#marksTimer);
-    clearTimeout(this.#renewal);
+    clearTimeout(this.#markersTimer);
+    clearTimeout(this.#renewTimer);
     this.#socket?.close();
   }
 
-  #closed(code: number): void {
-    clearTimeout(this.#marksTimer);
-    clearTimeout(this.#renewal);
-    this.#refused?.(new TypeError(`the server closed a connection with code ${code}`));
-    for (const answer of this.#answers.values()) answer('closed', String(code));
-    this.#answers.clear();
-    for (const { failed } of this.#results.values()) failed(`connection closed with code ${code}`);
-    this.#results.clear();
+  #onClose(code: number): void {
+    clearTimeout(this.#markersTimer);
+    clearTimeout(this.#renewTimer);
+    this.#onRejected?.(new TypeError(`the server closed a connection with code ${code}`));
+    for (const answer of this.#pendingSends.values()) answer('closed', String(code));
+    this.#pendingSends.clear();
+    for (const { onError } of this.#pendingCalls.values())
+      onError(`connection closed with code ${code}`);
+    this.#pendingCalls.clear();
     this.#events.closed(code);
   }
 
   /** Uses absolute times, because interval timers in one process drift into sync, unlike real devices. */
-  #reportAt(dueMs: number): void {
+  #scheduleReport(dueMs: number): void {
     const inMs = Math.max(0, dueMs - performance.now());
-    this.#marksTimer = setTimeout(() => {
-      this.#report();
-      this.#reportAt(dueMs + MARKS_PERIOD_MS);
+    this.#markersTimer = setTimeout(() => {
+      this.#reportMarkers();
+      this.#scheduleReport(dueMs + MARKS_PERIOD_MS);
     }, inMs);
   }
 
-  #report(): void {
-    if (this.#marks.size === 0) return;
-    this.#socket?.send(receiptFrame(this.#epoch, this.#marks));
-    this.#marks.clear();
+  #reportMarkers(): void {
+    if (this.#markers.size === 0) return;
+    this.#socket?.send(encodeReceipt(this.#epoch, this.#markers));
+    this.#markers.clear();
   }
 
-  #message(bytes: Buffer, start: number, end: number): void {
-    const frames = new In(bytes, start, end);
-    while (frames.nextDelimited()) this.#frame(bytes, frames.inside());
+  #onMessage(bytes: Buffer, start: number, end: number): void {
+    const frames = new ProtoReader(bytes, start, end);
+    while (frames.nextDelimited()) this.#handleFrame(bytes, frames.nested());
   }
 
-  #frame(bytes: Buffer, frame: In): void {
+  #handleFrame(bytes: Buffer, frame: ProtoReader): void {
     let id = 0;
     while (frame.next()) {
       switch (frame.field) {
@@ -199,34 +200,34 @@ export class LoadClient {
           id = frame.value;
           break;
         case SERVER.commit:
-          this.#answered(id, 'commit', '');
+          this.#handleResponse(id, 'commit', '');
           break;
         case SERVER.error:
-          this.#answered(id, 'error', reasonOf(frame.inside()));
+          this.#handleResponse(id, 'error', readReason(frame.nested()));
           break;
         case SERVER.result: {
-          const waiting = this.#results.get(id);
-          this.#results.delete(id);
-          waiting?.done(bytes, frame.value, frame.until);
+          const waiting = this.#pendingCalls.get(id);
+          this.#pendingCalls.delete(id);
+          waiting?.onResult(bytes, frame.value, frame.until);
           break;
         }
         case SERVER.ready:
-          this.#greeted(frame.inside());
+          this.#handleReady(frame.nested());
           break;
         case SERVER.rows:
-          this.#rows(bytes, frame.inside());
+          this.#handleRows(bytes, frame.nested());
           break;
         case SERVER.presence:
-          this.#presence(frame.inside());
+          this.#handlePresence(frame.nested());
           break;
         case SERVER.caughtUp:
-          this.#caughtUp?.(syncTokenIn(frame.inside()));
+          this.#onCaughtUp?.(readSyncToken(frame.nested()));
           break;
         case SERVER.ping:
           this.#socket?.send(PONG);
           break;
         case SERVER.auth:
-          this.#renewWithin(expiryOf(frame.inside()));
+          this.#scheduleRenewal(readExpiry(frame.nested()));
           break;
         default:
       }
@@ -237,49 +238,49 @@ export class LoadClient {
    * Renews the token at a random point in the first half of its lifetime, because load clients all sign in within the
    * same second and real users do not.
    */
-  #renewWithin(expiresInMs: number): void {
-    this.#renewal = setTimeout(
-      () => void this.#renew?.().then((token) => this.#socket?.send(authFrame(token))),
+  #scheduleRenewal(expiresInMs: number): void {
+    this.#renewTimer = setTimeout(
+      () => void this.#renew?.().then((token) => this.#socket?.send(encodeAuth(token))),
       (Math.random() * expiresInMs) / 2,
     );
   }
 
-  #answered(id: number, outcome: 'commit' | 'error', reason: string): void {
-    const answer = this.#answers.get(id);
-    this.#answers.delete(id);
+  #handleResponse(id: number, outcome: 'commit' | 'error', reason: string): void {
+    const answer = this.#pendingSends.get(id);
+    this.#pendingSends.delete(id);
     answer?.(outcome, reason);
-    this.#results.get(id)?.failed(reason);
-    this.#results.delete(id);
+    this.#pendingCalls.get(id)?.onError(reason);
+    this.#pendingCalls.delete(id);
   }
 
-  #greeted(ready: In): void {
+  #handleReady(ready: ProtoReader): void {
     while (ready.next()) if (ready.field === 11) this.#epoch = ready.value;
-    this.#ready?.();
+    this.#onReady?.();
   }
 
-  #rows(bytes: Buffer, rows: In): void {
+  #handleRows(bytes: Buffer, rows: ProtoReader): void {
     while (rows.next()) {
-      const item = rows.inside();
+      const item = rows.nested();
       let conversation = '';
       while (item.next()) {
         if (item.field === 1) conversation = item.text();
-        else if (item.field === 4) this.#row(bytes, conversation, item.inside());
+        else if (item.field === 4) this.#handleRow(bytes, conversation, item.nested());
       }
     }
   }
 
-  #presence(update: In): void {
+  #handlePresence(update: ProtoReader): void {
     while (update.next()) {
-      const user = update.inside();
+      const user = update.nested();
       let [userId, status] = ['', ''];
       while (user.next())
         if (user.field === 1) userId = user.text();
         else if (user.field === 2) status = user.text();
-      this.#events.presence?.(userId, status);
+      this.#events.onPresence?.(userId, status);
     }
   }
 
-  #row(bytes: Buffer, conversation: string, row: In): void {
+  #handleRow(bytes: Buffer, conversation: string, row: ProtoReader): void {
     let sequence = 0;
     let text: { bytes: Buffer; start: number; end: number } | undefined;
     while (row.next()) {
@@ -294,22 +295,22 @@ export class LoadClient {
     }
     this.#heads.set(conversation, Math.max(sequence, head ?? 0));
     if (text === undefined) return;
-    this.#marks.set(conversation, sequence);
-    this.#events.row(conversation, sequence, text);
+    this.#markers.set(conversation, sequence);
+    this.#events.onRow(conversation, sequence, text);
   }
 }
 
-function expiryOf(warning: In): number {
+function readExpiry(warning: ProtoReader): number {
   while (warning.next()) if (warning.field === 1) return warning.value;
   return 0;
 }
 
-function syncTokenIn(caughtUp: In): string {
+function readSyncToken(caughtUp: ProtoReader): string {
   while (caughtUp.next()) if (caughtUp.field === 1) return caughtUp.text();
   return '';
 }
 
-function reasonOf(error: In): string {
+function readReason(error: ProtoReader): string {
   while (error.next()) if (error.field === 2) return error.text();
   return '';
 }

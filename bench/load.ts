@@ -4,7 +4,7 @@
  */
 import type { Account } from './accounts.ts';
 
-export type Carrier = 'websocket' | 'poll' | 'connect';
+export type Transport = 'websocket' | 'poll' | 'connect';
 
 export interface SendLoad {
   readonly is: 'send';
@@ -20,7 +20,7 @@ export interface SendLoad {
   readonly bodyBytes: number;
   /** Whether to send delivery receipts. */
   readonly marks: boolean;
-  readonly carrier: Carrier;
+  readonly carrier: Transport;
   /** Every user has these conversations in focus. */
   readonly focus: readonly string[];
   /** The maximum number of sends per sender; 0 = keep sending until the run ends. */
@@ -66,9 +66,9 @@ export type ToGenerator =
 export type FromGenerator =
   | { readonly is: 'ready' }
   | { readonly is: 'failed'; readonly why: string }
-  | ({ readonly is: 'done' } & Counted);
+  | ({ readonly is: 'done' } & LoadResult);
 
-export interface Counted {
+export interface LoadResult {
   readonly sends: number;
   readonly deliveries: number;
   /** Counted over the whole run, including the warm-up and the final drain. */

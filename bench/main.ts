@@ -3,20 +3,20 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { capacity } from './capacity.ts';
+import { runCapacity } from './capacity.ts';
 import { K6_SCRIPTS, runK6 } from './k6-scripts.ts';
-import { medians } from './medians.ts';
+import { computeMedians } from './medians.ts';
 import type { BenchOptions, Report } from './options.ts';
 import { SCENARIOS } from './scenarios.ts';
-import { settled, startCluster } from './cluster-process.ts';
-import { tlsSettings } from './tls.ts';
-import { serverAt, startServer, type ServerUnderLoad } from './server-process.ts';
+import { waitForBalance, startCluster } from './cluster-process.ts';
+import { setUpTls } from './tls.ts';
+import { attachServer, startServer, type ServerUnderLoad } from './server-process.ts';
 
 const SECONDS = 15;
 /** Server tasks that run once a minute show up only in tail latency, and only in runs that last minutes. */
 const RATE_SECONDS = 120;
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
@@ -31,12 +31,12 @@ async function run(name: string, options: RunOptions): Promise<void> {
     program.error('--log-url holds the logs of one server: use a separate location for each run');
   const reports: Report[] = [];
   for (let i = 0; i < options.runs; i++) {
-    const report = await once(name, options);
+    const report = await runOnce(name, options);
     reports.push(report);
     // Print individual runs to stderr. The last line of stdout is reserved for the medians.
     if (options.runs > 1) process.stderr.write(`${JSON.stringify(report)}\n`);
   }
-  const report = medians(reports) as Report;
+  const report = computeMedians(reports) as Report;
   for (const [field, value] of Object.entries(report))
     process.stderr.write(`${field.padEnd(24)} ${JSON.stringify(value)}\n`);
   // The URL may contain a password.
@@ -44,12 +44,12 @@ async function run(name: string, options: RunOptions): Promise<void> {
   const durability =
     logUrl === undefined ? 'synced before commit' : `as ${logUrl.split(':')[0]} is set up`;
   const terms = { durability, tls: options.tls, replicas: options.nodes };
-  say(JSON.stringify({ scenario: name, ...terms, options: shown, ...report }));
+  print(JSON.stringify({ scenario: name, ...terms, options: shown, ...report }));
 }
 
-async function once(name: string, options: RunOptions): Promise<Report> {
+async function runOnce(name: string, options: RunOptions): Promise<Report> {
   // This scenario starts several clusters in sequence.
-  if (name === 'capacity') return capacity(options, options.costs);
+  if (name === 'capacity') return runCapacity(options, options.costs);
   const scenario = SCENARIOS[name];
   if (scenario === undefined) throw new TypeError(`unknown scenario ${name}`);
   // When logs are stored in an engine, their snapshots go to media storage, which all nodes share.
@@ -58,7 +58,7 @@ async function once(name: string, options: RunOptions): Promise<Report> {
   const engine = logUrl === undefined ? {} : { PARLEY_LOG_URL: logUrl, PARLEY_MEDIA_DIR: mediaDir };
   let server: ServerUnderLoad | undefined;
   try {
-    server = await serverFor(name, options, engine);
+    server = await prepareServer(name, options, engine);
     return await scenario(server, options);
   } finally {
     await server?.stop();
@@ -66,12 +66,12 @@ async function once(name: string, options: RunOptions): Promise<Report> {
   }
 }
 
-function serverFor(
+function prepareServer(
   name: string,
   { url, nodes, tls }: BenchOptions,
   engine: Readonly<Record<string, string>>,
 ): Promise<ServerUnderLoad> {
-  if (url !== undefined) return serverAt(url);
+  if (url !== undefined) return attachServer(url);
   // With a single shard, there is only one leader.
   if (name === 'failover') return startCluster({ ...engine, PARLEY_SHARDS: '1' });
   // The mock push service runs on this machine.
@@ -80,21 +80,21 @@ function serverFor(
     console: { PARLEY_RATE_LIMITS: 'off' },
     e2ee: { PARLEY_ENCRYPTION: 'on', PARLEY_RATE_LIMITS: 'off' },
   };
-  const settings = { ...engine, ...own[name as keyof typeof own], ...(tls ? tlsSettings() : {}) };
-  return nodes === 1 ? startServer(settings) : startCluster(settings, nodes).then(settled);
+  const settings = { ...engine, ...own[name as keyof typeof own], ...(tls ? setUpTls() : {}) };
+  return nodes === 1 ? startServer(settings) : startCluster(settings, nodes).then(waitForBalance);
 }
 
-function number(name: string, fallback: number, doc: string): Option {
-  return new Option(`--${name} <n>`, doc).default(fallback).argParser(wholeNumber);
+function createNumberOption(name: string, fallback: number, doc: string): Option {
+  return new Option(`--${name} <n>`, doc).default(fallback).argParser(parseWholeNumber);
 }
 
 /** Rejects non-numeric input, which would otherwise measure nothing and report 0. */
-function wholeNumber(given: string): number {
+function parseWholeNumber(given: string): number {
   if (!/^\d+$/.test(given)) throw new InvalidArgumentError('It must be a whole number.');
   return Number(given);
 }
 
-function oneOrMore(given: string): number {
+function parseNodeCount(given: string): number {
   if (!/^[13-9]$/.test(given)) throw new InvalidArgumentError('It must be 1, or 3 to 9.');
   return Number(given);
 }
@@ -113,38 +113,70 @@ const program = new Command('bench')
   .addOption(
     new Option('--nodes <n>', 'number of nodes to start: 1, or 3 or more for a cluster')
       .default(1)
-      .argParser(oneOrMore),
+      .argParser(parseNodeCount),
   )
-  .addOption(number('seconds', SECONDS, `measurement duration in seconds (rate: ${RATE_SECONDS})`))
-  .addOption(number('warm', 4, 'warm-up duration in seconds'))
-  .addOption(number('pairs', 100, 'pairs of users online'))
-  .addOption(number('window', 8, 'messages in flight per sender'))
-  .addOption(number('conversations', 100, 'total conversations across all pairs'))
-  .addOption(number('rate', 1000, 'sends per second (rate, failover, rejoin, push)'))
-  .addOption(number('kills', 20, 'number of times to kill a leader (failover)'))
+  .addOption(
+    createNumberOption(
+      'seconds',
+      SECONDS,
+      `measurement duration in seconds (rate: ${RATE_SECONDS})`,
+    ),
+  )
+  .addOption(createNumberOption('warm', 4, 'warm-up duration in seconds'))
+  .addOption(createNumberOption('pairs', 100, 'pairs of users online'))
+  .addOption(createNumberOption('window', 8, 'messages in flight per sender'))
+  .addOption(createNumberOption('conversations', 100, 'total conversations across all pairs'))
+  .addOption(createNumberOption('rate', 1000, 'sends per second (rate, failover, rejoin, push)'))
+  .addOption(createNumberOption('kills', 20, 'number of times to kill a leader (failover)'))
   .option('--drain', 'drain the leader instead of killing it (failover)', false)
-  .addOption(number('away', 600, 'seconds of traffic at `rate` that the node misses (rejoin)'))
+  .addOption(
+    createNumberOption('away', 600, 'seconds of traffic at `rate` that the node misses (rejoin)'),
+  )
   .option('--wiped', 'also wipe the node’s disk (rejoin)', false)
-  .addOption(number('members', 500, 'members online (group)'))
-  .addOption(number('megabytes', 1000, 'data to store first (backup, empty), or file size (file)'))
-  .addOption(number('messages', 100_000, 'messages to index or import (search, import)'))
+  .addOption(createNumberOption('members', 500, 'members online (group)'))
+  .addOption(
+    createNumberOption(
+      'megabytes',
+      1000,
+      'data to store first (backup, empty), or file size (file)',
+    ),
+  )
+  .addOption(
+    createNumberOption('messages', 100_000, 'messages to index or import (search, import)'),
+  )
   .option(
     '--corpus <folder>',
     'use real text in `fortune` format instead of generated words (search)',
   )
-  .addOption(number('accounts', 100_000, 'accounts to create (console)'))
-  .addOption(number('connections', 10_000, 'idle connections (idle)'))
-  .addOption(number('devices', 0, 'devices that reconnect at once; 0 = 2,000 (reconnect)'))
+  .addOption(createNumberOption('accounts', 100_000, 'accounts to create (console)'))
+  .addOption(createNumberOption('connections', 10_000, 'idle connections (idle)'))
+  .addOption(
+    createNumberOption('devices', 0, 'devices that reconnect at once; 0 = 2,000 (reconnect)'),
+  )
   .option('--tls', 'use TLS; requires openssl', false)
-  .addOption(number('readers', 16, 'concurrent readers (history)'))
-  .addOption(number('pages', 0, 'pages per second across all readers; 0 = unlimited (history)'))
-  .addOption(number('changed', 10, 'conversations that changed (resume)'))
-  .addOption(number('beside', 0, 'conversations on a second server, measured alternately (spread)'))
-  .addOption(number('turns', 5, 'alternating rounds (spread with --beside, pictures)'))
-  .addOption(number('pictures', 50, 'images sent per minute (pictures)'))
-  .addOption(number('processes', 1, 'load generator processes'))
-  .addOption(number('bytes', 1024, 'message size in bytes'))
-  .addOption(number('runs', 1, 'number of runs, each on a new server; the result reports medians'))
+  .addOption(createNumberOption('readers', 16, 'concurrent readers (history)'))
+  .addOption(
+    createNumberOption('pages', 0, 'pages per second across all readers; 0 = unlimited (history)'),
+  )
+  .addOption(createNumberOption('changed', 10, 'conversations that changed (resume)'))
+  .addOption(
+    createNumberOption(
+      'beside',
+      0,
+      'conversations on a second server, measured alternately (spread)',
+    ),
+  )
+  .addOption(createNumberOption('turns', 5, 'alternating rounds (spread with --beside, pictures)'))
+  .addOption(createNumberOption('pictures', 50, 'images sent per minute (pictures)'))
+  .addOption(createNumberOption('processes', 1, 'load generator processes'))
+  .addOption(createNumberOption('bytes', 1024, 'message size in bytes'))
+  .addOption(
+    createNumberOption(
+      'runs',
+      1,
+      'number of runs, each on a new server; the result reports medians',
+    ),
+  )
   .option(
     '--costs <file>',
     'output of `parley capacity --save-costs`; measured first if omitted (capacity)',

@@ -7,9 +7,9 @@ import http from 'node:http';
 import https from 'node:https';
 import { setTimeout } from 'node:timers/promises';
 import sharp from 'sharp';
-import { call, makeUsers, type Account } from './accounts.ts';
+import { call, createUsers, type Account } from './accounts.ts';
 import { round } from './fleet.ts';
-import { cpuSeconds, processTree, residentBytes } from './machine.ts';
+import { readCpuSeconds, getProcessTree, readResidentBytes } from './machine.ts';
 import type { BenchOptions, Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
@@ -18,7 +18,7 @@ interface PartLink {
   readonly headers?: readonly { readonly name: string; readonly value?: string }[];
 }
 
-interface Opened {
+interface Upload {
   readonly mediaId: string;
   readonly partBytes: number;
   readonly parts: readonly PartLink[];
@@ -29,24 +29,24 @@ const FILE_PARTS = 25;
 const PART_BYTES = 8_388_736;
 
 /** Uploads 25-part files one part at a time, as clients do, then downloads them whole. Each phase runs for `seconds`. */
-export async function media(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const [user] = await makeUsers(server.url, 'media', 1);
+export async function runMedia(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  const [user] = await createUsers(server.url, 'media', 1);
   if (user === undefined) throw new TypeError('sign-up failed');
   const token = user.accessToken;
   // Do the client-side work before timing starts.
   const part = randomBytes(PART_BYTES);
   const sha256 = createHash('sha256').update(part).digest('base64');
   let mediaId = '';
-  const up = await measured(server, options.seconds, async () => {
-    const opened = await open(server, user, { sizeBytes: FILE_PARTS * PART_BYTES, sha256 });
-    for (const link of opened.parts) await put(server, link, part);
+  const up = await measureThroughput(server, options.seconds, async () => {
+    const opened = await startUpload(server, user, { sizeBytes: FILE_PARTS * PART_BYTES, sha256 });
+    for (const link of opened.parts) await uploadPart(server, link, part);
     mediaId = opened.mediaId;
     await call(server.url, 'POST', `/v1/media/${mediaId}:complete`, { token, body: {} });
     return FILE_PARTS * PART_BYTES;
   });
-  const down = await measured(server, options.seconds, async () => {
+  const down = await measureThroughput(server, options.seconds, async () => {
     const shown = await call(server.url, 'GET', `/v1/media/${mediaId}`, { token });
-    return fetched(new URL(String(shown.body['url']), server.url));
+    return downloadFile(new URL(String(shown.body['url']), server.url));
   });
   return {
     upMbPerSecond: up.rate,
@@ -57,29 +57,33 @@ export async function media(server: ServerUnderLoad, options: BenchOptions): Pro
 }
 
 /** Uploads and downloads one file of size `megabytes`. Samples the server's memory after each part and at the end. */
-export async function largeFile(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const [user] = await makeUsers(server.url, 'large', 1);
+export async function runLargeFile(
+  server: ServerUnderLoad,
+  options: BenchOptions,
+): Promise<Report> {
+  const [user] = await createUsers(server.url, 'large', 1);
   if (user === undefined) throw new TypeError('sign-up failed');
   const token = user.accessToken;
   const part = randomBytes(PART_BYTES);
   const sha256 = createHash('sha256').update(part).digest('base64');
   const sizeBytes = Math.ceil((options.megabytes * MB) / PART_BYTES) * PART_BYTES;
-  const processes = server.pid === undefined ? [] : processTree(server.pid);
-  const rssMb = (): number => Math.round(residentBytes(processes) / MB);
+  const processes = server.pid === undefined ? [] : getProcessTree(server.pid);
+  const rssMb = (): number => Math.round(readResidentBytes(processes) / MB);
   const before = rssMb();
-  const { mediaId } = await open(server, user, { sizeBytes, sha256 });
+  const { mediaId } = await startUpload(server, user, { sizeBytes, sha256 });
   const seen: number[] = [];
   for (let number = 1; number * PART_BYTES <= sizeBytes; number++) {
     const body = { parts: [{ number, sha256 }] };
     const opened = await call(server.url, 'POST', `/v1/media/${mediaId}/parts`, { token, body });
-    for (const link of (opened.body as unknown as Opened).parts) await put(server, link, part);
+    for (const link of (opened.body as unknown as Upload).parts)
+      await uploadPart(server, link, part);
     seen.push(rssMb());
   }
   const whole = await call(server.url, 'POST', `/v1/media/${mediaId}:complete`, {
     token,
     body: {},
   });
-  const cameBytes = await fetched(new URL(String(whole.body['url']), server.url));
+  const cameBytes = await downloadFile(new URL(String(whole.body['url']), server.url));
   if (cameBytes !== sizeBytes)
     throw new TypeError(`downloaded only ${cameBytes} of ${sizeBytes} bytes`);
   const half = Math.ceil(seen.length / 2);
@@ -92,12 +96,13 @@ export async function largeFile(server: ServerUnderLoad, options: BenchOptions):
   };
 }
 
-async function measured(
+async function measureThroughput(
   server: ServerUnderLoad,
   seconds: number,
   carry: () => Promise<number>,
 ): Promise<{ readonly rate: number; readonly cores: number }> {
-  const cpu = (): number => (server.pid === undefined ? 0 : cpuSeconds(processTree(server.pid)));
+  const cpu = (): number =>
+    server.pid === undefined ? 0 : readCpuSeconds(getProcessTree(server.pid));
   const [fromMs, fromCpu] = [performance.now(), cpu()];
   const untilMs = fromMs + seconds * 1000;
   let bytes = 0;
@@ -107,11 +112,11 @@ async function measured(
 }
 
 /** Starts an upload with equal-sized parts and returns the URLs for the first parts. */
-async function open(
+async function startUpload(
   server: ServerUnderLoad,
   user: Account,
   file: { readonly sizeBytes: number; readonly sha256: string; readonly mimeType?: string },
-): Promise<Opened> {
+): Promise<Upload> {
   const { sizeBytes, sha256, mimeType = 'application/octet-stream' } = file;
   const count = Math.min(Math.ceil(sizeBytes / PART_BYTES), FILE_PARTS);
   const parts = Array.from({ length: count }, (_, i) => ({ number: i + 1, sha256 }));
@@ -121,18 +126,18 @@ async function open(
   });
   if (made.status !== 201)
     throw new TypeError(`cannot create the upload: ${JSON.stringify(made.body)}`);
-  const { media: begun, ...rest } = made.body as unknown as Opened & {
+  const { media: begun, ...rest } = made.body as unknown as Upload & {
     readonly media: { readonly mediaId: string };
   };
   return { ...rest, mediaId: begun.mediaId };
 }
 
-function put(server: ServerUnderLoad, link: PartLink, bytes: Uint8Array): Promise<number> {
+function uploadPart(server: ServerUnderLoad, link: PartLink, bytes: Uint8Array): Promise<number> {
   const url = new URL(link.url, server.url);
   const named = (link.headers ?? []).map(({ name, value = '' }) => [name, value] as const);
   const headers = { ...Object.fromEntries(named), 'content-length': bytes.length };
   return new Promise((done, fail) => {
-    const request = clientOf(url).request(url, { method: 'PUT', headers }, (answer) => {
+    const request = getHttpModule(url).request(url, { method: 'PUT', headers }, (answer) => {
       answer.resume().on('end', () => {
         if ((answer.statusCode ?? 0) < 300) done(bytes.length);
         else fail(new TypeError(`a part upload failed with HTTP ${answer.statusCode}`));
@@ -142,9 +147,9 @@ function put(server: ServerUnderLoad, link: PartLink, bytes: Uint8Array): Promis
   });
 }
 
-function fetched(url: URL): Promise<number> {
+function downloadFile(url: URL): Promise<number> {
   return new Promise((done, fail) => {
-    const request = clientOf(url).get(url, (answer) => {
+    const request = getHttpModule(url).get(url, (answer) => {
       let bytes = 0;
       answer.on('data', (chunk: Buffer) => void (bytes += chunk.length));
       answer.on('end', () => done(bytes)).on('error', fail);
@@ -153,18 +158,18 @@ function fetched(url: URL): Promise<number> {
   });
 }
 
-function clientOf({ protocol }: URL): typeof http | typeof https {
+function getHttpModule({ protocol }: URL): typeof http | typeof https {
   return protocol === 'https:' ? https : http;
 }
 
 /** Uploads photos at a steady rate until stopped, then returns how many the server processed. */
-export async function sendPictures(
+export async function startImageUploads(
   server: ServerUnderLoad,
   perMinute: number,
 ): Promise<{ readonly end: () => Promise<number> }> {
-  const [user] = await makeUsers(server.url, 'pictures', 1);
+  const [user] = await createUsers(server.url, 'pictures', 1);
   if (user === undefined) throw new TypeError('sign-up failed');
-  const picture = await cameraPicture();
+  const picture = await generatePhoto();
   const sha256 = createHash('sha256').update(picture).digest('base64');
   const file = { sizeBytes: picture.length, sha256, mimeType: 'image/jpeg' };
   const token = user.accessToken;
@@ -172,8 +177,8 @@ export async function sendPictures(
   const ended = new AbortController();
   let ready = 0;
   const send = async (): Promise<void> => {
-    const { mediaId, parts } = await open(server, user, file);
-    for (const part of parts) await put(server, part, picture);
+    const { mediaId, parts } = await startUpload(server, user, file);
+    for (const part of parts) await uploadPart(server, part, picture);
     const path = `/v1/media/${mediaId}:complete`;
     const whole = await call(server.url, 'POST', path, { token, body: {} });
     if (whole.body['state'] === 'ready') ready++;
@@ -198,7 +203,7 @@ export async function sendPictures(
 }
 
 /** Generates a 12-megapixel image with as much detail as a real photo. */
-async function cameraPicture(): Promise<Buffer> {
+async function generatePhoto(): Promise<Buffer> {
   const [width, height] = [4000, 3000];
   const noise = { type: 'gaussian', mean: 128, sigma: 40 } as const;
   const grain = sharp({

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { medians } from './medians.ts';
+import { computeMedians } from './medians.ts';
 
 describe('medians of runs', () => {
   it('are computed per metric, regardless of which run each value comes from', () => {
@@ -9,7 +9,7 @@ describe('medians of runs', () => {
       { rate: 30, ack: { p50: 1, p99: 70 }, all: [3, 4], name: 'a' },
       { rate: 20, ack: { p50: 2, p99: 80 }, all: [5, 6], name: 'a' },
     ];
-    assert.deepEqual(medians(runs), {
+    assert.deepEqual(computeMedians(runs), {
       rate: 20,
       ack: { p50: 2, p99: 80 },
       all: [1, 2],
@@ -17,7 +17,7 @@ describe('medians of runs', () => {
     });
   });
   it('equal the values of a single run, and the lower value of two runs', () => {
-    assert.deepEqual(medians([{ lost: 0 }]), { lost: 0 });
-    assert.deepEqual(medians([{ rate: 9 }, { rate: 7 }]), { rate: 7 });
+    assert.deepEqual(computeMedians([{ lost: 0 }]), { lost: 0 });
+    assert.deepEqual(computeMedians([{ rate: 9 }, { rate: 7 }]), { rate: 7 });
   });
 });

@@ -1,22 +1,26 @@
 /** Combines several runs of a scenario into one report by taking the median of every number. */
 
 /** The result has the same shape as the reports. Non-numeric values come from the first report. Requires at least one report. */
-export function medians(reports: readonly unknown[]): unknown {
+export function computeMedians(reports: readonly unknown[]): unknown {
   const [first] = reports;
-  if (typeof first === 'number') return middle(reports.filter((one) => typeof one === 'number'));
+  if (typeof first === 'number')
+    return computeMedian(reports.filter((one) => typeof one === 'number'));
   if (typeof first !== 'object' || first === null || Array.isArray(first)) return first;
   return Object.fromEntries(
-    Object.keys(first).map((field) => [field, medians(reports.map((one) => valueOf(one, field)))]),
+    Object.keys(first).map((field) => [
+      field,
+      computeMedians(reports.map((one) => getField(one, field))),
+    ]),
   );
 }
 
 /** For an even count, returns the lower of the two middle values. */
-function middle(values: readonly number[]): number {
+function computeMedian(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   return sorted[(sorted.length - 1) >> 1] ?? 0;
 }
 
-function valueOf(report: unknown, field: string): unknown {
+function getField(report: unknown, field: string): unknown {
   return typeof report === 'object' && report !== null
     ? (report as Readonly<Record<string, unknown>>)[field]
     : undefined;

@@ -1,5 +1,5 @@
 /** Types for benchmark options and scenarios. */
-import type { Carrier } from './load.ts';
+import type { Transport } from './load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
 export interface BenchOptions {
@@ -43,7 +43,7 @@ export interface BenchOptions {
   readonly processes: number;
   readonly bytes: number;
   readonly marks: boolean;
-  readonly carrier: Carrier;
+  readonly carrier: Transport;
 }
 
 export type Report = Readonly<Record<string, unknown>>;

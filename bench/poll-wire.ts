@@ -4,7 +4,7 @@
  * server stream. The client is hand-written for the same reason as the WebSocket client in wire.ts.
  */
 import type { Socket } from 'node:net';
-import { In } from './frames.ts';
+import { ProtoReader } from './frames.ts';
 import { dial } from './tls.ts';
 import type { RawSocket, RawSocketEvents } from './wire.ts';
 
@@ -43,37 +43,37 @@ export function openPoll(url: URL, token: string, options: PollOptions): RawSock
 }
 
 class PollingClient implements RawSocket {
-  readonly #up: HttpLine;
-  readonly #down: HttpLine | StreamLine;
+  readonly #up: HttpConnection;
+  readonly #down: HttpConnection | StreamConnection;
   readonly #events: RawSocketEvents;
   readonly #paths: Paths;
   #connection: Buffer = Buffer.alloc(0);
-  #waiting: Buffer[] = [];
+  #queue: Buffer[] = [];
   #isSending = false;
-  #isOver = false;
+  #isClosed = false;
 
-  constructor(url: URL, token: string, { events, carrier }: PollOptions) {
+  constructor(url: URL, token: string, { events, carrier: transport }: PollOptions) {
     this.#events = events;
-    this.#paths = PATHS[carrier];
-    this.#up = new HttpLine(url, token, this.#paths.type);
+    this.#paths = PATHS[transport];
+    this.#up = new HttpConnection(url, token, this.#paths.type);
     this.#down =
-      carrier === 'poll'
-        ? new HttpLine(url, token, this.#paths.type)
-        : new StreamLine(url, token, {
-            frame: (message) => this.#pushed(message),
-            ended: () => this.#ended(),
+      transport === 'poll'
+        ? new HttpConnection(url, token, this.#paths.type)
+        : new StreamConnection(url, token, {
+            onFrame: (message) => this.#handleFrame(message),
+            onEnd: () => this.#onEnd(),
           });
   }
 
   send(payload: Buffer): void {
-    this.#waiting.push(payload);
+    this.#queue.push(payload);
     if (this.#isSending) return;
     this.#isSending = true;
     setImmediate(() => this.#run(this.#sendAll()));
   }
 
   close(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#up.close();
     this.#down.close();
   }
@@ -83,87 +83,87 @@ class PollingClient implements RawSocket {
   }
 
   #run(work: Promise<void>): void {
-    work.catch(() => this.#ended());
+    work.catch(() => this.#onEnd());
   }
 
-  #ended(): void {
-    if (this.#isOver) return;
+  #onEnd(): void {
+    if (this.#isClosed) return;
     this.close();
     this.#events.closed(1006);
   }
 
   async #sendAll(): Promise<void> {
-    if (this.#connection.length === 0) await this.#open(this.#waiting.shift() ?? Buffer.alloc(0));
-    while (this.#waiting.length > 0) {
+    if (this.#connection.length === 0) await this.#open(this.#queue.shift() ?? Buffer.alloc(0));
+    while (this.#queue.length > 0) {
       const parts = [this.#connection];
       for (let bytes = 0; bytes < SUBMIT_BYTES_MAX; ) {
-        const frame = this.#waiting.shift();
+        const frame = this.#queue.shift();
         if (frame === undefined) break;
         bytes += frame.length;
         // SubmitRequest.frames: each frame already includes its length prefix.
         parts.push(Buffer.from([0x12]), frame);
       }
-      this.#take(await this.#up.post(this.#paths.submit, Buffer.concat(parts)));
+      this.#deliverFrames(await this.#up.post(this.#paths.submit, Buffer.concat(parts)));
     }
     this.#isSending = false;
   }
 
   async #open(hello: Buffer): Promise<void> {
-    const frame = new In(hello, 0, hello.length);
+    const frame = new ProtoReader(hello, 0, hello.length);
     frame.nextDelimited();
     const request = hello.subarray(frame.value, frame.until);
-    if (this.#down instanceof StreamLine) {
+    if (this.#down instanceof StreamConnection) {
       await this.#down.open(request);
       return;
     }
     const ready = await this.#up.post('/v1/session:open', request);
-    this.#opened(ready);
-    this.#pushed(ready);
+    this.#handleReady(ready);
+    this.#handleFrame(ready);
     this.#run(this.#poll(this.#down));
   }
 
-  #opened(ready: Buffer): void {
-    const opened = new In(ready, 0, ready.length);
+  #handleReady(ready: Buffer): void {
+    const opened = new ProtoReader(ready, 0, ready.length);
     while (opened.next()) {
       if (opened.field !== 2) continue;
-      const inside = opened.inside();
+      const inside = opened.nested();
       // Copy Ready.connection_id with its tag and length, because requests encode the field the same way.
       if (inside.next()) this.#connection = ready.subarray(inside.value - 2, inside.until);
     }
   }
 
-  #pushed(frame: Buffer): void {
-    if (this.#connection.length === 0) this.#opened(frame);
-    const message = Buffer.concat([Buffer.from(varint(frame.length)), frame]);
-    this.#events.message(message, 0, message.length);
+  #handleFrame(frame: Buffer): void {
+    if (this.#connection.length === 0) this.#handleReady(frame);
+    const message = Buffer.concat([Buffer.from(encodeVarint(frame.length)), frame]);
+    this.#events.onMessage(message, 0, message.length);
   }
 
-  async #poll(down: HttpLine): Promise<void> {
-    for (let after = 0; !this.#isOver; ) {
+  async #poll(down: HttpConnection): Promise<void> {
+    for (let after = 0; !this.#isClosed; ) {
       const request = Buffer.concat([
         this.#connection,
-        Buffer.from([0x10, ...varint(after), 0x18, ...varint(25_000)]),
+        Buffer.from([0x10, ...encodeVarint(after), 0x18, ...encodeVarint(25_000)]),
       ]);
-      after = this.#take(await down.post('/v1/session:poll', request)) || after;
+      after = this.#deliverFrames(await down.post('/v1/session:poll', request)) || after;
     }
   }
 
   /** Delivers the frames in a response and returns the number of the last frame. */
-  #take(answer: Buffer): number {
+  #deliverFrames(answer: Buffer): number {
     let last = 0;
-    const fields = new In(answer, 0, answer.length);
+    const fields = new ProtoReader(answer, 0, answer.length);
     while (fields.next()) {
       if (fields.field === 2) last = fields.value;
       else {
-        const start = fields.value - varint(fields.until - fields.value).length;
-        this.#events.message(answer, start, fields.until);
+        const start = fields.value - encodeVarint(fields.until - fields.value).length;
+        this.#events.onMessage(answer, start, fields.until);
       }
     }
     return last;
   }
 }
 
-function varint(value: number): number[] {
+function encodeVarint(value: number): number[] {
   const bytes: number[] = [];
   let rest = value;
   for (; rest >= 128; rest = Math.floor(rest / 128)) bytes.push((rest % 128) + 128);
@@ -172,31 +172,31 @@ function varint(value: number): number[] {
 }
 
 interface StreamEvents {
-  readonly frame: (frame: Buffer) => void;
-  readonly ended: () => void;
+  readonly onFrame: (frame: Buffer) => void;
+  readonly onEnd: () => void;
 }
 
 /** A streaming response that carries the frames of a Connect stream in chunks. */
-class StreamLine {
+class StreamConnection {
   readonly #socket: Socket;
   readonly wireBytes: () => number;
   readonly #head: string;
-  readonly #heard: StreamEvents;
+  readonly #listener: StreamEvents;
   #raw: Buffer = Buffer.alloc(0);
   #body: Buffer = Buffer.alloc(0);
-  #isBegun = false;
-  #opened: { done: () => void; fail: (error: Error) => void } | undefined;
+  #hasHeaders = false;
+  #handleReady: { done: () => void; fail: (error: Error) => void } | undefined;
 
-  constructor(url: URL, token: string, heard: StreamEvents) {
-    this.#heard = heard;
+  constructor(url: URL, token: string, listener: StreamEvents) {
+    this.#listener = listener;
     const type = 'application/connect+proto';
     this.#head = `Host: ${url.host}\r\nAuthorization: Bearer ${token}\r\nContent-Type: ${type}\r\n`;
     ({ socket: this.#socket, wireBytes: this.wireBytes } = dial(url, () => undefined));
     this.#socket.on('data', (bytes: Buffer) => this.#read(bytes));
     this.#socket.on('error', () => undefined);
     this.#socket.on('close', () => {
-      this.#opened?.fail(new TypeError('closed'));
-      heard.ended();
+      this.#handleReady?.fail(new TypeError('closed'));
+      listener.onEnd();
     });
   }
 
@@ -208,7 +208,7 @@ class StreamLine {
     envelope.writeUInt32BE(request.length, 1);
     this.#socket.write(Buffer.concat([Buffer.from(head, 'latin1'), envelope, request]));
     return new Promise((done, fail) => {
-      this.#opened = { done, fail };
+      this.#handleReady = { done, fail };
     });
   }
 
@@ -218,7 +218,7 @@ class StreamLine {
 
   #read(bytes: Buffer): void {
     this.#raw = Buffer.concat([this.#raw, bytes]);
-    if (!this.#isBegun && !this.#begin()) return;
+    if (!this.#hasHeaders && !this.#readHeaders()) return;
     for (;;) {
       const end = this.#raw.indexOf('\r\n');
       if (end < 0) break;
@@ -235,13 +235,13 @@ class StreamLine {
       const isLast = this.#body[0] !== 0;
       this.#body = this.#body.subarray(until);
       if (isLast) return this.close();
-      this.#heard.frame(frame);
-      this.#opened?.done();
-      this.#opened = undefined;
+      this.#listener.onFrame(frame);
+      this.#handleReady?.done();
+      this.#handleReady = undefined;
     }
   }
 
-  #begin(): boolean {
+  #readHeaders(): boolean {
     const end = this.#raw.indexOf(HEAD_END);
     if (end < 0) return false;
     if (!this.#raw.toString('latin1', 0, end).startsWith('HTTP/1.1 200')) {
@@ -249,32 +249,32 @@ class StreamLine {
       return false;
     }
     this.#raw = this.#raw.subarray(end + HEAD_END.length);
-    this.#isBegun = true;
+    this.#hasHeaders = true;
     return true;
   }
 }
 
 /** A keep-alive HTTP connection that handles one request at a time. */
-export class HttpLine {
+export class HttpConnection {
   readonly #socket: Socket;
   readonly wireBytes: () => number;
   readonly #head: string;
   #rest: Buffer = Buffer.alloc(0);
-  #answer: { done: (body: Buffer) => void; fail: (error: Error) => void } | undefined;
+  #pending: { done: (body: Buffer) => void; fail: (error: Error) => void } | undefined;
 
   constructor(url: URL, token: string, type: string) {
     this.#head = `Host: ${url.host}\r\nAuthorization: Bearer ${token}\r\nContent-Type: ${type}\r\n`;
     ({ socket: this.#socket, wireBytes: this.wireBytes } = dial(url, () => undefined));
     this.#socket.on('data', (bytes: Buffer) => this.#read(bytes));
     this.#socket.on('error', () => undefined);
-    this.#socket.on('close', () => this.#answer?.fail(new TypeError('closed')));
+    this.#socket.on('close', () => this.#pending?.fail(new TypeError('closed')));
   }
 
   post(path: string, body: Buffer): Promise<Buffer> {
     const head = `POST ${path} HTTP/1.1\r\n${this.#head}Content-Length: ${body.length}${HEAD_END}`;
     this.#socket.write(Buffer.concat([Buffer.from(head, 'latin1'), body]));
     return new Promise((done, fail) => {
-      this.#answer = { done, fail };
+      this.#pending = { done, fail };
     });
   }
 
@@ -292,8 +292,8 @@ export class HttpLine {
     const start = end + HEAD_END.length;
     if (all.length < start + length) return;
     this.#rest = all.subarray(start + length);
-    const answer = this.#answer;
-    this.#answer = undefined;
+    const answer = this.#pending;
+    this.#pending = undefined;
     if (head.startsWith('HTTP/1.1 200')) answer?.done(all.subarray(start, start + length));
     else answer?.fail(new TypeError(all.toString('utf8', 0, start + length)));
   }

@@ -3,12 +3,12 @@
  * and the time until all watchers have seen a change.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { makeGroup, makeUsers, type Account } from './accounts.ts';
+import { createGroup, createUsers, type Account } from './accounts.ts';
 import { round } from './fleet.ts';
-import { focusFrame, setPresenceRequest } from './frames.ts';
+import { encodeFocus, encodeSetPresence } from './frames.ts';
 import { Histogram } from './histogram.ts';
 import { LoadClient } from './load-client.ts';
-import { cpuSeconds, processTree } from './machine.ts';
+import { readCpuSeconds, getProcessTree } from './machine.ts';
 import type { BenchOptions, Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
@@ -25,29 +25,29 @@ interface Change {
   left: number;
 }
 
-export async function presence(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+export async function runPresence(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const groups = Math.max(1, Math.round(options.connections / GROUP));
-  const people = await makeUsers(server.url, 'there', groups * GROUP);
+  const people = await createUsers(server.url, 'there', groups * GROUP);
   const delays = new Histogram();
   const changes = new Map<string, Change>();
   const clients = people.map(
     () =>
       new LoadClient({
-        row: () => undefined,
+        onRow: () => undefined,
         closed: () => undefined,
-        presence: (userId, status) => {
+        onPresence: (userId, status) => {
           const change = changes.get(userId);
           if (change?.status !== status || --change.left > 0) return;
           delays.add((performance.now() - change.atMs) * 1000);
         },
       }),
   );
-  await lookAtEachOther(server, people, clients);
+  await watchEachOther(server, people, clients);
   await sleep(options.warm * 1000);
-  const quietCores = await coresOver(server, options.seconds);
+  const quietCores = await measureCores(server, options.seconds);
   const everyMs = 60_000 / (people.length * CHANGES_A_MINUTE);
   const beganMs = performance.now();
-  const changing = coresOver(server, options.seconds);
+  const changing = measureCores(server, options.seconds);
   let changed = 0;
   for (; changed * everyMs < options.seconds * 1000; changed++) {
     await sleep(Math.max(0, beganMs + changed * everyMs - performance.now()));
@@ -55,7 +55,7 @@ export async function presence(server: ServerUnderLoad, options: BenchOptions): 
     const at = (changed * GROUP + Math.floor(changed / groups)) % people.length;
     const status = changes.get(people[at]?.userId ?? '')?.status === 'busy' ? 'online' : 'busy';
     changes.set(people[at]?.userId ?? '', { status, atMs: performance.now(), left: GROUP - 1 });
-    await clients[at]?.call('Presence.Set', setPresenceRequest(status), () => undefined);
+    await clients[at]?.call('Presence.Set', encodeSetPresence(status), () => undefined);
   }
   const cores = await changing;
   await sleep(LATE_MS);
@@ -73,22 +73,22 @@ export async function presence(server: ServerUnderLoad, options: BenchOptions): 
   };
 }
 
-async function lookAtEachOther(
+async function watchEachOther(
   server: ServerUnderLoad,
   people: readonly Account[],
   clients: readonly LoadClient[],
 ): Promise<void> {
   const groups: string[] = [];
   for (let at = 0; at < people.length; at += GROUP)
-    groups.push(await makeGroup(server.url, people.slice(at, at + GROUP)));
+    groups.push(await createGroup(server.url, people.slice(at, at + GROUP)));
   let next = 0;
   const connect = async (): Promise<void> => {
     for (let i = next++; i < people.length; i = next++) {
       const first = i - (i % GROUP);
       const others = people.slice(first, first + GROUP).filter((one) => one !== people[i]);
       await clients[i]?.connect(server, people[i] as Account, { marks: false, turn: i });
-      clients[i]?.raw(
-        focusFrame(
+      clients[i]?.sendRaw(
+        encodeFocus(
           // The server reports presence only for members of a focused conversation.
           groups.slice(first / GROUP, first / GROUP + 1),
           others.map(({ userId }) => userId),
@@ -99,9 +99,9 @@ async function lookAtEachOther(
   await Promise.all(Array.from({ length: CONNECTS_AT_ONCE }, connect));
 }
 
-async function coresOver(server: ServerUnderLoad, seconds: number): Promise<number> {
-  const pids = server.pid === undefined ? [] : processTree(server.pid);
-  const before = cpuSeconds(pids);
+async function measureCores(server: ServerUnderLoad, seconds: number): Promise<number> {
+  const pids = server.pid === undefined ? [] : getProcessTree(server.pid);
+  const before = readCpuSeconds(pids);
   await sleep(seconds * 1000);
-  return (cpuSeconds(pids) - before) / seconds;
+  return (readCpuSeconds(pids) - before) / seconds;
 }

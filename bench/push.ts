@@ -6,14 +6,14 @@ import { createECDH, randomBytes } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { call, makeUsers, type Account } from './accounts.ts';
+import { call, createUsers, type Account } from './accounts.ts';
 import { Histogram } from './histogram.ts';
 import type { BenchOptions, Report } from './options.ts';
-import { direct } from './send-load.ts';
+import { toDirectTarget } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
 /** An offline device and the commit time of the message it has not yet been notified about. */
-interface Away {
+interface OfflineDevice {
   readonly account: Account;
   committedMs: number;
   isWaiting: boolean;
@@ -23,11 +23,11 @@ const SENDERS = 16;
 /** Notifications that arrive later than this count as lost. */
 const LATE_MS = 10_000;
 
-export async function push(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+export async function runPush(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const { rate, warm, seconds } = options;
-  const senders = await makeUsers(server.url, 'sender', SENDERS);
-  const away = (await makeUsers(server.url, 'away', rate)).map(
-    (account): Away => ({ account, committedMs: 0, isWaiting: false }),
+  const senders = await createUsers(server.url, 'sender', SENDERS);
+  const devices = (await createUsers(server.url, 'away', rate)).map(
+    (account): OfflineDevice => ({ account, committedMs: 0, isWaiting: false }),
   );
   const delays = new Histogram();
   const fromMs = (): number => beganMs + warm * 1000;
@@ -35,7 +35,7 @@ export async function push(server: ServerUnderLoad, options: BenchOptions): Prom
   const service = createServer((request, response) => {
     request.resume();
     response.writeHead(201).end();
-    const device = away[Number(request.url?.slice(1))];
+    const device = devices[Number(request.url?.slice(1))];
     if (device === undefined) return;
     if (device.committedMs >= fromMs())
       delays.add(Math.max(0, performance.now() - device.committedMs) * 1000);
@@ -45,7 +45,7 @@ export async function push(server: ServerUnderLoad, options: BenchOptions): Prom
   const { port } = await new Promise<AddressInfo>((done) =>
     service.once('listening', () => done(service.address() as AddressInfo)),
   );
-  await register(server.url, away, `http://127.0.0.1:${port}`);
+  await registerDevices(server.url, devices, `http://127.0.0.1:${port}`);
   beganMs = performance.now();
   const untilMs = fromMs() + seconds * 1000;
   let sent = 0;
@@ -54,19 +54,19 @@ export async function push(server: ServerUnderLoad, options: BenchOptions): Prom
   for (let i = 0; performance.now() < untilMs; i++) {
     const dueMs = beganMs + (i * 1000) / rate;
     if (dueMs > performance.now()) await sleep(dueMs - performance.now());
-    const device = away[i % away.length];
+    const device = devices[i % devices.length];
     if (device === undefined || device.isWaiting) {
       skipped++;
       continue;
     }
     device.isWaiting = true;
     sent++;
-    void write(server.url, senders[i % SENDERS], device).then((isTaken) => {
+    void sendMessage(server.url, senders[i % SENDERS], device).then((isTaken) => {
       if (!isTaken) refused++;
     });
   }
   const endMs = performance.now() + LATE_MS;
-  while (away.some(({ isWaiting }) => isWaiting) && performance.now() < endMs) await sleep(50);
+  while (devices.some(({ isWaiting }) => isWaiting) && performance.now() < endMs) await sleep(50);
   service.closeAllConnections();
   service.close();
   const { p50, p99, p999 } = delays.summary();
@@ -75,15 +75,19 @@ export async function push(server: ServerUnderLoad, options: BenchOptions): Prom
     commitToPushMsP50: p50,
     commitToPushMsP99: p99,
     commitToPushMsP999: p999,
-    notTold: away.filter(({ isWaiting }) => isWaiting).length,
+    notTold: devices.filter(({ isWaiting }) => isWaiting).length,
     skipped,
     refused,
   };
 }
 
 /** Returns false if the server is overloaded. */
-async function write(url: string, sender: Account | undefined, device: Away): Promise<boolean> {
-  const to = encodeURIComponent(direct(device.account));
+async function sendMessage(
+  url: string,
+  sender: Account | undefined,
+  device: OfflineDevice,
+): Promise<boolean> {
+  const to = encodeURIComponent(toDirectTarget(device.account));
   const body = {
     clientMessageId: crypto.randomUUID(),
     body: { message: { text: { body: 'are you there?' } } },
@@ -99,12 +103,16 @@ async function write(url: string, sender: Account | undefined, device: Away): Pr
 }
 
 /** All devices share one key pair, because the notifications are never decrypted. */
-async function register(url: string, away: readonly Away[], service: string): Promise<void> {
+async function registerDevices(
+  url: string,
+  devices: readonly OfflineDevice[],
+  service: string,
+): Promise<void> {
   const keys = {
     p256dh: createECDH('prime256v1').generateKeys().toString('base64url'),
     auth: randomBytes(16).toString('base64url'),
   };
-  for (const [i, { account }] of away.entries()) {
+  for (const [i, { account }] of devices.entries()) {
     const token = account.accessToken;
     const { body } = await call(url, 'GET', '/v1/devices', { token });
     const [device] = body['devices'] as { deviceId: string }[];

@@ -3,17 +3,17 @@
  * once it is live. Then a single device that missed nothing reconnects, and its traffic is measured.
  */
 import { setTimeout } from 'node:timers/promises';
-import { makeUsers, type Account } from './accounts.ts';
+import { createUsers, type Account } from './accounts.ts';
 import { round, runLoads } from './fleet.ts';
 import { LoadClient } from './load-client.ts';
 import type { SendLoad } from './load.ts';
 import type { BenchOptions, Report } from './options.ts';
-import { listAll, overSocket } from './resume.ts';
-import { direct, flushed, sendLoad } from './send-load.ts';
+import { listAll, createSocketLister } from './resume.ts';
+import { toDirectTarget, waitForFlush, buildSendLoad } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
-import { dial, type Dialled } from './tls.ts';
+import { dial, type DialResult } from './tls.ts';
 
-interface Returned {
+interface ReconnectResult {
   readonly liveMs: number;
   /** The time from the first attempt to the commit. */
   readonly sendMs: number;
@@ -27,48 +27,54 @@ const RETRY_MS = 100;
 const TRIES_MAX = 300;
 const TICKETS_MS = 300;
 
-const nothing = { row: () => undefined, closed: () => undefined };
+const noopEvents = { onRow: () => undefined, closed: () => undefined };
 
-export async function reconnect(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+export async function runReconnect(
+  server: ServerUnderLoad,
+  options: BenchOptions,
+): Promise<Report> {
   const devices = options.devices === 0 ? DEVICES : options.devices;
-  const users = await makeUsers(server.url, 'back', devices);
+  const users = await createUsers(server.url, 'back', devices);
   const each = Math.min(CONVERSATIONS, devices - 1);
-  await talk(server, users, options, Math.ceil(each / 2));
-  await flushed();
-  const tokens = await syncTokens(server, users);
+  await seedConversations(server, users, options, Math.ceil(each / 2));
+  await waitForFlush();
+  const tokens = await fetchSyncTokens(server, users);
   const began = performance.now();
   const back = await Promise.all(
-    users.map((user, i) => comeBack(server, user, tokens[i] ?? '', users[(i + 1) % devices])),
+    users.map((user, i) =>
+      reconnectDevice(server, user, tokens[i] ?? '', users[(i + 1) % devices]),
+    ),
   );
   const allMs = performance.now() - began;
-  const sorted = (of: (one: Returned) => number): number[] => back.map(of).sort((a, b) => a - b);
+  const sorted = (of: (one: ReconnectResult) => number): number[] =>
+    back.map(of).sort((a, b) => a - b);
   const live = sorted(({ liveMs }) => liveMs);
   return {
     devices,
     conversationsEach: each,
     liveMs: { p50: round(live[devices >> 1] ?? 0), max: round(live.at(-1) ?? 0) },
     longestSendMs: round(sorted(({ sendMs }) => sendMs).at(-1) ?? 0),
-    refusedSends: back.reduce((sum, { refusals }) => sum + refusals, 0),
+    refusedSends: back.reduce((sum, { refusals: rejections }) => sum + rejections, 0),
     allMs: round(allMs),
-    quiet: await quietReturn(server, users[0] as Account),
+    quiet: await measureIdleReconnect(server, users[0] as Account),
   };
 }
 
 /** Each user messages the next `each` users, so every user ends up in 2 × `each` conversations. */
-async function talk(
+async function seedConversations(
   server: ServerUnderLoad,
   users: readonly Account[],
   options: BenchOptions,
   each: number,
 ): Promise<void> {
   const load: SendLoad = {
-    ...sendLoad(options, server),
+    ...buildSendLoad(options, server),
     carrier: 'websocket',
     users,
     senders: users.map((_, user) => ({
       user,
       targets: Array.from({ length: each }, (_unused, k) =>
-        direct(users[(user + 1 + k) % users.length]),
+        toDirectTarget(users[(user + 1 + k) % users.length]),
       ),
     })),
     window: 1,
@@ -80,69 +86,69 @@ async function talk(
 }
 
 /** Returns the sync tokens that the users' devices would have stored. */
-async function syncTokens(
+async function fetchSyncTokens(
   server: ServerUnderLoad,
   users: readonly Account[],
 ): Promise<readonly string[]> {
   const tokens: string[] = [];
   for (let from = 0; from < users.length; from += CONNECTS_AT_ONCE) {
     const some = users.slice(from, from + CONNECTS_AT_ONCE);
-    tokens.push(...(await Promise.all(some.map((user) => syncTokenOf(server, user)))));
+    tokens.push(...(await Promise.all(some.map((user) => fetchSyncToken(server, user)))));
   }
   return tokens;
 }
 
-async function syncTokenOf(server: ServerUnderLoad, user: Account): Promise<string> {
-  const client = new LoadClient(nothing);
+async function fetchSyncToken(server: ServerUnderLoad, user: Account): Promise<string> {
+  const client = new LoadClient(noopEvents);
   await client.connect(server, user, { marks: false });
-  const { syncToken } = await listAll(overSocket(client));
+  const { syncToken } = await listAll(createSocketLister(client));
   client.close();
   return syncToken;
 }
 
-async function comeBack(
+async function reconnectDevice(
   server: ServerUnderLoad,
   user: Account,
   syncToken: string,
   peer: Account | undefined,
-): Promise<Returned> {
+): Promise<ReconnectResult> {
   const began = performance.now();
-  const client = new LoadClient(nothing);
+  const client = new LoadClient(noopEvents);
   await client.connect(server, user, { marks: false, syncToken });
   await client.caughtUp;
   const liveAt = performance.now();
-  let refusals = 0;
+  let rejections = 0;
   const text = Buffer.from('I am back');
-  while ((await outcomeOf(client, direct(peer), text)) !== 'commit') {
-    if (++refusals > TRIES_MAX) throw new TypeError('a send was rejected on every retry');
+  while ((await sendAndWait(client, toDirectTarget(peer), text)) !== 'commit') {
+    if (++rejections > TRIES_MAX) throw new TypeError('a send was rejected on every retry');
     await setTimeout(RETRY_MS);
   }
   const sendMs = performance.now() - liveAt;
   client.close();
-  return { liveMs: liveAt - began, sendMs, refusals };
+  return { liveMs: liveAt - began, sendMs, refusals: rejections };
 }
 
-function outcomeOf(client: LoadClient, to: string, text: Buffer): Promise<string> {
+function sendAndWait(client: LoadClient, to: string, text: Buffer): Promise<string> {
   return new Promise((done) => client.send(to, text, done));
 }
 
 /** Counts bytes in both directions. */
-async function quietReturn(server: ServerUnderLoad, user: Account): Promise<Report> {
-  const syncToken = await syncTokenOf(server, user);
-  const client = new LoadClient(nothing);
+async function measureIdleReconnect(server: ServerUnderLoad, user: Account): Promise<Report> {
+  const syncToken = await fetchSyncToken(server, user);
+  const client = new LoadClient(noopEvents);
   const began = performance.now();
   await client.connect(server, user, { marks: false, syncToken });
   await client.caughtUp;
   const liveMs = round(performance.now() - began);
   const bytes = client.wireBytes;
   client.close();
-  const handshake = await handshakeBytes(new URL(server.webSocketUrls[0] ?? server.url));
+  const handshake = await measureHandshake(new URL(server.webSocketUrls[0] ?? server.url));
   return { liveMs, bytes: bytes - handshake, bytesWithTlsHandshake: bytes };
 }
 
 /** Measures the TLS traffic before the first request: the handshake and the session tickets that follow it. */
-async function handshakeBytes(url: URL): Promise<number> {
-  const { socket, wireBytes } = await new Promise<Dialled>((done) => {
+async function measureHandshake(url: URL): Promise<number> {
+  const { socket, wireBytes } = await new Promise<DialResult>((done) => {
     const dialled = dial(url, () => done(dialled));
   });
   await setTimeout(TICKETS_MS);

@@ -4,52 +4,56 @@
  * the server accepts them, because the catch-up work depends on their number.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { makeUsers, type Account } from './accounts.ts';
-import { metricOf, round, runLoads, type Figures, type Timing } from './fleet.ts';
+import { createUsers, type Account } from './accounts.ts';
+import { fetchMetric, round, runLoads, type Measurements, type Timing } from './fleet.ts';
 import type { SendLoad } from './load.ts';
 import { now } from './load.ts';
 import type { BenchOptions, Report } from './options.ts';
-import { direct, sendLoad } from './send-load.ts';
+import { toDirectTarget, buildSendLoad } from './send-load.ts';
 import type { ClusterNode, ServerUnderLoad } from './server-process.ts';
 
-const AWAY_SECONDS_MAX = 600;
+const OUTAGE_SECONDS_MAX = 600;
 const FILL_WINDOW = 32;
 const LEVEL_SECONDS_MAX = 600;
-const LOOK_MS = 250;
+const POLL_MS = 250;
 /** A node counts as caught up when it lags by less than this many seconds. */
 const LEVEL_PART_OF_RATE = 0.1;
 
-interface Writing {
+interface WriteContext {
   readonly server: ServerUnderLoad;
   readonly users: readonly Account[];
   readonly options: BenchOptions;
 }
 
-export async function rejoin(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+export async function runRejoin(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const { cluster } = server;
   if (cluster === undefined)
     throw new TypeError('rejoin requires --nodes 3 and does not support --url');
-  const users = await makeUsers(server.url, 'rejoin', options.pairs * 2);
+  const users = await createUsers(server.url, 'rejoin', options.pairs * 2);
   const [late, ...others] = cluster.nodes.toReversed() as [ClusterNode, ...ClusterNode[]];
-  const writing = { server: without(server, others), users, options };
-  const before = await write(writing, {}, options.seconds, options.warm);
+  const writing = { server: restrictToNodes(server, others), users, options };
+  const before = await runWriteLoad(writing, {}, options.seconds, options.warm);
   // Suspend the node, because the cluster command would restart it if it exited.
   process.kill(late.pid, 'SIGSTOP');
   const missed = Math.round((options.away * options.rate) / options.pairs);
-  const away = await write(writing, { window: FILL_WINDOW, sendsMax: missed }, AWAY_SECONDS_MAX);
-  process.stderr.write(`missed: ${missed * options.pairs} messages in ${away.seconds} s\n`);
+  const outage = await runWriteLoad(
+    writing,
+    { window: FILL_WINDOW, sendsMax: missed },
+    OUTAGE_SECONDS_MAX,
+  );
+  process.stderr.write(`missed: ${missed * options.pairs} messages in ${outage.seconds} s\n`);
   await cluster.kill(late);
-  if (options.wiped) cluster.loseDisk(late);
+  if (options.wiped) cluster.wipeDisk(late);
   const beganMs = now();
   let levelMs = 0;
-  const level = untilLevel(others, late, options.rate * LEVEL_PART_OF_RATE).then((atMs) => {
+  const level = waitForCatchUp(others, late, options.rate * LEVEL_PART_OF_RATE).then((atMs) => {
     levelMs = atMs;
   });
-  await cluster.servesAgain(late);
-  const meanwhile = await write(writing, {}, options.seconds);
+  await cluster.waitForRestart(late);
+  const meanwhile = await runWriteLoad(writing, {}, options.seconds);
   const steady = { window: 0, ratePerSecond: options.rate };
-  let atRate = await write(writing, steady, options.seconds);
-  while (levelMs === 0) atRate = await write(writing, steady, options.seconds);
+  let atRate = await runWriteLoad(writing, steady, options.seconds);
+  while (levelMs === 0) atRate = await runWriteLoad(writing, steady, options.seconds);
   await level;
   return {
     missed: missed * options.pairs,
@@ -59,12 +63,12 @@ export async function rejoin(server: ServerUnderLoad, options: BenchOptions): Pr
     sendsPerSecond: { before: before.sendsPerSecond, meanwhile: meanwhile.sendsPerSecond },
     costShare: round(1 - meanwhile.sendsPerSecond / before.sendsPerSecond),
     ackMs: { before: before.ackMs, meanwhile: meanwhile.ackMs, atRate: atRate.ackMs },
-    refusals: { ...away.refusals, ...meanwhile.refusals, ...atRate.refusals },
+    refusals: { ...outage.refusals, ...meanwhile.refusals, ...atRate.refusals },
   };
 }
 
 /** Returns a view of the server that contains only the other nodes, for clients that write during the outage. */
-function without(server: ServerUnderLoad, others: readonly ClusterNode[]): ServerUnderLoad {
+function restrictToNodes(server: ServerUnderLoad, others: readonly ClusterNode[]): ServerUnderLoad {
   return {
     ...server,
     webSocketUrls: others.map(({ webSocketUrl }) => webSocketUrl),
@@ -72,30 +76,30 @@ function without(server: ServerUnderLoad, others: readonly ClusterNode[]): Serve
   };
 }
 
-function write(
-  { server, users, options }: Writing,
+function runWriteLoad(
+  { server, users, options }: WriteContext,
   more: Partial<SendLoad>,
   seconds: Timing['seconds'],
   warmSeconds = 0,
-): Promise<Figures> {
+): Promise<Measurements> {
   const senders = Array.from({ length: options.pairs }, (_, pair) => ({
     user: pair * 2,
-    targets: [direct(users[pair * 2 + 1])],
+    targets: [toDirectTarget(users[pair * 2 + 1])],
   }));
-  const load = { ...sendLoad(options, server), users, senders, ...more };
+  const load = { ...buildSendLoad(options, server), users, senders, ...more };
   return runLoads(server, [load], { warmSeconds, seconds });
 }
 
 /** Returns the time at which the leaders report that the node has nearly caught up. */
-async function untilLevel(
+async function waitForCatchUp(
   others: readonly ClusterNode[],
   { id }: ClusterNode,
   entries: number,
 ): Promise<number> {
   const deadline = now() + LEVEL_SECONDS_MAX * 1000;
-  for (let lacks = Infinity; now() < deadline; await sleep(LOOK_MS)) {
+  for (let lacks = Infinity; now() < deadline; await sleep(POLL_MS)) {
     const name = `parley_store_follower_lag_entries{node="${id}"}`;
-    const each = await Promise.all(others.map(({ url }) => metricOf(url, name)));
+    const each = await Promise.all(others.map(({ url }) => fetchMetric(url, name)));
     lacks = each.reduce((sum, one) => sum + one, 0);
     if (lacks <= entries) return now();
   }

@@ -3,16 +3,16 @@
  * have changed. Runs over the device's binary connection and again over REST.
  */
 import { performance } from 'node:perf_hooks';
-import { call, makeUsers, type Account } from './accounts.ts';
+import { call, createUsers, type Account } from './accounts.ts';
 import { round, runLoads } from './fleet.ts';
-import { In, listConversationsRequest } from './frames.ts';
+import { ProtoReader, encodeListConversations } from './frames.ts';
 import { LoadClient } from './load-client.ts';
 import type { SendLoad } from './load.ts';
 import type { BenchOptions, Report } from './options.ts';
-import { direct, sendLoad } from './send-load.ts';
+import { toDirectTarget, buildSendLoad } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
-interface PageQuestion {
+interface PageRequest {
   readonly pageSize: number;
   readonly pageToken: string;
   readonly since: string;
@@ -24,7 +24,7 @@ interface Page {
   readonly syncToken: string;
 }
 
-type ListPage = (question: PageQuestion) => Promise<Page>;
+type ListPage = (question: PageRequest) => Promise<Page>;
 
 interface Listing {
   readonly ms: number;
@@ -39,24 +39,28 @@ const PAGES_MAX = 1000;
 /** The number of runs. All runs are printed, and the median is reported as the result. */
 const LISTINGS = 9;
 
-export async function resume(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const users = await makeUsers(server.url, 'resume', options.conversations + 1);
+export async function runResume(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  const users = await createUsers(server.url, 'resume', options.conversations + 1);
   const me = users[0] as Account;
   const others = users.slice(1);
-  await writeEach(server, others, me, options);
-  const client = new LoadClient({ row: () => undefined, closed: () => undefined });
+  await sendFromEach(server, others, me, options);
+  const client = new LoadClient({ onRow: () => undefined, closed: () => undefined });
   await client.connect(server, me, { marks: false });
-  const onSocket = overSocket(client);
-  const first = await timed(onSocket, { pageSize: FIRST_SCREEN, pageToken: '', since: '' });
+  const onSocket = createSocketLister(client);
+  const first = await timePage(onSocket, { pageSize: FIRST_SCREEN, pageToken: '', since: '' });
   // The first listing in a process includes compilation time.
   const cold = await listAll(onSocket);
-  const whole = await listings(onSocket, options.warm);
-  const rest = await listings(overRest(server, me), options.warm);
+  const whole = await measureListings(onSocket, options.warm);
+  const rest = await measureListings(createRestLister(server, me), options.warm);
   const isSame = rest.last.conversations === whole.last.conversations;
   if (!isSame) throw new TypeError('REST and the connection list different conversations');
-  await writeEach(server, others.slice(0, options.changed), me, options);
+  await sendFromEach(server, others.slice(0, options.changed), me, options);
   const { syncToken } = whole.last;
-  const delta = await timed(onSocket, { pageSize: FIRST_SCREEN, pageToken: '', since: syncToken });
+  const delta = await timePage(onSocket, {
+    pageSize: FIRST_SCREEN,
+    pageToken: '',
+    since: syncToken,
+  });
   client.close();
   return {
     conversations: whole.last.conversations,
@@ -72,14 +76,17 @@ export async function resume(server: ServerUnderLoad, options: BenchOptions): Pr
   };
 }
 
-async function timed(list: ListPage, question: PageQuestion): Promise<{ ms: number; page: Page }> {
+async function timePage(
+  list: ListPage,
+  question: PageRequest,
+): Promise<{ ms: number; page: Page }> {
   const began = performance.now();
   const page = await list(question);
   return { ms: round(performance.now() - began), page };
 }
 
 /** Measures listings after a warm-up of several seconds. */
-async function listings(
+async function measureListings(
   list: ListPage,
   warmSeconds: number,
 ): Promise<{ last: Listing; medianMs: number; allMs: readonly number[] }> {
@@ -106,17 +113,17 @@ export async function listAll(list: ListPage): Promise<Listing> {
   return { ms, conversations, pages, syncToken: page.syncToken };
 }
 
-export function overSocket(client: LoadClient): ListPage {
+export function createSocketLister(client: LoadClient): ListPage {
   return (question) =>
-    client.call('Sync.ListConversations', listConversationsRequest(question), pageIn);
+    client.call('Sync.ListConversations', encodeListConversations(question), decodePage);
 }
 
 /** `result{response}` holds a ListConversationsResponse. */
-function pageIn(bytes: Buffer, start: number, end: number): Page {
+function decodePage(bytes: Buffer, start: number, end: number): Page {
   const page = { conversations: 0, nextPageToken: '', syncToken: '' };
-  const result = new In(bytes, start, end);
+  const result = new ProtoReader(bytes, start, end);
   while (result.next()) {
-    const response = result.inside();
+    const response = result.nested();
     while (response.next()) {
       if (response.field === 1) page.conversations++;
       else if (response.field === 4) page.nextPageToken = response.text();
@@ -126,7 +133,7 @@ function pageIn(bytes: Buffer, start: number, end: number): Page {
   return page;
 }
 
-function overRest(server: ServerUnderLoad, account: Account): ListPage {
+function createRestLister(server: ServerUnderLoad, account: Account): ListPage {
   return async ({ pageSize, pageToken, since }) => {
     const query = new URLSearchParams({ pageSize: String(pageSize), pageToken, since });
     const path = `/v1/conversations?${query.toString()}`;
@@ -135,26 +142,26 @@ function overRest(server: ServerUnderLoad, account: Account): ListPage {
     const conversations = body['conversations'];
     return {
       conversations: Array.isArray(conversations) ? conversations.length : 0,
-      nextPageToken: textOf(body['nextPageToken']),
-      syncToken: textOf(body['syncToken']),
+      nextPageToken: toText(body['nextPageToken']),
+      syncToken: toText(body['syncToken']),
     };
   };
 }
 
-function textOf(value: unknown): string {
+function toText(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 
-async function writeEach(
+async function sendFromEach(
   server: ServerUnderLoad,
   senders: readonly Account[],
   to: Account,
   options: BenchOptions,
 ): Promise<void> {
   const load: SendLoad = {
-    ...sendLoad(options, server),
+    ...buildSendLoad(options, server),
     users: senders,
-    senders: senders.map((_, user) => ({ user, targets: [direct(to)] })),
+    senders: senders.map((_, user) => ({ user, targets: [toDirectTarget(to)] })),
     window: 1,
     marks: false,
     sendsMax: 1,

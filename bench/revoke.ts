@@ -1,5 +1,5 @@
-/** `revoke`: measures how long a connection stays open after its session is signed out. */
-import { call, makeUsers } from './accounts.ts';
+/** `runRevoke`: measures how long a connection stays open after its session is signed out. */
+import { call, createUsers } from './accounts.ts';
 import { round } from './fleet.ts';
 import { LoadClient } from './load-client.ts';
 import type { Report } from './options.ts';
@@ -8,12 +8,12 @@ import type { ServerUnderLoad } from './server-process.ts';
 const SESSIONS = 20;
 const SESSION_REVOKED = 4502;
 
-export async function revoke(server: ServerUnderLoad): Promise<Report> {
+export async function runRevoke(server: ServerUnderLoad): Promise<Report> {
   const times: number[] = [];
-  for (const [turn, account] of (await makeUsers(server.url, 'revoked', SESSIONS)).entries()) {
+  for (const [turn, account] of (await createUsers(server.url, 'revoked', SESSIONS)).entries()) {
     let closed = (_code: number): void => undefined;
     const closeCode = new Promise<number>((done) => (closed = done));
-    const client = new LoadClient({ row: () => undefined, closed });
+    const client = new LoadClient({ onRow: () => undefined, closed });
     await client.connect(server, account, { marks: false, turn });
     const beganMs = performance.now();
     const token = account.accessToken;

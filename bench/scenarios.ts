@@ -1,40 +1,42 @@
 /** The benchmark scenarios, described in README.md in this directory. Each scenario returns its measurements. */
-import { makeDevices, makeGroup, makeUsers, type Account } from './accounts.ts';
-import { backups } from './backups.ts';
-import { carriers } from './carriers.ts';
-import { consolePages } from './console.ts';
-import { e2ee } from './e2ee.ts';
-import { emptyNode } from './empty-node.ts';
-import { events } from './events.ts';
-import { failover } from './failover.ts';
-import { metric, round, runLoads, type Figures } from './fleet.ts';
-import { imports } from './imports.ts';
+import { createDevices, createGroup, createUsers, type Account } from './accounts.ts';
+import { measureBackup } from './backups.ts';
+import { runTransports } from './carriers.ts';
+import { runConsole } from './console.ts';
+import { runE2ee } from './e2ee.ts';
+import { measureEmptyNode } from './empty-node.ts';
+import { measureEvents } from './events.ts';
+import { runFailover } from './failover.ts';
+import { sumMetric, round, runLoads, type Measurements } from './fleet.ts';
+import { runImport } from './imports.ts';
 import type { SendLoad } from './load.ts';
-import { processTree, residentBytes } from './machine.ts';
-import { largeFile, media, sendPictures } from './media.ts';
-import { medians } from './medians.ts';
+import { getProcessTree, readResidentBytes } from './machine.ts';
+import { runLargeFile, runMedia, startImageUploads } from './media.ts';
+import { computeMedians } from './medians.ts';
 import type { BenchOptions, Report, Scenario } from './options.ts';
-import { presence } from './presence.ts';
-import { push } from './push.ts';
-import { quiet } from './quiet.ts';
-import { reconnect } from './reconnect.ts';
-import { rejoin } from './rejoin.ts';
-import { resume } from './resume.ts';
-import { revoke } from './revoke.ts';
-import { direct, flushed, sendLoad } from './send-load.ts';
+import { runPresence } from './presence.ts';
+import { runPush } from './push.ts';
+import { runQuiet } from './quiet.ts';
+import { runReconnect } from './reconnect.ts';
+import { runRejoin } from './rejoin.ts';
+import { runResume } from './resume.ts';
+import { runRevoke } from './revoke.ts';
+import { toDirectTarget, waitForFlush, buildSendLoad } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
-import { search } from './search.ts';
-import { spread } from './spread.ts';
+import { runSearch } from './search.ts';
+import { runSpread } from './spread.ts';
 
 /** Even-numbered users message odd-numbered users, each rotating through `conversations / pairs` recipients. */
-function pairLoads(
+function buildPairLoads(
   server: ServerUnderLoad,
   users: readonly Account[],
   options: BenchOptions,
 ): SendLoad[] {
   const each = Math.max(1, Math.round(options.conversations / options.pairs));
   const targetsOf = (sender: number): string[] =>
-    Array.from({ length: each }, (_, k) => direct(users[(sender + 2 * k + 1) % users.length]));
+    Array.from({ length: each }, (_, k) =>
+      toDirectTarget(users[(sender + 2 * k + 1) % users.length]),
+    );
   // If users send across pairs, they all connect from one process. Otherwise the pairs are split among the processes.
   const processes = each > 1 ? 1 : Math.min(options.processes, options.pairs);
   return Array.from({ length: processes }, (_, p) => {
@@ -46,60 +48,65 @@ function pairLoads(
       users[pair * 2 + 1] as Account,
     ]);
     const senders = mine.map((pair, i) => ({ user: i * 2, targets: targetsOf(pair * 2) }));
-    return { ...sendLoad(options, server), users: online, senders, readsBack: options.nodes > 1 };
+    return {
+      ...buildSendLoad(options, server),
+      users: online,
+      senders,
+      readsBack: options.nodes > 1,
+    };
   });
 }
 
-async function pairs(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const users = await makeUsers(server.url, 'pair', options.pairs * 2);
-  const figures = await runLoads(server, pairLoads(server, users, options), {
+async function runPairs(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  const users = await createUsers(server.url, 'pair', options.pairs * 2);
+  const figures = await runLoads(server, buildPairLoads(server, users, options), {
     warmSeconds: options.warm,
     seconds: options.seconds,
   });
-  return { ...figures, ...(await bytesPerMessage(server, figures, options)) };
+  return { ...figures, ...(await measureMessageBytes(server, figures, options)) };
 }
 
 /**
  * Measures bytes per message after waiting for all data to be flushed. The WAL has a size limit, so it is reported but
  * not included in the result.
  */
-async function bytesPerMessage(
+async function measureMessageBytes(
   server: ServerUnderLoad,
-  figures: Figures,
+  figures: Measurements,
   options: BenchOptions,
 ): Promise<Report> {
-  await flushed();
+  await waitForFlush();
   const { state, wal } = server.bytesOnDisk();
   const messages = figures.sendsPerSecond * (options.seconds + options.warm);
   return { bytesOnDiskPerMessage: Math.round(state / Math.max(messages, 1)), walBytes: wal };
 }
 
 /** Generates a total of `rate` sends per second without waiting for responses. */
-function rateLoads(
+function buildRateLoads(
   server: ServerUnderLoad,
   users: readonly Account[],
   options: BenchOptions,
 ): SendLoad[] {
-  return pairLoads(server, users, options).map((load, _, all) => ({
+  return buildPairLoads(server, users, options).map((load, _, all) => ({
     ...load,
     window: 0,
     ratePerSecond: options.rate / all.length,
   }));
 }
 
-async function rate(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const before = await writtenBytes(server);
-  const users = await makeUsers(server.url, 'rate', options.pairs * 2);
-  const figures = await runLoads(server, rateLoads(server, users, options), {
+async function runRate(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  const before = await fetchWrittenBytes(server);
+  const users = await createUsers(server.url, 'rate', options.pairs * 2);
+  const figures = await runLoads(server, buildRateLoads(server, users, options), {
     warmSeconds: options.warm,
     seconds: options.seconds,
   });
-  await flushed();
+  await waitForFlush();
   const nodes = server.cluster?.nodes.length ?? 1;
   return {
     offeredPerSecond: options.rate,
     ...figures,
-    writtenMbPerNode: round(((await writtenBytes(server)) - before) / nodes / 1e6),
+    writtenMbPerNode: round(((await fetchWrittenBytes(server)) - before) / nodes / 1e6),
   };
 }
 
@@ -108,15 +115,23 @@ const OVERLOAD_TIMES = 10;
 const OVERLOAD_PAUSE_SECONDS = 2;
 
 /** Sends ten times the load that the server can handle, and measures the effect on other users before and after. */
-async function overload(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+async function runOverload(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const { warm, seconds } = options;
-  const flooding = await makeUsers(server.url, 'flood', options.pairs * 2);
-  const others = rateLoads(server, await makeUsers(server.url, 'calm', options.pairs * 2), options);
+  const flooding = await createUsers(server.url, 'flood', options.pairs * 2);
+  const others = buildRateLoads(
+    server,
+    await createUsers(server.url, 'calm', options.pairs * 2),
+    options,
+  );
   const timing = { warmSeconds: warm, seconds };
-  const { sendsPerSecond } = await runLoads(server, pairLoads(server, flooding, options), timing);
+  const { sendsPerSecond } = await runLoads(
+    server,
+    buildPairLoads(server, flooding, options),
+    timing,
+  );
   const before = await runLoads(server, others, timing);
   const offered = OVERLOAD_TIMES * sendsPerSecond;
-  const floods = rateLoads(server, flooding, { ...options, rate: offered });
+  const floods = buildRateLoads(server, flooding, { ...options, rate: offered });
   const [during, after] = await Promise.all([
     runLoads(server, floods, { warmSeconds: 0, seconds }),
     runLoads(server, others, { warmSeconds: seconds + OVERLOAD_PAUSE_SECONDS, seconds }),
@@ -125,46 +140,52 @@ async function overload(server: ServerUnderLoad, options: BenchOptions): Promise
 }
 
 /** Returns the log and state bytes written by all nodes. */
-async function writtenBytes(server: ServerUnderLoad): Promise<number> {
-  const log = await metric(server, 'parley_store_frame_bytes_total');
-  return log + (await metric(server, 'parley_store_flush_bytes_total'));
+async function fetchWrittenBytes(server: ServerUnderLoad): Promise<number> {
+  const log = await sumMetric(server, 'parley_store_frame_bytes_total');
+  return log + (await sumMetric(server, 'parley_store_flush_bytes_total'));
 }
 
 /**
  * Runs `rate` with and without concurrent image uploads. The runs alternate because machine performance varies within
  * minutes.
  */
-async function pictures(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+async function runImages(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const turns: Record<'alone' | 'beside', Report>[] = [];
   let processed = 0;
   for (let i = 0; i < options.turns; i++) {
-    const alone = await rate(server, options);
-    const sending = await sendPictures(server, options.pictures);
-    const beside = await rate(server, options);
+    const alone = await runRate(server, options);
+    const sending = await startImageUploads(server, options.pictures);
+    const beside = await runRate(server, options);
     processed += await sending.end();
     turns.push({ alone, beside });
   }
-  const { alone, beside } = medians(turns) as Record<'alone' | 'beside', Figures>;
+  const { alone, beside } = computeMedians(turns) as Record<'alone' | 'beside', Measurements>;
   const share = round(beside.ackMs.p99 / Math.max(alone.ackMs.p99, 0.001));
   return { ackP99Share: share, picturesProcessed: processed, alone, beside };
 }
 
 /** Measures user-perceived latency with one sender and one message in flight. */
-async function single(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+async function runSingle(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   return {
-    ...(await pairs(server, { ...options, pairs: 1, window: 1, conversations: 1, processes: 1 })),
+    ...(await runPairs(server, {
+      ...options,
+      pairs: 1,
+      window: 1,
+      conversations: 1,
+      processes: 1,
+    })),
   };
 }
 
-async function group(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const users = await makeUsers(server.url, 'group', options.members);
-  const conversation = await makeGroup(server.url, users);
+async function runGroup(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  const users = await createUsers(server.url, 'group', options.members);
+  const conversation = await createGroup(server.url, users);
   const share = Math.ceil(users.length / options.processes);
   const senders = Math.min(4, users.length);
   const loads = Array.from({ length: options.processes }, (_, p): SendLoad => {
     const online = users.slice(p * share, (p + 1) * share);
     return {
-      ...sendLoad(options, server),
+      ...buildSendLoad(options, server),
       users: online,
       // All senders run in the first process, because only that process can count the messages its members have not yet
       // received.
@@ -184,18 +205,19 @@ async function group(server: ServerUnderLoad, options: BenchOptions): Promise<Re
   return { members: options.members, ...figures };
 }
 
-async function idle(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+async function runIdle(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const devicesEach = 50;
   const accounts = (
     await Promise.all(
       Array.from({ length: Math.ceil(options.connections / devicesEach) }, (_, u) =>
-        makeDevices(server.url, `idle${u}`, devicesEach),
+        createDevices(server.url, `idle${u}`, devicesEach),
       ),
     )
   )
     .flat()
     .slice(0, options.connections);
-  const rss = (): number => (server.pid === undefined ? 0 : residentBytes(processTree(server.pid)));
+  const rss = (): number =>
+    server.pid === undefined ? 0 : readResidentBytes(getProcessTree(server.pid));
   const before = rss();
   const share = Math.ceil(accounts.length / 2);
   const loads = [0, 1].map((p) => ({
@@ -216,9 +238,9 @@ async function idle(server: ServerUnderLoad, options: BenchOptions): Promise<Rep
   };
 }
 
-async function history(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const users = await makeUsers(server.url, 'history', options.pairs * 2);
-  const fill = pairLoads(server, users, {
+async function runHistory(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  const users = await createUsers(server.url, 'history', options.pairs * 2);
+  const fill = buildPairLoads(server, users, {
     ...options,
     conversations: options.pairs,
     window: 16,
@@ -229,7 +251,9 @@ async function history(server: ServerUnderLoad, options: BenchOptions): Promise<
     { length: options.readers },
     (_, r) => users[(r * 2) % users.length] as Account,
   );
-  const conversations = readers.map((_, r) => [direct(users[((r * 2) % users.length) + 1])]);
+  const conversations = readers.map((_, r) => [
+    toDirectTarget(users[((r * 2) % users.length) + 1]),
+  ]);
   const load = {
     is: 'history' as const,
     url: server.url,
@@ -253,33 +277,33 @@ async function history(server: ServerUnderLoad, options: BenchOptions): Promise<
   };
 }
 
-async function backup(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const users = await makeUsers(server.url, 'pair', options.pairs * 2);
-  return backups(server, options, (timing, bytes) =>
-    runLoads(server, pairLoads(server, users, { ...options, bytes }), timing),
+async function runBackup(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  const users = await createUsers(server.url, 'pair', options.pairs * 2);
+  return measureBackup(server, options, (timing, bytes) =>
+    runLoads(server, buildPairLoads(server, users, { ...options, bytes }), timing),
   );
 }
 
-async function empty(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const users = await makeUsers(server.url, 'pair', options.pairs * 2);
-  const loads = pairLoads(server, users, options);
-  const write = (seconds: number): Promise<Figures> =>
+async function runEmpty(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  const users = await createUsers(server.url, 'pair', options.pairs * 2);
+  const loads = buildPairLoads(server, users, options);
+  const write = (seconds: number): Promise<Measurements> =>
     runLoads(server, loads, { warmSeconds: 0, seconds });
-  return emptyNode(server, options, { users, write });
+  return measureEmptyNode(server, options, { users, write });
 }
 
 /** A service consumes the messages that pairs of users send. */
-async function topics(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const users = await makeUsers(server.url, 'topic', options.pairs * 2);
-  const loads = pairLoads(server, users, { ...options, marks: false });
-  return events(server, () =>
+async function runEvents(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  const users = await createUsers(server.url, 'topic', options.pairs * 2);
+  const loads = buildPairLoads(server, users, { ...options, marks: false });
+  return measureEvents(server, () =>
     runLoads(server, loads, { warmSeconds: options.warm, seconds: options.seconds }),
   );
 }
 
 /** Measures the time from process start to the ready line: with a new directory, after a clean stop, and after a kill. */
-async function start(server: ServerUnderLoad): Promise<Report> {
-  const syncs = await metric(server, 'parley_store_frames_total');
+async function runStart(server: ServerUnderLoad): Promise<Report> {
+  const syncs = await sumMetric(server, 'parley_store_frames_total');
   return {
     newMs: server.readyMs,
     againMs: await server.restart('SIGTERM'),
@@ -289,32 +313,32 @@ async function start(server: ServerUnderLoad): Promise<Report> {
 }
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
-  pairs,
-  backup,
-  empty,
-  carriers,
-  rate,
-  overload,
-  single,
-  spread,
-  group,
-  idle,
-  history,
-  resume,
-  reconnect,
-  start,
-  revoke,
-  quiet,
-  console: consolePages,
-  failover,
-  rejoin,
-  push,
-  presence,
-  events: topics,
-  media,
-  file: largeFile,
-  pictures,
-  search,
-  import: imports,
-  e2ee,
+  pairs: runPairs,
+  backup: runBackup,
+  empty: runEmpty,
+  carriers: runTransports,
+  rate: runRate,
+  overload: runOverload,
+  single: runSingle,
+  spread: runSpread,
+  group: runGroup,
+  idle: runIdle,
+  history: runHistory,
+  resume: runResume,
+  reconnect: runReconnect,
+  start: runStart,
+  revoke: runRevoke,
+  quiet: runQuiet,
+  console: runConsole,
+  failover: runFailover,
+  rejoin: runRejoin,
+  push: runPush,
+  presence: runPresence,
+  events: runEvents,
+  media: runMedia,
+  file: runLargeFile,
+  pictures: runImages,
+  search: runSearch,
+  import: runImport,
+  e2ee: runE2ee,
 };

@@ -23,25 +23,25 @@ const PAGE = 200;
 const TRIES_MAX = 20;
 
 type Client = Parameters<E2eePort['connect']>[0];
-type Kept = { readonly key: readonly (string | number)[]; readonly value: unknown };
+type StoredEntry = { readonly key: readonly (string | number)[]; readonly value: unknown };
 
-export class SealingDevice {
+export class E2eeDevice {
   readonly account: Account;
   readonly e2ee: EndToEnd = endToEnd({ packagesMax: PACKAGES });
   readonly #url: string;
   readonly #port: ReturnType<E2eePort['connect']>;
-  readonly #known = new Map<string, ConversationResource>();
-  readonly #kept = new Map<string, Kept>();
+  readonly #conversations = new Map<string, ConversationResource>();
+  readonly #stored = new Map<string, StoredEntry>();
 
   constructor(url: string, account: Account) {
     this.account = account;
     this.#url = url;
-    this.#port = this.e2ee.connect(this.#client());
+    this.#port = this.e2ee.connect(this.#createClient());
   }
 
   /** Waits until the device has keys or is waiting for approval. */
   async start(): Promise<void> {
-    this.#port.online();
+    this.#port.onOnline();
     while (!['ready', 'locked'].includes(this.e2ee.state.get().phase)) await sleep(5);
   }
 
@@ -49,27 +49,27 @@ export class SealingDevice {
     return this.#port.stop();
   }
 
-  async ask<T>(method: string, request: unknown): Promise<T> {
+  async request<T>(method: string, request: unknown): Promise<T> {
     const [service, name] = method.split('.');
     const path = `/parley.client.v1.${service}Service/${name}`;
     const token = this.account.accessToken;
     const { status, body } = await call(this.#url, 'POST', path, { token, body: request });
-    if (status !== 200) throw refusalIn(body);
+    if (status !== 200) throw toClientError(body);
     return body as T;
   }
 
   /** Fetches the current state of a conversation from the server. */
-  async look(id: string): Promise<void> {
-    this.#known.set(id, await this.ask('Conversations.Get', { conversationId: id }));
+  async refresh(id: string): Promise<void> {
+    this.#conversations.set(id, await this.request('Conversations.Get', { conversationId: id }));
   }
 
-  async write(id: string, text: string): Promise<void> {
+  async send(id: string, text: string): Promise<void> {
     const clientMessageId = crypto.randomUUID();
     for (let tries = 1; ; tries++) {
       const isAgain = tries > 1;
-      const body = await this.seal(id, { text, key: clientMessageId, isAgain });
+      const body = await this.encrypt(id, { text, key: clientMessageId, isAgain });
       try {
-        await this.ask('Messages.Send', { to: id, clientMessageId, body });
+        await this.request('Messages.Send', { to: id, clientMessageId, body });
         return;
       } catch (error) {
         const isStale = error instanceof ClientError && error.reason === 'STALE_MLS_EPOCH';
@@ -78,24 +78,24 @@ export class SealingDevice {
     }
   }
 
-  async seal(
+  async encrypt(
     id: string,
     message: { readonly text: string; readonly key: string; readonly isAgain?: boolean },
   ): Promise<Body> {
     const { text, key, isAgain = false } = message;
     const content = { message: { text: { body: text } } };
-    const refusal = isAgain ? { refusal: 'STALE_MLS_EPOCH' as const } : {};
-    return this.#port.seal(id, content, { key, ...refusal });
+    const rejection = isAgain ? { refusal: 'STALE_MLS_EPOCH' as const } : {};
+    return this.#port.seal(id, content, { key, ...rejection });
   }
 
   /** Fetches a page of messages as stored on the server. */
-  async page(id: string, after: number): Promise<readonly Message[]> {
+  async fetchPage(id: string, after: number): Promise<readonly Message[]> {
     const request = { conversationId: id, after, limit: PAGE };
-    return (await this.ask<{ messages?: Message[] }>('Messages.List', request)).messages ?? [];
+    return (await this.request<{ messages?: Message[] }>('Messages.List', request)).messages ?? [];
   }
 
   /** Counts the messages that can and cannot be decrypted. Other rows are ignored. */
-  async open(
+  async decrypt(
     id: string,
     messages: readonly Message[],
   ): Promise<{ readonly opened: number; readonly closed: number }> {
@@ -103,12 +103,12 @@ export class SealingDevice {
       content?.sealed === undefined ? [] : [{ ...row, sealed: content.sealed }],
     );
     const bodies = await this.#port.open(id, rows);
-    const said = bodies.filter((_, i) => rows[i]?.sealed.kind !== 'commit');
-    const opened = said.filter((body) => body?.message !== undefined).length;
-    return { opened, closed: said.length - opened };
+    const messageBodies = bodies.filter((_, i) => rows[i]?.sealed.kind !== 'commit');
+    const opened = messageBodies.filter((body) => body?.message !== undefined).length;
+    return { opened, closed: messageBodies.length - opened };
   }
 
-  #client(): Client {
+  #createClient(): Client {
     const { userId, deviceId } = this.account;
     return {
       url: this.#url,
@@ -116,31 +116,36 @@ export class SealingDevice {
       me: () => userId,
       deviceId: () => deviceId,
       isReady: () => true,
-      isOffered: () => true,
+      isSupported: () => true,
       isOptional: () => false,
-      call: (method, request) => this.ask(method, request),
-      conversation: (id) => this.#known.get(id),
+      call: (method, request) => this.request(method, request),
+      conversation: (id) => this.#conversations.get(id),
       refresh: async (id) => {
-        await this.look(id);
-        return this.#known.get(id);
+        await this.refresh(id);
+        return this.#conversations.get(id);
       },
-      peerOf: () => undefined,
+      getPeer: () => undefined,
       row: async (id, sequence) =>
-        (await this.page(id, sequence - 1)).find((row) => row.sequence === sequence),
-      keysCame: () => undefined,
-      encryptionChanged: () => undefined,
+        (await this.fetchPage(id, sequence - 1)).find((row) => row.sequence === sequence),
+      onKeysReady: () => undefined,
+      onEncryptionChange: () => undefined,
       read: async (prefix) =>
-        [...this.#kept.values()].filter(({ key }) => prefix.every((part, i) => key[i] === part)),
+        [...this.#stored.values()].filter(({ key }) => prefix.every((part, i) => key[i] === part)),
       write: async (puts) => {
         for (const { key, value } of puts)
-          if (value === undefined) this.#kept.delete(key.join('/'));
-          else this.#kept.set(key.join('/'), { key, value });
+          if (value === undefined) this.#stored.delete(key.join('/'));
+          else this.#stored.set(key.join('/'), { key, value });
       },
     };
   }
 }
 
-function refusalIn({ reason, message, retryAfterMs = 0, metadata = {} }: WireError): ClientError {
+function toClientError({
+  reason,
+  message,
+  retryAfterMs = 0,
+  metadata = {},
+}: WireError): ClientError {
   const known = Object.hasOwn(REASONS, reason ?? '')
     ? (reason as keyof typeof REASONS)
     : 'INVARIANT';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 
 export interface SearchText {
-  message(): string;
-  query(): string;
+  nextMessage(): string;
+  nextQuery(): string;
 }
 
 const WORDS = 20_000;
@@ -14,7 +14,7 @@ const WORDS = 20_000;
  * Reads all UTF-8 files under a directory in `fortune` format, where a line containing `%` ends each entry. Skips
  * entries longer than `bytesMax`.
  */
-export function corpusText(folder: string, bytesMax: number): SearchText {
+export function loadCorpus(folder: string, bytesMax: number): SearchText {
   const entries = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && !entry.name.endsWith('.dat'))
     .flatMap(({ parentPath, name }) =>
@@ -28,12 +28,12 @@ export function corpusText(folder: string, bytesMax: number): SearchText {
     .filter((entry) => /\p{L}/u.test(entry) && !entry.includes('\ufffd'))
     .filter((entry) => Buffer.byteLength(entry) <= bytesMax);
   if (entries.length === 0) throw new TypeError(`${folder} has no UTF-8 text files with entries`);
-  const message = (): string => pick(entries);
-  return { message, query: () => queryFrom(message()) };
+  const nextMessage = (): string => pick(entries);
+  return { nextMessage, nextQuery: () => pickQuery(nextMessage()) };
 }
 
 /** Picks one of these with equal probability: any word, the longest word, a suffix of that word, two words, or a phrase. */
-function queryFrom(text: string): string {
+function pickQuery(text: string): string {
   const words = text.match(/\p{sc=Han}{1,2}|\p{L}[\p{L}\p{M}]*/gu) ?? [];
   const longest = words.reduce((most, each) => (each.length > most.length ? each : most));
   const at = Math.floor(Math.random() * words.length);
@@ -51,13 +51,13 @@ function pick(choices: readonly string[]): string {
 }
 
 /** Generates messages that are exactly `bytes` bytes long. */
-export function generatedText(bytes: number): SearchText {
-  const message = (): string => {
-    let text = word();
-    while (text.length < bytes) text += ` ${word()}`;
+export function createTextGenerator(bytes: number): SearchText {
+  const nextMessage = (): string => {
+    let text = generateWord();
+    while (text.length < bytes) text += ` ${generateWord()}`;
     return text.slice(0, bytes);
   };
-  return { message, query: word };
+  return { nextMessage, nextQuery: generateWord };
 }
 
 const SYLLABLES = [
@@ -77,7 +77,7 @@ const SYLLABLES = [
 ];
 
 /** The nth word occurs about 1/n as often as the first. */
-function word(): string {
+function generateWord(): string {
   let text = '';
   let number = Math.floor(WORDS ** Math.random());
   for (; number > 0; number = Math.floor(number / SYLLABLES.length))

@@ -3,13 +3,13 @@
  * common and most are rare. Each user then searches for words in the messages they can read.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { call, makeUsers, type Account } from './accounts.ts';
-import { metric, round } from './fleet.ts';
+import { call, createUsers, type Account } from './accounts.ts';
+import { sumMetric, round } from './fleet.ts';
 import { Histogram } from './histogram.ts';
 import { LoadClient } from './load-client.ts';
 import type { BenchOptions, Report } from './options.ts';
-import { corpusText, generatedText, type SearchText } from './search-text.ts';
-import { direct } from './send-load.ts';
+import { loadCorpus, createTextGenerator, type SearchText } from './search-text.ts';
+import { toDirectTarget } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
 const PEOPLE = 200;
@@ -20,23 +20,26 @@ const SEARCHES = 500;
 const AT_ONCE = 4;
 const RETRY_MS = 20;
 const LAG = 'parley_search_lag_seconds';
-const LOOK_MS = 500;
+const POLL_MS = 500;
 const INDEXED_MS_MAX = 3_600_000;
 
-export async function search(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const people = await makeUsers(server.url, 'word', PEOPLE);
+export async function runSearch(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  const people = await createUsers(server.url, 'word', PEOPLE);
   const { corpus, messages } = options;
   const text =
-    corpus === undefined ? generatedText(options.bytes) : corpusText(corpus, options.bytes);
+    corpus === undefined ? createTextGenerator(options.bytes) : loadCorpus(corpus, options.bytes);
   const beganMs = performance.now();
-  const textBytes = await write(server, people, messages, text);
+  const textBytes = await sendMessages(server, people, messages, text);
   const writtenMs = performance.now();
-  const lagSeconds = round(await metric(server, LAG));
-  await indexed(server, writtenMs);
+  const lagSeconds = round(await sumMetric(server, LAG));
+  await waitForIndex(server, writtenMs);
   const indexedMs = performance.now();
-  const { bytes } = await server.told<{ readonly bytes: number | string }>(['search', 'status']);
+  const { bytes } = await server.runJsonCommand<{ readonly bytes: number | string }>([
+    'search',
+    'status',
+  ]);
   const indexBytes = Number(bytes) / options.messages;
-  const alone = await searches(server, people, text, 1);
+  const alone = await measureSearches(server, people, text, 1);
   return {
     messages: options.messages,
     sendsPerSecond: Math.round((options.messages * 1000) / (writtenMs - beganMs)),
@@ -46,12 +49,12 @@ export async function search(server: ServerUnderLoad, options: BenchOptions): Pr
     textBytesPerMessage: Math.round(textBytes / messages),
     indexShareOfText: round(Number(bytes) / textBytes),
     alone,
-    together: await searches(server, people, text, AT_ONCE),
+    together: await measureSearches(server, people, text, AT_ONCE),
   };
 }
 
 /** Returns the number of text bytes sent. */
-async function write(
+async function sendMessages(
   server: ServerUnderLoad,
   people: readonly Account[],
   messages: number,
@@ -60,16 +63,17 @@ async function write(
   let left = messages;
   let bytes = 0;
   const lanes = people.map(async (account, i) => {
-    const client = new LoadClient({ row: () => undefined, closed: () => undefined });
+    const client = new LoadClient({ onRow: () => undefined, closed: () => undefined });
     await client.connect(server, account, { marks: false, turn: i });
     let turn = 0;
     const one = async (): Promise<void> => {
       while (left > 0) {
         left--;
         const peer = people[(i + 1 + (turn++ % PEERS)) % people.length];
-        const text = Buffer.from(source.message());
+        const text = Buffer.from(source.nextMessage());
         bytes += text.length;
-        while ((await sent(client, direct(peer), text)) !== 'commit') await sleep(RETRY_MS);
+        while ((await sendAndWait(client, toDirectTarget(peer), text)) !== 'commit')
+          await sleep(RETRY_MS);
       }
     };
     await Promise.all(Array.from({ length: WINDOW }, one));
@@ -79,21 +83,21 @@ async function write(
   return bytes;
 }
 
-function sent(client: LoadClient, to: string, text: Buffer): Promise<string> {
+function sendAndWait(client: LoadClient, to: string, text: Buffer): Promise<string> {
   return new Promise((done) => client.send(to, text, done));
 }
 
 /** Waits until everything written before `writtenMs` is searchable. */
-export async function indexed(server: ServerUnderLoad, writtenMs: number): Promise<void> {
+export async function waitForIndex(server: ServerUnderLoad, writtenMs: number): Promise<void> {
   for (;;) {
-    await sleep(LOOK_MS);
+    await sleep(POLL_MS);
     const sinceMs = performance.now() - writtenMs;
-    if ((await metric(server, LAG)) * 1000 < sinceMs) return;
+    if ((await sumMetric(server, LAG)) * 1000 < sinceMs) return;
     if (sinceMs > INDEXED_MS_MAX) throw new TypeError('the search index did not catch up');
   }
 }
 
-async function searches(
+async function measureSearches(
   { url }: ServerUnderLoad,
   people: readonly Account[],
   source: SearchText,
@@ -106,7 +110,7 @@ async function searches(
     for (let i = next++; i < SEARCHES; i = next++) {
       const token = people[i % people.length]?.accessToken ?? '';
       const beganMs = performance.now();
-      const path = `/v1/search/messages?query=${encodeURIComponent(source.query())}`;
+      const path = `/v1/search/messages?query=${encodeURIComponent(source.nextQuery())}`;
       const { status, body } = await call(url, 'GET', path, { token });
       if (status !== 200) throw new TypeError(`a search failed: ${JSON.stringify(body)}`);
       delays.add((performance.now() - beganMs) * 1000);

@@ -9,15 +9,16 @@ import type { ServerUnderLoad } from './server-process.ts';
 export const FLUSH_ROUND_SECONDS = 17;
 
 /** Waits until everything that was sent is flushed. */
-export async function flushed(): Promise<void> {
+export async function waitForFlush(): Promise<void> {
   await setTimeout(FLUSH_ROUND_SECONDS * 1000);
 }
 
 /** Returns the ID for sending to the direct conversation with this user. */
-export const direct = (account: Account | undefined): string => `direct:${account?.userId ?? ''}`;
+export const toDirectTarget = (account: Account | undefined): string =>
+  `direct:${account?.userId ?? ''}`;
 
 /** Returns the settings common to all send loads. */
-export function sendLoad(
+export function buildSendLoad(
   options: BenchOptions,
   server: ServerUnderLoad,
 ): Omit<SendLoad, 'users' | 'senders'> {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { diskBytes } from './machine.ts';
+import { measureDiskBytes } from './machine.ts';
 
 const MAIN = fileURLToPath(new URL('../server/main.ts', import.meta.url));
 const PARLEY = fileURLToPath(new URL('../tools/parley.ts', import.meta.url));
@@ -38,13 +38,13 @@ export interface Cluster {
   /** The latest process of each node, in node order. */
   readonly nodes: readonly ClusterNode[];
   /** Resolves when a new process for this node is serving requests. */
-  servesAgain(killed: ClusterNode): Promise<ClusterNode>;
+  waitForRestart(killed: ClusterNode): Promise<ClusterNode>;
   /** Sends SIGKILL and resolves when the cluster command reports that the node has exited. */
   kill(node: ClusterNode): Promise<void>;
   /** Deletes the node's data to simulate a disk replacement. The node must have just been killed. */
-  loseDisk(node: ClusterNode): void;
+  wipeDisk(node: ClusterNode): void;
   /** Runs an operator command on that node. Rejects if the command fails. */
-  operate(node: ClusterNode, command: readonly string[]): Promise<void>;
+  runCommand(node: ClusterNode, command: readonly string[]): Promise<void>;
 }
 
 export interface ServerUnderLoad {
@@ -69,36 +69,36 @@ export interface ServerUnderLoad {
    * Sends SIGKILL and restarts with only the accounts and the key file. Available only for a single server started by
    * the benchmark.
    */
-  loseDisk?(): Promise<{ readonly url: string; readonly beganMs: number }>;
+  wipeDisk?(): Promise<{ readonly url: string; readonly beganMs: number }>;
   /** Returns a token for another service with this scope. For an externally started server, returns the token in TOKEN. */
-  serviceToken(scope: string): Promise<string>;
+  createServiceToken(scope: string): Promise<string>;
   /** Returns the --json output of an operator command. Requires a server started by the benchmark. */
-  told<T>(command: readonly string[]): Promise<T>;
+  runJsonCommand<T>(command: readonly string[]): Promise<T>;
   stop(): Promise<void>;
 }
 
-export async function serverAt(url: string): Promise<ServerUnderLoad> {
+export async function attachServer(url: string): Promise<ServerUnderLoad> {
   return {
     url,
-    webSocketUrls: [await webSocketUrlOf(url)],
+    webSocketUrls: [await fetchWebSocketUrl(url)],
     nodeUrls: [url],
     pid: undefined,
     readyMs: 0,
     bytesOnDisk: () => ({ state: 0, wal: 0 }),
     restart: () => Promise.reject(new TypeError('cannot restart an external server: omit --url')),
-    serviceToken: tokenGiven,
-    told: noCommands,
+    createServiceToken: readEnvToken,
+    runJsonCommand: rejectCommand,
     stop: () => Promise.resolve(),
   };
 }
 
-export function tokenGiven(): Promise<string> {
+export function readEnvToken(): Promise<string> {
   const token = process.env['TOKEN'];
   if (token !== undefined) return Promise.resolve(token);
   return Promise.reject(new TypeError('set TOKEN to a service token of that server'));
 }
 
-export function noCommands(): Promise<never> {
+export function rejectCommand(): Promise<never> {
   return Promise.reject(new TypeError('commands require a single node that the benchmark started'));
 }
 
@@ -108,43 +108,43 @@ export async function startServer(
 ): Promise<ServerUnderLoad> {
   const root = mkdtempSync(join(tmpdir(), 'parley-bench-'));
   const directory = join(root, 'data');
-  let running = await start(directory, env);
+  let running = await spawnServer(directory, env);
   const end = async (signal: 'SIGTERM' | 'SIGKILL'): Promise<void> => {
     const exited = once(running.child, 'exit');
     running.child.kill(signal);
     await exited;
   };
-  const told = async <T>(command: readonly string[]): Promise<T> => {
-    const asked = [PARLEY, ...command, '--json', '--data-dir', directory];
-    const { stdout } = await promisify(execFile)(process.execPath, asked);
+  const runJsonCommand = async <T>(command: readonly string[]): Promise<T> => {
+    const args = [PARLEY, ...command, '--json', '--data-dir', directory];
+    const { stdout } = await promisify(execFile)(process.execPath, args);
     return JSON.parse(stdout) as T;
   };
   const { url, child, readyMs } = running;
   return {
     url,
-    webSocketUrls: [await webSocketUrlOf(url)],
+    webSocketUrls: [await fetchWebSocketUrl(url)],
     nodeUrls: [url],
     pid: child.pid,
     readyMs,
-    bytesOnDisk: () => storeBytes(directory),
+    bytesOnDisk: () => measureStoreBytes(directory),
     restart: async (signal) => {
       await end(signal);
-      running = await start(directory, env);
+      running = await spawnServer(directory, env);
       return running.readyMs;
     },
-    loseDisk: async () => {
+    wipeDisk: async () => {
       await end('SIGKILL');
       for (const name of readdirSync(directory))
         if (!name.startsWith('postgres')) rmSync(join(directory, name), { recursive: true });
       const beganMs = performance.now();
-      running = await start(directory, env);
+      running = await spawnServer(directory, env);
       return { url: running.url, beganMs };
     },
-    serviceToken: async (scope) => {
+    createServiceToken: async (scope) => {
       const made = ['token', 'create', '--name', 'bench', '--scope', scope];
-      return (await told<{ readonly text: string }>(made)).text;
+      return (await runJsonCommand<{ readonly text: string }>(made)).text;
     },
-    told,
+    runJsonCommand,
     stop: async () => {
       await end('SIGTERM');
       rmSync(root, { recursive: true, force: true });
@@ -152,7 +152,7 @@ export async function startServer(
   };
 }
 
-async function start(
+async function spawnServer(
   directory: string,
   env: Readonly<Record<string, string>>,
 ): Promise<{ readonly child: ChildProcess; readonly url: string; readonly readyMs: number }> {
@@ -167,12 +167,12 @@ async function start(
     },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  const url = await readyUrl(child);
+  const url = await waitForReadyUrl(child);
   return { child, url, readyMs: Math.round(performance.now() - began) };
 }
 
 /** Returns the URL from the ready line. Rejects if the process exits first. */
-export async function readyUrl(
+export async function waitForReadyUrl(
   child: ChildProcess,
   deadlineMs: number = READY_DEADLINE_MS,
 ): Promise<string> {
@@ -197,13 +197,16 @@ export async function readyUrl(
 }
 
 /** Returns the size in bytes of a node's message state and of its log. */
-export function storeBytes(dataDir: string): { readonly state: number; readonly wal: number } {
-  const all = diskBytes(join(dataDir, 'store-0'));
-  const wal = diskBytes(join(dataDir, 'store-0', 'wal'));
+export function measureStoreBytes(dataDir: string): {
+  readonly state: number;
+  readonly wal: number;
+} {
+  const all = measureDiskBytes(join(dataDir, 'store-0'));
+  const wal = measureDiskBytes(join(dataDir, 'store-0', 'wal'));
   return { state: all - wal, wal };
 }
 
-async function webSocketUrlOf(url: string): Promise<string> {
+async function fetchWebSocketUrl(url: string): Promise<string> {
   const response = await fetch(new URL('/v1/meta', url));
   const meta: unknown = await response.json();
   if (

@@ -1,10 +1,10 @@
 /** The `spread` scenario: measures the cost of first messages and the overhead of existing conversations. */
-import { makeUsers } from './accounts.ts';
-import { round, runLoads, type Figures, type Timing } from './fleet.ts';
+import { createUsers } from './accounts.ts';
+import { round, runLoads, type Measurements, type Timing } from './fleet.ts';
 import type { SendLoad } from './load.ts';
-import { medians } from './medians.ts';
+import { computeMedians } from './medians.ts';
 import type { BenchOptions, Report } from './options.ts';
-import { direct, FLUSH_ROUND_SECONDS, flushed, sendLoad } from './send-load.ts';
+import { toDirectTarget, FLUSH_ROUND_SECONDS, waitForFlush, buildSendLoad } from './send-load.ts';
 import { startServer, type ServerUnderLoad } from './server-process.ts';
 
 /**
@@ -24,22 +24,22 @@ const IN_FLIGHT = 100;
 const MESSAGES_BEFORE = 250_000;
 
 /** A server populated with conversations and messages. */
-interface Filled {
+interface SeededServer {
   readonly conversations: number;
   /** The number of conversations per writer. */
   readonly perWriter: number;
-  readonly first: Figures;
+  readonly first: Measurements;
   /** Makes every writer send to `each` conversations in round-robin order. */
-  readonly send: (each: number, timing: Timing) => Promise<Figures>;
+  readonly send: (each: number, timing: Timing) => Promise<Measurements>;
 }
 
 /**
  * Measures three phases: first messages in new conversations, later messages spread across all conversations, and
  * messages from the same writers to only 1,000 conversations. The last phase shows the overhead of idle conversations.
  */
-export async function spread(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  if (options.beside > 0) return inTurn(server, options);
-  const { conversations, perWriter, first, send } = await fill(server, options);
+export async function runSpread(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  if (options.beside > 0) return measureAlternating(server, options);
+  const { conversations, perWriter, first, send } = await seed(server, options);
   const timing = { warmSeconds: options.warm, seconds: options.seconds };
   const later = await send(perWriter, timing);
   const few = Math.ceil((FEW_CONVERSATIONS * perWriter) / conversations);
@@ -53,20 +53,23 @@ export async function spread(server: ServerUnderLoad, options: BenchOptions): Pr
  * varies from minute to minute. Each run starts after the other server has finished flushing, and measurement begins
  * once the active server's flushes reach a steady state.
  */
-async function inTurn(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+async function measureAlternating(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   if (options.url !== undefined) throw new TypeError('--beside starts both servers: omit --url');
   if (options.turns === 0) throw new TypeError('--turns must be at least 1');
   const second = await startServer();
   try {
-    const many = await fill(server, options);
-    const few = await fill(second, { ...options, conversations: options.beside });
+    const many = await seed(server, options);
+    const few = await seed(second, { ...options, conversations: options.beside });
     const timing = { warmSeconds: FLUSH_ROUND_SECONDS, seconds: options.seconds };
-    const turns: { readonly later: Figures; readonly beside: Figures; readonly share: number }[] =
-      [];
+    const turns: {
+      readonly later: Measurements;
+      readonly beside: Measurements;
+      readonly share: number;
+    }[] = [];
     for (let turn = 0; turn < options.turns; turn++) {
-      await flushed();
+      await waitForFlush();
       const beside = await few.send(few.perWriter, timing);
-      await flushed();
+      await waitForFlush();
       const later = await many.send(many.perWriter, timing);
       const share = round(later.sendsPerSecond / Math.max(beside.sendsPerSecond, 1));
       turns.push({ later, beside, share });
@@ -75,7 +78,7 @@ async function inTurn(server: ServerUnderLoad, options: BenchOptions): Promise<R
       conversations: many.conversations,
       besideConversations: few.conversations,
       first: many.first,
-      ...(medians(turns) as Report),
+      ...(computeMedians(turns) as Report),
       shares: turns.map(({ share }) => share),
     };
   } finally {
@@ -83,19 +86,21 @@ async function inTurn(server: ServerUnderLoad, options: BenchOptions): Promise<R
   }
 }
 
-async function fill(server: ServerUnderLoad, options: BenchOptions): Promise<Filled> {
+async function seed(server: ServerUnderLoad, options: BenchOptions): Promise<SeededServer> {
   const count = Math.max(USERS_MIN, Math.ceil(Math.sqrt(2 * options.conversations)) + 2);
-  const users = await makeUsers(server.url, 'spread', count + (count % 2));
+  const users = await createUsers(server.url, 'spread', count + (count % 2));
   // Sender s writes to the users at distances 1..each. Distances below half the user count never produce the same pair
   // twice.
   const writers = users.length;
   const perWriter = Math.ceil(options.conversations / writers);
   const load = (each: number, more: Partial<SendLoad>): SendLoad => ({
-    ...sendLoad(options, server),
+    ...buildSendLoad(options, server),
     users,
     senders: users.map((_, s) => ({
       user: s,
-      targets: Array.from({ length: each }, (_unused, k) => direct(users[(s + 1 + k) % writers])),
+      targets: Array.from({ length: each }, (_unused, k) =>
+        toDirectTarget(users[(s + 1 + k) % writers]),
+      ),
     })),
     marks: false,
     ...more,

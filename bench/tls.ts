@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import tls from 'node:tls';
 
 /** Returns the server settings. Requires openssl. */
-export function tlsSettings(): Readonly<Record<string, string>> {
+export function setUpTls(): Readonly<Record<string, string>> {
   const directory = mkdtempSync(join(tmpdir(), 'parley-bench-tls-'));
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
   const [certificate, key] = [join(directory, 'tls.crt'), join(directory, 'tls.key')];
@@ -27,14 +27,14 @@ export function tlsSettings(): Readonly<Record<string, string>> {
   return { PARLEY_TLS_CERT_FILE: certificate, PARLEY_TLS_KEY_FILE: key };
 }
 
-export interface Dialled {
+export interface DialResult {
   readonly socket: net.Socket;
   /** Returns the bytes transferred in both directions, including TLS overhead. */
   readonly wireBytes: () => number;
 }
 
 /** Calls `opened` when the socket is ready for writing, which with TLS is after the handshake. */
-export function dial(url: URL, opened: () => void): Dialled {
+export function dial(url: URL, opened: () => void): DialResult {
   const isTls = url.protocol === 'wss:' || url.protocol === 'https:';
   const raw = net.connect({ host: url.hostname, port: Number(url.port), noDelay: true });
   const wireBytes = (): number => raw.bytesRead + raw.bytesWritten;

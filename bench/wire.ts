@@ -17,7 +17,7 @@ export interface RawSocket {
 
 export interface RawSocketEvents {
   /** Receives one message as bytes [start, end) of `buffer`, which are valid only during the call. */
-  readonly message: (buffer: Buffer, start: number, end: number) => void;
+  readonly onMessage: (buffer: Buffer, start: number, end: number) => void;
   readonly closed: (code: number) => void;
 }
 
@@ -37,7 +37,7 @@ class Connection implements RawSocket {
   readonly #socket: Socket;
   readonly wireBytes: () => number;
   readonly #events: RawSocketEvents;
-  #up: { done: () => void; fail: (error: unknown) => void } | undefined;
+  #pendingUpgrade: { done: () => void; fail: (error: unknown) => void } | undefined;
   #rest: Buffer | undefined;
   #isCorked = false;
   #closeCode = 1006;
@@ -45,24 +45,24 @@ class Connection implements RawSocket {
   constructor(url: URL, protocol: string, events: RawSocketEvents) {
     this.#events = events;
     const { socket, wireBytes } = dial(url, () => {
-      socket.write(upgradeRequest(url, protocol));
+      socket.write(buildUpgradeRequest(url, protocol));
     });
     this.#socket = socket;
     this.wireBytes = wireBytes;
     this.opened = new Promise((done, fail) => {
-      this.#up = { done, fail };
+      this.#pendingUpgrade = { done, fail };
       socket.once('error', fail);
     });
     socket.on('data', (bytes: Buffer) => this.#read(bytes));
     socket.on('error', () => undefined);
     socket.on('close', () => {
-      this.#up?.fail(new TypeError('closed before the upgrade'));
+      this.#pendingUpgrade?.fail(new TypeError('closed before the upgrade'));
       events.closed(this.#closeCode);
     });
   }
 
   send(payload: Buffer): void {
-    this.#write(frame(2, payload));
+    this.#write(encodeFrame(2, payload));
   }
 
   close(): void {
@@ -89,12 +89,12 @@ class Connection implements RawSocket {
 
   #consume(bytes: Buffer): number {
     let at = 0;
-    if (this.#up !== undefined) {
+    if (this.#pendingUpgrade !== undefined) {
       const end = bytes.indexOf('\r\n\r\n');
       if (end < 0) return 0;
       const status = bytes.toString('latin1', 0, bytes.indexOf('\r\n'));
-      const up = this.#up;
-      this.#up = undefined;
+      const up = this.#pendingUpgrade;
+      this.#pendingUpgrade = undefined;
       if (!status.startsWith('HTTP/1.1 101')) {
         up.fail(new TypeError(status));
         this.close();
@@ -104,14 +104,14 @@ class Connection implements RawSocket {
       up.done();
     }
     for (;;) {
-      const next = this.#frame(bytes, at);
+      const next = this.#readFrame(bytes, at);
       if (next === at) return at;
       at = next;
     }
   }
 
   /** Reads one frame at `at`. Returns the offset of the next frame, or `at` if the frame is incomplete. */
-  #frame(bytes: Buffer, at: number): number {
+  #readFrame(bytes: Buffer, at: number): number {
     if (bytes.length - at < 2) return at;
     const short = (bytes[at + 1] ?? 0) & 127;
     const header = short < 126 ? 2 : short === 126 ? 4 : 10;
@@ -126,16 +126,16 @@ class Connection implements RawSocket {
     const end = start + length;
     if (bytes.length < end) return at;
     const opcode = (bytes[at] ?? 0) & 15;
-    if (opcode === 9) this.#write(frame(10, bytes.subarray(start, end)));
+    if (opcode === 9) this.#write(encodeFrame(10, bytes.subarray(start, end)));
     else if (opcode === 8) {
       this.#closeCode = length >= 2 ? bytes.readUInt16BE(start) : 1005;
       this.#socket.end();
-    } else if (opcode < 3) this.#events.message(bytes, start, end);
+    } else if (opcode < 3) this.#events.onMessage(bytes, start, end);
     return end;
   }
 }
 
-function upgradeRequest(url: URL, protocol: string): string {
+function buildUpgradeRequest(url: URL, protocol: string): string {
   return [
     `GET ${url.pathname} HTTP/1.1`,
     `Host: ${url.host}`,
@@ -148,7 +148,7 @@ function upgradeRequest(url: URL, protocol: string): string {
   ].join('\r\n');
 }
 
-function frame(opcode: number, payload: Buffer): Buffer {
+function encodeFrame(opcode: number, payload: Buffer): Buffer {
   const length = payload.length;
   const header = length < 126 ? 6 : length < 65_536 ? 8 : 14;
   const out = Buffer.allocUnsafe(header + length);

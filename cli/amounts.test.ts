@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { bytes, count, quantity, share, size } from './amounts.ts';
+import { bytesParser, countParser, quantityParser, shareParser, formatSize } from './amounts.ts';
 
 describe('parsing amounts', () => {
-  const users = count({ min: 1, max: 1e10 });
+  const users = countParser({ min: 1, max: 1e10 });
 
   it('accepts a count in all common forms', () => {
     const forms = ['2000000', '2M', '2m', ' 2 million ', '2e6', '2E+6', '2,000k', '0.002bn'];
@@ -31,14 +31,14 @@ describe('parsing amounts', () => {
   });
 
   it('accepts units for shares, sizes and times, and reports a missing unit', () => {
-    assert.deepEqual(['20%', '20 %', '0.2', '.2'].map(share(0)), [0.2, 0.2, 0.2, 0.2]);
-    assert.throws(() => share(0)('20'), /Use 20% or 0\.2/);
-    assert.throws(() => share(0)('120%'), /at most 100 %/);
-    const memory = bytes({ min: 2e9, max: 1e14 });
+    assert.deepEqual(['20%', '20 %', '0.2', '.2'].map(shareParser(0)), [0.2, 0.2, 0.2, 0.2]);
+    assert.throws(() => shareParser(0)('20'), /Use 20% or 0\.2/);
+    assert.throws(() => shareParser(0)('120%'), /at most 100 %/);
+    const memory = bytesParser({ min: 2e9, max: 1e14 });
     assert.deepEqual(['16GB', '16 g', '16GiB'].map(memory), [16e9, 16e9, 2 ** 34]);
     assert.throws(() => memory('16'), /such as 16GB/);
     assert.throws(() => memory('512MB'), /at least 2 GB/);
-    assert.equal(quantity({ min: 0, max: 9 }, 'ms')('1.5 ms'), 1.5);
-    assert.deepEqual([200, 1.5e9, 2e12].map(size), ['200 bytes', '1.5 GB', '2 TB']);
+    assert.equal(quantityParser({ min: 0, max: 9 }, 'ms')('1.5 ms'), 1.5);
+    assert.deepEqual([200, 1.5e9, 2e12].map(formatSize), ['200 bytes', '1.5 GB', '2 TB']);
   });
 });

@@ -7,7 +7,7 @@ interface Bounds {
 }
 
 type Units = Readonly<Record<string, number>>;
-type Reader = (text: string) => number;
+type AmountParser = (text: string) => number;
 
 const COUNTS: Units = {
   '': 1,
@@ -38,79 +38,86 @@ const AMOUNT = /^([\d.](?:[\d.,_'’\s]*[\d.])?(?:e[+-]?\d+)?)\s*([a-z%]*)$/;
 const GROUPED = /^[1-9]\d{0,2}([,_'’\s])\d{3}(?:\1\d{3})*(?:\.\d+)?$/;
 const GROUPED_BY_POINTS = /^[1-9]\d{0,2}(?:\.\d{3}){2,}$/;
 
-function refuse(why: string): never {
+function rejectArgument(why: string): never {
   throw new InvalidArgumentError(why);
 }
 
-function amountIn(typed: string, units: Units, examples: string): number {
+function parseAmount(typed: string, units: Units, examples: string): number {
   const text = typed.trim().toLowerCase();
-  if (/^-[\d.]/.test(text)) refuse('Must not be negative.');
+  if (/^-[\d.]/.test(text)) rejectArgument('Must not be negative.');
   const [, digits = '', unit = ''] =
-    AMOUNT.exec(text) ?? refuse(`Expected a number, such as ${examples}.`);
+    AMOUNT.exec(text) ?? rejectArgument(`Expected a number, such as ${examples}.`);
   const scale = Object.hasOwn(units, unit) ? units[unit] : undefined;
-  if (scale === undefined) refuse(`Unknown unit "${unit}". Use a value such as ${examples}.`);
+  if (scale === undefined)
+    rejectArgument(`Unknown unit "${unit}". Use a value such as ${examples}.`);
   if (unit === '' && /^[1-9]\d{0,2}\.\d{3}$/.test(digits) && units === COUNTS)
-    refuse(
+    rejectArgument(
       `The point could be a thousands separator or a decimal point. Use ${digits.replace('.', '')}.`,
     );
   const plain = GROUPED_BY_POINTS.test(digits) ? digits.replaceAll('.', '') : digits;
   const value = Number(GROUPED.test(plain) ? plain.replace(/[^\d.]/g, '') : plain);
-  if (Number.isNaN(value)) refuse('Group digits in threes, and use a point for decimals.');
+  if (Number.isNaN(value)) rejectArgument('Group digits in threes, and use a point for decimals.');
   // In floating point, 1.1 × 1,000 is not exactly 1,100.
   return Number((value * scale).toPrecision(15));
 }
 
-function within(value: number, { min, max }: Bounds, said: (bound: number) => string): number {
-  if (value < min) refuse(`Must be at least ${said(min)}.`);
-  if (value > max) refuse(`Must be at most ${said(max)}.`);
+function checkBounds(
+  value: number,
+  { min, max }: Bounds,
+  format: (bound: number) => string,
+): number {
+  if (value < min) rejectArgument(`Must be at least ${format(min)}.`);
+  if (value > max) rejectArgument(`Must be at most ${format(max)}.`);
   return value;
 }
 
-export function count(bounds: Bounds): Reader {
+export function countParser(bounds: Bounds): AmountParser {
   return (text) => {
-    const value = amountIn(text, COUNTS, '500, 1,000,000, 2M or 1e9');
-    if (Number.isFinite(value) && !Number.isInteger(value)) refuse('Must be a whole number.');
-    return within(value, bounds, exactly);
+    const value = parseAmount(text, COUNTS, '500, 1,000,000, 2M or 1e9');
+    if (Number.isFinite(value) && !Number.isInteger(value))
+      rejectArgument('Must be a whole number.');
+    return checkBounds(value, bounds, formatExact);
   };
 }
 
-export function quantity(bounds: Bounds, unit = ''): Reader {
-  return (text) => within(amountIn(text, { '': 1, [unit]: 1 }, '2 or 0.5'), bounds, exactly);
+export function quantityParser(bounds: Bounds, unit = ''): AmountParser {
+  return (text) =>
+    checkBounds(parseAmount(text, { '': 1, [unit]: 1 }, '2 or 0.5'), bounds, formatExact);
 }
 
-export function share(min: number): Reader {
+export function shareParser(min: number): AmountParser {
   return (text) => {
-    const value = amountIn(text, { '': 1, '%': 0.01 }, '20% or 0.2');
+    const value = parseAmount(text, { '': 1, '%': 0.01 }, '20% or 0.2');
     if (value > 1 && value <= 100 && !text.includes('%'))
-      refuse(`Expected a fraction or a percentage. Use ${value}% or ${value / 100}.`);
-    return within(value, { min, max: 1 }, percent);
+      rejectArgument(`Expected a fraction or a percentage. Use ${value}% or ${value / 100}.`);
+    return checkBounds(value, { min, max: 1 }, formatPercent);
   };
 }
 
-export function bytes(bounds: Bounds): Reader {
+export function bytesParser(bounds: Bounds): AmountParser {
   return (text) => {
-    const value = amountIn(text, BYTES, '200, 1KiB, 16GB or 2TB');
+    const value = parseAmount(text, BYTES, '200, 1KiB, 16GB or 2TB');
     if (value < bounds.min && bounds.min > 1 && !/[a-z]$/i.test(text.trim()))
-      refuse(`A value without a unit is in bytes. Add a unit, such as ${value}GB.`);
-    return Math.round(within(value, bounds, size));
+      rejectArgument(`A value without a unit is in bytes. Add a unit, such as ${value}GB.`);
+    return Math.round(checkBounds(value, bounds, formatSize));
   };
 }
 
-export function exactly(value: number): string {
+export function formatExact(value: number): string {
   return value.toLocaleString('en-US', { maximumSignificantDigits: 15 });
 }
 
 /** Formats a computed or measured value. */
-export function about(value: number): string {
+export function formatApproximate(value: number): string {
   return value.toLocaleString('en-US', { maximumSignificantDigits: 3 });
 }
 
-export function percent(value: number): string {
-  return `${about(value * 100)} %`;
+export function formatPercent(value: number): string {
+  return `${formatApproximate(value * 100)} %`;
 }
 
-export function size(value: number): string {
+export function formatSize(value: number): string {
   const names = ['bytes', 'KB', 'MB', 'GB', 'TB', 'PB'];
   const power = Math.min(names.length - 1, Math.floor(Math.log10(Math.max(1, value)) / 3));
-  return `${about(value / 1000 ** power)} ${names[power]}`;
+  return `${formatApproximate(value / 1000 ** power)} ${names[power]}`;
 }

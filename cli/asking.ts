@@ -4,8 +4,8 @@ import { InvalidArgumentError, type Command } from 'commander';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
 import { withAdmin } from '../server/admin/admin-client.ts';
 import { loadConfig, type Config } from '../server/config/config.ts';
-import { settingsBeside } from '../server/config/settings-file.ts';
-import { json, out, say } from './output.ts';
+import { readSettingsFile } from '../server/config/settings-file.ts';
+import { formatJson, printOutput, printMessage } from './output.ts';
 
 export interface JsonOption {
   readonly json?: boolean;
@@ -27,10 +27,10 @@ const LIMIT_MAX = 1_000_000;
 
 /** Calls the server that uses the data directory. If no server is running, does the work in this process. */
 export function ask<T>(command: Command, work: (admin: AdminCalls) => Promise<T>): Promise<T> {
-  return withAdmin(settingsOf(command), work);
+  return withAdmin(loadSettings(command), work);
 }
 
-export function settingsOf(command: Command): Config {
+export function loadSettings(command: Command): Config {
   const { dataDir }: { dataDir?: string } = command.optsWithGlobals();
   const flags = dataDir === undefined ? [] : ['--data-dir', dataDir];
   const { config } = loadConfig({
@@ -38,14 +38,18 @@ export function settingsOf(command: Command): Config {
     env: process.env,
     workingDir: process.cwd(),
     readText: (path) => readFileSync(path, 'utf8'),
-    settingsBeside,
+    readSettingsFile,
   });
   return config;
 }
 
 /** Prints the result as JSON for scripts, or as human-readable text. */
-export function tell({ json: isJson }: JsonOption, answer: unknown, inWords: () => void): void {
-  if (isJson === true) out(json(answer));
+export function printResult(
+  { json: isJson }: JsonOption,
+  answer: unknown,
+  inWords: () => void,
+): void {
+  if (isJson === true) printOutput(formatJson(answer));
   else inWords();
 }
 
@@ -54,9 +58,9 @@ export function withJson(command: Command): Command {
 }
 
 /** `key` is the name of the `--after` argument, as shown in the help. */
-export function listCommand(command: Command, key: string): Command {
+export function withPagination(command: Command, key: string): Command {
   return command
-    .option('--limit <count>', 'maximum number of results', wholeNumber, LIMIT)
+    .option('--limit <count>', 'maximum number of results', parsePositiveInteger, LIMIT)
     .option(`--after <${key}>`, 'list results after this cursor')
     .option('--json', 'print the result as a JSON array');
 }
@@ -82,18 +86,18 @@ export async function listAll<T>(
     if (newest === undefined || !hasMore) return found;
     last = keyOf(newest);
     if (found.length < limit) continue;
-    say(`More results are available. Continue with --after ${last}`);
+    printMessage(`More results are available. Continue with --after ${last}`);
     return found;
   }
 }
 
 /** Parses a node or shard number. */
-export function smallNumber(text: string): number {
+export function parseSmallNumber(text: string): number {
   if (/^\d{1,3}$/.test(text)) return Number(text);
   throw new InvalidArgumentError('Expected a number, as shown by the list commands.');
 }
 
-export function wholeNumber(text: string): number {
+export function parsePositiveInteger(text: string): number {
   const number = /^\d{1,7}$/.test(text) ? Number(text) : 0;
   if (number >= 1 && number <= LIMIT_MAX) return number;
   throw new InvalidArgumentError(`Expected a whole number from 1 to ${LIMIT_MAX}.`);
@@ -104,7 +108,7 @@ const UNIT_MS = { m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 const DAY_OR_TIME = /^\d{4}-\d{2}-\d{2}(T\d{2}:\d{2}|$)/;
 
 /** Parses an absolute or relative time. */
-export function timeIn(text: string): number {
+export function parseTime(text: string): number {
   const [, count, unit] = AGO.exec(text) ?? [];
   if (unit === 'm' || unit === 'h' || unit === 'd')
     return Date.now() - Number(count) * UNIT_MS[unit];

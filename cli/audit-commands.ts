@@ -2,10 +2,10 @@
 import { once } from 'node:events';
 import { Command, Option } from 'commander';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
-import { ask, listAll, listCommand, tell, timeIn, withJson } from './asking.ts';
+import { ask, listAll, withPagination, printResult, parseTime, withJson } from './asking.ts';
 import type { JsonOption, ListOptions } from './asking.ts';
-import { json, out, say, secondOf, table } from './output.ts';
-import { csvLine, CSV_START } from './spreadsheet.ts';
+import { formatJson, printOutput, printMessage, formatSecond, formatTable } from './output.ts';
+import { formatCsvLine, CSV_BOM } from './spreadsheet.ts';
 
 interface Filters {
   readonly by?: string;
@@ -21,13 +21,13 @@ const EXIT_FAULT = 1;
 
 export function auditCommand(): Command {
   const audit = new Command('audit').description('view, export and verify the audit log');
-  audit.addCommand(list());
-  audit.addCommand(exported());
-  audit.addCommand(verify());
+  audit.addCommand(listCommand());
+  audit.addCommand(exportCommand());
+  audit.addCommand(verifyCommand());
   return audit;
 }
 
-function filtered(command: Command): Command {
+function withFilters(command: Command): Command {
   return command
     .option('--by <who>', 'filter by actor: a user, service token or operating system user')
     .option('--about <whom>', 'filter by target: a user or the ID of another object')
@@ -38,49 +38,56 @@ function filtered(command: Command): Command {
     .option(
       '--since <time>',
       'start time, absolute (2030-01-31T08:00Z) or relative (90m, 12h, 7d)',
-      timeIn,
+      parseTime,
     )
-    .option('--until <time>', 'end time, in the same format as --since', timeIn);
+    .option('--until <time>', 'end time, in the same format as --since', parseTime);
 }
 
-function askedBy({ by = '', about = '', act = '', since = 0, until = 0 }: Filters): {
+function toQuery({ by = '', about = '', act = '', since = 0, until = 0 }: Filters): {
   readonly [name: string]: string | number;
 } {
   return { by, about, act, sinceTimeMs: since, untilTimeMs: until };
 }
 
-function list(): Command {
-  const command = filtered(new Command('list').description('list audit log entries, newest first'));
-  return listCommand(command, 'entry').action(async (options: ListOptions & Filters) => {
-    const asked = askedBy(options);
+function listCommand(): Command {
+  const command = withFilters(
+    new Command('list').description('list audit log entries, newest first'),
+  );
+  return withPagination(command, 'entry').action(async (options: ListOptions & Filters) => {
+    const query = toQuery(options);
     const entries = await ask(command, (admin) =>
       listAll(
         options,
         async (page) => {
-          const answer = await admin.listAudit({ ...asked, ...page });
+          const answer = await admin.listAudit({ ...query, ...page });
           return { items: answer.entries, hasMore: answer.hasMore };
         },
         ({ entryId }) => entryId,
       ),
     );
-    tell(options, entries, () => {
-      if (entries.length === 0) return say('No matching audit log entries.');
+    printResult(options, entries, () => {
+      if (entries.length === 0) return printMessage('No matching audit log entries.');
       const rows = entries.map((one) => [
-        secondOf(one.timeMs),
+        formatSecond(one.timeMs),
         one.act,
         one.outcome,
         one.byName || one.by,
         one.from,
         one.aboutName || one.about,
-        inWords(one.details),
+        formatDetails(one.details),
       ]);
-      out(table(['TIME (UTC)', 'ACTION', 'OUTCOME', 'ACTOR', 'SOURCE', 'TARGET', 'DETAILS'], rows));
+      printOutput(
+        formatTable(
+          ['TIME (UTC)', 'ACTION', 'OUTCOME', 'ACTOR', 'SOURCE', 'TARGET', 'DETAILS'],
+          rows,
+        ),
+      );
     });
   });
 }
 
-function exported(): Command {
-  const command = filtered(
+function exportCommand(): Command {
+  const command = withFilters(
     new Command('export').description(
       'write all matching entries to standard output, newest first',
     ),
@@ -90,23 +97,24 @@ function exported(): Command {
       .default('csv'),
   );
   return command.action(async ({ format, ...filters }: Filters & { format: 'csv' | 'jsonl' }) => {
-    const asked = askedBy(filters);
-    const lineOf = format === 'csv' ? rowOf : (entry: Entry): string => `${json(told(entry))}\n`;
-    if (format === 'csv') await write(CSV_START + csvLine(COLUMNS.map(([title]) => title)));
+    const query = toQuery(filters);
+    const lineOf =
+      format === 'csv' ? toCsvRow : (entry: Entry): string => `${formatJson(toJsonEntry(entry))}\n`;
+    if (format === 'csv') await write(CSV_BOM + formatCsvLine(COLUMNS.map(([title]) => title)));
     const count = await ask(command, async (admin) => {
       for (let after = '', written = 0; ; ) {
-        const { entries, hasMore } = await admin.listAudit({ ...asked, after });
+        const { entries, hasMore } = await admin.listAudit({ ...query, after });
         await write(entries.map(lineOf).join(''));
         written += entries.length;
         after = entries.at(-1)?.entryId ?? '';
         if (!hasMore) return written;
       }
     });
-    say(`${entriesOf(count)}.`);
+    printMessage(`${formatEntryCount(count)}.`);
   });
 }
 
-function verify(): Command {
+function verifyCommand(): Command {
   const command = new Command('verify')
     .description('verify that no entry has been modified or removed')
     .option('--holds <hash>', 'also verify that the log still contains the entry with this hash');
@@ -123,46 +131,47 @@ function verify(): Command {
         }
       });
       if (proof.fault !== '') process.exitCode = EXIT_FAULT;
-      tell(options, proof, () => {
-        if (proof.fault !== '') return say(`The audit log has been modified: ${proof.fault}.`);
-        if (proof.hash !== '') out(proof.hash);
-        say(
-          `${entriesOf(proof.entries)} verified. Store this hash elsewhere, and run "audit verify --holds <hash>" later to check that its entry still exists.`,
+      printResult(options, proof, () => {
+        if (proof.fault !== '')
+          return printMessage(`The audit log has been modified: ${proof.fault}.`);
+        if (proof.hash !== '') printOutput(proof.hash);
+        printMessage(
+          `${formatEntryCount(proof.entries)} verified. Store this hash elsewhere, and run "audit verify --holds <hash>" later to check that its entry still exists.`,
         );
       });
     },
   );
 }
 
-function entriesOf(count: number): string {
+function formatEntryCount(count: number): string {
   return count === 1 ? '1 entry' : `${count} entries`;
 }
 
 const COLUMNS: readonly (readonly [title: string, of: (entry: Entry) => string])[] = [
-  ['time (UTC)', ({ timeMs }) => secondOf(timeMs)],
+  ['time (UTC)', ({ timeMs }) => formatSecond(timeMs)],
   ['act', ({ act }) => act],
   ['outcome', ({ outcome }) => outcome],
   ['by', ({ byName, by }) => byName || by],
   ['from', ({ from }) => from],
   ['about', ({ aboutName, about }) => aboutName || about],
-  ['details', ({ details }) => inWords(details)],
+  ['details', ({ details }) => formatDetails(details)],
   ['by id', ({ by }) => by],
   ['about id', ({ about }) => about],
   ['entry', ({ entryId }) => entryId],
 ];
 
 /** `{"role":"admin"}` → role admin */
-function inWords(details: string): string {
+function formatDetails(details: string): string {
   return Object.entries(JSON.parse(details) as Record<string, unknown>)
     .map(([name, value]) => `${name} ${Array.isArray(value) ? value.join(' ') : String(value)}`)
     .join(', ');
 }
 
-function rowOf(entry: Entry): string {
-  return csvLine(COLUMNS.map(([, of]) => of(entry)));
+function toCsvRow(entry: Entry): string {
+  return formatCsvLine(COLUMNS.map(([, of]) => of(entry)));
 }
 
-function told({ details, timeMs, ...entry }: Entry): object {
+function toJsonEntry({ details, timeMs, ...entry }: Entry): object {
   return { time: new Date(timeMs).toISOString(), ...entry, details: JSON.parse(details) as object };
 }
 

@@ -4,22 +4,29 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command, InvalidArgumentError } from 'commander';
 import { ParleyError } from '../core/errors.ts';
-import { codecOf, type Plain } from '../proto/codec.ts';
+import { getCodec, type Plain } from '../proto/codec.ts';
 import type * as pb from '../proto/gen/parley/admin/v1/backup_pb.ts';
 import { BackupSchema } from '../proto/gen/parley/admin/v1/backup_pb.ts';
 import type { BackupStore } from '../services/backup/backup-store.ts';
 import type { Backup, BackupTest } from '../services/backup/contract.ts';
-import { withKey } from '../services/backup/place-of.ts';
+import { embedCredentials } from '../services/backup/place-of.ts';
 import type { Config } from '../server/config/config.ts';
 import { createLogger } from '../server/monitoring/log.ts';
-import { ask, settingsOf, tell, withJson, type JsonOption } from './asking.ts';
-import { counted, momentOf, out, say, sizeOf, table } from './output.ts';
+import { ask, loadSettings, printResult, withJson, type JsonOption } from './asking.ts';
+import {
+  pluralize,
+  formatUtcTime,
+  printOutput,
+  printMessage,
+  formatSize,
+  formatTable,
+} from './output.ts';
 import { Progress } from './progress.ts';
 import type { BackupNode } from '../services/backup/backup-node.ts';
 
 const EXIT_FAILED = 1;
 const MB = 1e6;
-const LOOK_MS = 300;
+const POLL_MS = 300;
 const PLACE =
   'a directory or a bucket URL such as https://KEY:SECRET@host/bucket/folder (default: PARLEY_BACKUP_TO)';
 
@@ -27,42 +34,42 @@ export function backupCommand(): Command {
   const backup = new Command('backup').description(
     'back up a running server, and test or restore backups',
   );
-  backup.addCommand(make());
-  backup.addCommand(list());
-  backup.addCommand(test());
+  backup.addCommand(backupToCommand());
+  backup.addCommand(listCommand());
+  backup.addCommand(testCommand());
   return backup;
 }
 
-function make(): Command {
+function backupToCommand(): Command {
   const command = new Command('to')
     .description('create an incremental backup')
     .argument('[place]', PLACE, '');
   return withJson(command).action(async (given: string, options: JsonOption) => {
-    const { backup, place } = await done(command, given, 'make');
-    tell(options, backup, () => {
+    const { backup, place } = await runOperation(command, given, 'make');
+    printResult(options, backup, () => {
       const { files, bytes, newBytes, users, timeMs } = backup;
-      const people = users < 0 ? 'without accounts' : counted(users, 'account');
-      say(
-        `Backup from ${momentOf(timeMs)} in ${place}: ${counted(files, 'file')}, ${sizeOf(bytes)} (${sizeOf(newBytes)} new), ${people}. Keep a copy of the key file elsewhere: without it the backup cannot be read.`,
+      const people = users < 0 ? 'without accounts' : pluralize(users, 'account');
+      printMessage(
+        `Backup from ${formatUtcTime(timeMs)} in ${place}: ${pluralize(files, 'file')}, ${formatSize(bytes)} (${formatSize(newBytes)} new), ${people}. Keep a copy of the key file elsewhere: without it the backup cannot be read.`,
       );
     });
   });
 }
 
-function test(): Command {
+function testCommand(): Command {
   const command = new Command('test')
     .description('restore the latest backup temporarily and compare it with the running server')
     .argument('[place]', PLACE, '');
   return withJson(command).action(async (given: string, options: JsonOption) => {
-    const { backup } = await done(command, given, 'test');
+    const { backup } = await runOperation(command, given, 'test');
     if (backup.test?.fault !== '') process.exitCode = EXIT_FAILED;
-    tell(options, backup, () =>
-      say(`Backup from ${momentOf(backup.timeMs)}: ${testInWords(backup.test)}.`),
+    printResult(options, backup, () =>
+      printMessage(`Backup from ${formatUtcTime(backup.timeMs)}: ${describeTest(backup.test)}.`),
     );
   });
 }
 
-interface Done {
+interface BackupResult {
   readonly backup: Plain<pb.Backup>;
   /** The backup location, without credentials. */
   readonly place: string;
@@ -72,19 +79,23 @@ interface Done {
  * Runs the operation on the server, which has the right settings and continues even if this command exits. If no server
  * is running, runs it in this process.
  */
-function done(command: Command, given: string, act: 'make' | 'test'): Promise<Done> {
+function runOperation(
+  command: Command,
+  given: string,
+  act: 'make' | 'test',
+): Promise<BackupResult> {
   return ask(command, async (admin) => {
     const { running } = await admin.getStatus({});
     const isTest = act === 'test';
-    if (!running) return doneHere(command, given, act);
+    if (!running) return runLocally(command, given, act);
     if (given === '') await admin.startBackup({ test: isTest });
-    else await admin.startBackupAt({ place: placeFrom(given), test: isTest });
-    const bar = new Bar();
+    else await admin.startBackupAt({ place: resolveLocation(given), test: isTest });
+    const bar = new ProgressBar();
     for (;;) {
       const work = await admin.getBackupWork({});
       if (work.running) {
-        bar.show(work.doneBytes, work.allBytes);
-        await sleep(LOOK_MS);
+        bar.update(work.doneBytes, work.allBytes);
+        await sleep(POLL_MS);
         continue;
       }
       bar.end();
@@ -97,76 +108,86 @@ function done(command: Command, given: string, act: 'make' | 'test'): Promise<Do
   });
 }
 
-async function doneHere(command: Command, given: string, act: 'make' | 'test'): Promise<Done> {
-  const { config, node, backups } = await opened(command, given);
-  const { shapeOf } = await import('../services/backup/backup-work.ts');
-  const bar = new Bar();
-  const progress = bar.show;
-  const shaped = (backup: Backup, tested?: BackupTest): Done => {
+async function runLocally(
+  command: Command,
+  given: string,
+  act: 'make' | 'test',
+): Promise<BackupResult> {
+  const { config, node, backups } = await openBackupStore(command, given);
+  const { toBackupInfo } = await import('../services/backup/backup-work.ts');
+  const bar = new ProgressBar();
+  const onProgress = bar.update;
+  const shaped = (backup: Backup, tested?: BackupTest): BackupResult => {
     bar.end();
-    const codec = codecOf(BackupSchema);
-    return { backup: codec.decode(codec.encode(shapeOf(backup, tested))), place: backups.label };
+    const codec = getCodec(BackupSchema);
+    return {
+      backup: codec.decode(codec.encode(toBackupInfo(backup, tested))),
+      place: backups.label,
+    };
   };
   if (act === 'make') {
-    const { makeBackup } = await import('../services/backup/make-backup.ts');
-    return shaped(await makeBackup({ node, backups, progress }));
+    const { createBackup } = await import('../services/backup/make-backup.ts');
+    return shaped(await createBackup({ node, backups, onProgress }));
   }
   const { testBackup } = await import('../services/backup/test-backup.ts');
   const log = createLogger(config.logLevel, 'backup');
-  const { backup, test: tested } = await testBackup({ node, backups, log, progress });
+  const { backup, test: tested } = await testBackup({ node, backups, log, onProgress });
   return shaped(backup, tested);
 }
 
 /** Resolves the location for the server, which has a different working directory and environment. */
-function placeFrom(given: string): string {
-  return /^[a-z][a-z0-9+.-]*:\/\//i.test(given) ? withKey(given, process.env) : resolve(given);
+function resolveLocation(given: string): string {
+  return /^[a-z][a-z0-9+.-]*:\/\//i.test(given)
+    ? embedCredentials(given, process.env)
+    : resolve(given);
 }
 
-function list(): Command {
+function listCommand(): Command {
   const command = new Command('list')
     .description('list backups and their test results')
     .argument('[place]', PLACE, '');
   return withJson(command).action(async (given: string, options: JsonOption) => {
-    const { place, backups } = await listed(command, given);
-    tell(options, backups, () => {
-      if (backups.length === 0) return say(`No backups found in ${place}.`);
+    const { place, backups } = await fetchBackups(command, given);
+    printResult(options, backups, () => {
+      if (backups.length === 0) return printMessage(`No backups found in ${place}.`);
       const titles = ['TIME', 'SIZE', 'NEW', 'ACCOUNTS', 'TEST'];
       const rows = backups.map(({ timeMs, bytes, newBytes, users, test: tested }) => [
-        secondOf(timeMs),
-        sizeOf(bytes),
-        sizeOf(newBytes),
+        formatTimestamp(timeMs),
+        formatSize(bytes),
+        formatSize(newBytes),
         users < 0 ? 'none' : String(users),
-        testInWords(tested),
+        describeTest(tested),
       ]);
-      out(table(titles, rows));
+      printOutput(formatTable(titles, rows));
     });
   });
 }
 
-async function listed(
+async function fetchBackups(
   command: Command,
   given: string,
 ): Promise<{ readonly place: string; readonly backups: readonly Plain<pb.Backup>[] }> {
   if (given === '') {
-    const told = await ask(command, async (admin) => {
+    const fromServer = await ask(command, async (admin) => {
       const { running } = await admin.getStatus({});
       return running ? admin.listBackups({}) : undefined;
     });
-    if (told !== undefined && told.place !== '') return told;
+    if (fromServer !== undefined && fromServer.place !== '') return fromServer;
   }
   const { openBackups } = await import('../services/backup/open-backups.ts');
-  const { shapeOf } = await import('../services/backup/backup-work.ts');
+  const { toBackupInfo } = await import('../services/backup/backup-work.ts');
   const backups = await openBackups(
-    { config: settingsOf(command), env: process.env },
+    { config: loadSettings(command), env: process.env },
     given,
     false,
   );
-  const { backups: found, damaged } = await backups.all();
-  for (const name of damaged) say(`${backups.label}/${name} is damaged or has been modified.`);
-  const codec = codecOf(BackupSchema);
+  const { backups: found, damaged } = await backups.list();
+  for (const name of damaged)
+    printMessage(`${backups.label}/${name} is damaged or has been modified.`);
+  const codec = getCodec(BackupSchema);
   const shapes = found
     .toReversed()
-    .map(async (one) => codec.decode(codec.encode(shapeOf(one, await backups.testOf(one)))));
+    .map(async (one) => codec.decode(codec.encode(toBackupInfo(one, await backups.readTest(one)))));
   return { place: backups.label, backups: await Promise.all(shapes) };
 }
 
@@ -181,33 +202,33 @@ export function restoreCommand(): Command {
     .option(
       '--at <time>',
       'point in time, such as 2026-12-23T14:05, or 14:05 for today; append Z for UTC',
-      momentIn,
+      parseTimestamp,
     );
   return withJson(command).action(async (place: string, options: RestoreOptions) => {
-    const { config, node, backups } = await opened(command, place);
+    const { config, node, backups } = await openBackupStore(command, place);
     const { restoreBackup } = await import('../services/backup/restore.ts');
-    const bar = new Bar();
+    const bar = new ProgressBar();
     const log = createLogger(config.logLevel, 'restore');
     const restored = await restoreBackup({
       node,
       backups,
       atMs: options.at,
       log,
-      progress: bar.show,
+      onProgress: bar.update,
     });
     bar.end();
     const { backup, untilMs, hadAccounts, isPart } = restored;
-    tell(options, { backupId: backup.id, untilTimeMs: untilMs, hadAccounts, isPart }, () => {
-      say(`Restored ${config.dataDir} to its state at ${secondOf(untilMs)}.`);
+    printResult(options, { backupId: backup.id, untilTimeMs: untilMs, hadAccounts, isPart }, () => {
+      printMessage(`Restored ${config.dataDir} to its state at ${formatTimestamp(untilMs)}.`);
       if (hadAccounts)
-        say(
+        printMessage(
           'The database at PARLEY_POSTGRES_URL already contains accounts. They were left unchanged.',
         );
       if (isPart)
-        return say(
+        return printMessage(
           'This node stores only some of the conversations. Restore the other nodes too, then run "parley recover --force --survivors <node IDs>" on one node, and repeat it on every node with the --epoch that it proposes.',
         );
-      say(
+      printMessage(
         config.clusterNodes.length === 0
           ? 'Start the server. Devices will resync and offer to resend lost messages.'
           : 'Start this node, then the others with empty data directories.',
@@ -216,11 +237,11 @@ export function restoreCommand(): Command {
   });
 }
 
-async function opened(
+async function openBackupStore(
   command: Command,
   place: string,
 ): Promise<{ readonly config: Config; readonly node: BackupNode; readonly backups: BackupStore }> {
-  const config = settingsOf(command);
+  const config = loadSettings(command);
   const { openBackups } = await import('../services/backup/open-backups.ts');
   // Lower the priority so that user traffic comes first.
   setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
@@ -229,19 +250,19 @@ async function opened(
   return { config, node: createBackupNode(config), backups };
 }
 
-function testInWords(tested: Plain<pb.BackupTest> | undefined): string {
+function describeTest(tested: Plain<pb.BackupTest> | undefined): string {
   if (tested === undefined) return 'not tested';
   const { fault, timeMs, conversations, compared } = tested;
-  if (fault !== '') return `FAILED on ${momentOf(timeMs)}: ${fault}`;
-  return `passed on ${momentOf(timeMs)}: ${counted(conversations, 'conversation')}, ${compared} compared`;
+  if (fault !== '') return `FAILED on ${formatUtcTime(timeMs)}: ${fault}`;
+  return `passed on ${formatUtcTime(timeMs)}: ${pluralize(conversations, 'conversation')}, ${compared} compared`;
 }
 
 /** Formats a time in a form that `--at` accepts. */
-function secondOf(timeMs: number): string {
+function formatTimestamp(timeMs: number): string {
   return `${new Date(timeMs).toISOString().slice(0, 19)}Z`;
 }
 
-function momentIn(text: string): number {
+function parseTimestamp(text: string): number {
   const given = text.trim().replace(' ', 'T');
   const isToday = /^\d{1,2}:\d\d(:\d\d)?Z?$/i.test(given);
   const today = new Date();
@@ -255,11 +276,11 @@ function momentIn(text: string): number {
 }
 
 /** A progress bar that shows the MB completed. */
-class Bar {
+class ProgressBar {
   #progress: Progress | undefined;
   #doneMb = 0;
 
-  readonly show = (doneBytes: number, allBytes: number): void => {
+  readonly update = (doneBytes: number, allBytes: number): void => {
     if (allBytes === 0) return;
     this.#progress ??= new Progress('MB', Math.ceil(allBytes / MB));
     const doneMb = Math.floor(doneBytes / MB);

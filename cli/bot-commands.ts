@@ -1,22 +1,22 @@
 /** `parley bot …`: manages bot accounts. */
 import { Command } from 'commander';
-import { ask, listAll, listCommand, tell, withJson } from './asking.ts';
+import { ask, listAll, withPagination, printResult, withJson } from './asking.ts';
 import type { JsonOption, ListOptions } from './asking.ts';
-import { counted, dayOf, out, say, table } from './output.ts';
+import { pluralize, formatDate, printOutput, printMessage, formatTable } from './output.ts';
 
 const BOT = 'username or user ID (usr_…)';
 
 export function botCommand(): Command {
   const bot = new Command('bot').description('manage bot accounts');
-  bot.addCommand(add());
-  bot.addCommand(list());
-  bot.addCommand(remove());
-  bot.addCommand(token());
-  bot.addCommand(url());
+  bot.addCommand(addCommand());
+  bot.addCommand(listCommand());
+  bot.addCommand(removeCommand());
+  bot.addCommand(tokenCommand());
+  bot.addCommand(urlCommand());
   return bot;
 }
 
-function add(): Command {
+function addCommand(): Command {
   const command = new Command('add')
     .description('create a bot, or restore a removed bot')
     .argument('<user-name>', 'username of the bot')
@@ -25,8 +25,8 @@ function add(): Command {
     async (userName: string, options: JsonOption & { name?: string }) => {
       const displayName = options.name ?? '';
       const answer = await ask(command, (admin) => admin.addBot({ userName, displayName }));
-      tell(options, answer, () =>
-        say(
+      printResult(options, answer, () =>
+        printMessage(
           answer.changed
             ? `${userName} can now be added to chats. Run "bot token ${userName}" to create a token.`
             : `${userName} already exists.`,
@@ -36,9 +36,9 @@ function add(): Command {
   );
 }
 
-function list(): Command {
+function listCommand(): Command {
   const command = new Command('list').description('list bots, excluding removed bots');
-  return listCommand(command, 'user-id').action(async (options: ListOptions) => {
+  return withPagination(command, 'user-id').action(async (options: ListOptions) => {
     const bots = await ask(command, (admin) =>
       listAll(
         options,
@@ -49,38 +49,38 @@ function list(): Command {
         ({ user }) => user?.userId ?? '',
       ),
     );
-    tell(options, bots, () => {
-      if (bots.length === 0) return say('No bots found.');
+    printResult(options, bots, () => {
+      if (bots.length === 0) return printMessage('No bots found.');
       const rows = bots.map(({ user, tokens, commands }) => [
         user?.username ?? '',
-        dayOf(user?.createTimeMs ?? 0),
+        formatDate(user?.createTimeMs ?? 0),
         String(tokens),
         commands.map((name) => `/${name}`).join(' '),
         user?.displayName ?? '',
       ]);
-      out(table(['BOT', 'CREATED', 'TOKENS', 'COMMANDS', 'NAME'], rows));
+      printOutput(formatTable(['BOT', 'CREATED', 'TOKENS', 'COMMANDS', 'NAME'], rows));
     });
   });
 }
 
-function remove(): Command {
+function removeCommand(): Command {
   const command = new Command('remove')
     .description('revoke all tokens of a bot and hide it; its messages are kept')
     .argument('<bot>', BOT);
   return withJson(command).action(async (named: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.removeBot({ bot: named }));
     const name = answer.bot?.username ?? named;
-    tell(options, answer, () =>
-      say(
+    printResult(options, answer, () =>
+      printMessage(
         answer.changed
-          ? `Removed ${name}. ${counted(answer.tokensEnded, 'token')} revoked. Run "bot add ${name}" to restore the bot.`
+          ? `Removed ${name}. ${pluralize(answer.tokensEnded, 'token')} revoked. Run "bot add ${name}" to restore the bot.`
           : `${name} was already removed.`,
       ),
     );
   });
 }
 
-function token(): Command {
+function tokenCommand(): Command {
   const command = new Command('token')
     .description('create a bot token; it is shown only once')
     .argument('<bot>', BOT)
@@ -94,9 +94,9 @@ function token(): Command {
     async (bot: string, options: JsonOption & { name: string; scope: string }) => {
       const { name, scope } = options;
       const answer = await ask(command, (admin) => admin.createBotToken({ bot, name, scope }));
-      tell(options, answer, () => {
-        out(answer.text);
-        say(
+      printResult(options, answer, () => {
+        printOutput(answer.text);
+        printMessage(
           `Save this token: it is not shown again. Run "session list ${bot}" to list the bot’s tokens, or "session end ${answer.sessionId}" to revoke this one.`,
         );
       });
@@ -104,7 +104,7 @@ function token(): Command {
   );
 }
 
-function url(): Command {
+function urlCommand(): Command {
   const command = new Command('url')
     .description('deliver a bot’s events to a URL instead of over a connection')
     .argument('<bot>', BOT)
@@ -113,10 +113,11 @@ function url(): Command {
     async (bot: string, to: string | undefined, options: JsonOption) => {
       const answer = await ask(command, (admin) => admin.setBotUrl({ bot, url: to ?? '' }));
       const name = answer.bot?.username ?? bot;
-      tell(options, answer, () => {
-        if (to === undefined) return say(`${name} now receives events only over its connections.`);
-        out(answer.secret);
-        say(`This secret signs requests to ${to}. Save it: it is not shown again.`);
+      printResult(options, answer, () => {
+        if (to === undefined)
+          return printMessage(`${name} now receives events only over its connections.`);
+        printOutput(answer.secret);
+        printMessage(`This secret signs requests to ${to}. Save it: it is not shown again.`);
       });
     },
   );

@@ -2,8 +2,8 @@
 import { Command } from 'commander';
 import type { Authority } from '../server/links/node-certificates.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../services/system/real-time.ts';
-import { settingsOf, wholeNumber } from './asking.ts';
-import { say } from './output.ts';
+import { loadSettings, parsePositiveInteger } from './asking.ts';
+import { printMessage } from './output.ts';
 
 const DAYS = 365;
 
@@ -14,25 +14,25 @@ interface IssueOptions {
 
 export function caCommand(): Command {
   const ca = new Command('ca').description('manage the TLS certificates that authenticate nodes');
-  ca.addCommand(create());
-  ca.addCommand(certify());
+  ca.addCommand(createCommand());
+  ca.addCommand(issueCommand());
   return ca;
 }
 
-function create(): Command {
+function createCommand(): Command {
   return new Command('create')
     .description('create a certificate authority (CA) for node certificates')
     .argument('<folder>', 'output directory for ca.pem and its key, ca-key.pem')
     .action(async (folder: string) => {
       const { createAuthority } = await import('../server/links/certificate-files.ts');
       const keyFile = await createAuthority(folder, REAL_CLOCK);
-      say(
+      printMessage(
         `Created a certificate authority. Keep ${keyFile} off the servers: anyone who has it can issue node certificates.`,
       );
     });
 }
 
-function certify(): Command {
+function issueCommand(): Command {
   const command = new Command('issue')
     .description('issue or renew a node certificate')
     .argument('<folder>', 'output directory for cert.pem, key.pem and ca.pem')
@@ -40,22 +40,26 @@ function certify(): Command {
       '--authority <folder>',
       'directory from parley ca create (default: the CA derived from the key file)',
     )
-    .option('--days <number>', 'validity period in days', wholeNumber, DAYS);
+    .option('--days <number>', 'validity period in days', parsePositiveInteger, DAYS);
   return command.action(async (folder: string, { authority: place, days }: IssueOptions) => {
-    const { authorityAt, issueTo } = await import('../server/links/certificate-files.ts');
-    const authority = await (place === undefined ? ofKeyFile(command) : authorityAt(place));
-    await issueTo(folder, { authority, days }, REAL_CLOCK);
-    say(
+    const { loadAuthority, writeNodeCertificate } = await import(
+      '../server/links/certificate-files.ts'
+    );
+    const authority = await (place === undefined
+      ? loadDefaultAuthority(command)
+      : loadAuthority(place));
+    await writeNodeCertificate(folder, { authority, days }, REAL_CLOCK);
+    printMessage(
       `Wrote a certificate valid for ${days} days to ${folder}. The files must be owned by the user that runs the server.`,
     );
   });
 }
 
 /** Returns the CA that all nodes trust unless a different CA is configured. */
-async function ofKeyFile(command: Command): Promise<Authority> {
-  const { keyFileAuthority } = await import('../server/links/node-certificates.ts');
+async function loadDefaultAuthority(command: Command): Promise<Authority> {
+  const { deriveAuthority } = await import('../server/links/node-certificates.ts');
   const { openKeyFile } = await import('../storage-engine/key-file.ts');
-  const { keyFile } = settingsOf(command);
+  const { keyFile } = loadSettings(command);
   const { secret } = openKeyFile(keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });
-  return keyFileAuthority(secret, REAL_CLOCK);
+  return deriveAuthority(secret, REAL_CLOCK);
 }

@@ -3,20 +3,27 @@ import { accessSync, constants, existsSync, readFileSync, statSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { codeOf, ParleyError } from '../core/errors.ts';
-import { costsIn, shippedCostsFile } from './capacity/costs.ts';
+import { getErrorCode, ParleyError } from '../core/errors.ts';
+import { parseCosts, getBundledCostsPath } from './capacity/costs.ts';
 import { fitCosts } from './capacity/fit.ts';
-import { SIZES, USED_SHARE_MAX, USUAL_HABITS, type Habits } from './capacity/habits.ts';
-import { SIMULATED_NODES_MAX, planFor, type Question } from './capacity/plan.ts';
-import type { TrialPlace } from './capacity/trial-nodes.ts';
+import { SIZES, UTILIZATION_MAX, DEFAULT_USAGE, type UsageProfile } from './capacity/habits.ts';
+import { SIMULATED_NODES_MAX, planCapacity, type PlanRequest } from './capacity/plan.ts';
+import type { TrialContext } from './capacity/trial-nodes.ts';
 import { CONFIG_TABLE } from '../server/config/config-table.ts';
-import { processUsing } from '../server/storage/data-directory.ts';
-import { bytes, count, exactly, percent, quantity, share } from './amounts.ts';
-import { settingsOf, tell, withJson, type JsonOption } from './asking.ts';
-import { fittingInWords, planInWords, triedInWords } from './capacity-words.ts';
-import { out, say } from './output.ts';
+import { findOwnerPid } from '../server/storage/data-directory.ts';
+import {
+  bytesParser,
+  countParser,
+  formatExact,
+  formatPercent,
+  quantityParser,
+  shareParser,
+} from './amounts.ts';
+import { loadSettings, printResult, withJson, type JsonOption } from './asking.ts';
+import { formatCapacity, formatPlan, formatTrial } from './capacity-words.ts';
+import { printOutput, printMessage } from './output.ts';
 
-interface Options extends JsonOption, Omit<Habits, 'onlineShare' | 'hasSearch'> {
+interface Options extends JsonOption, Omit<UsageProfile, 'onlineShare' | 'hasSearch'> {
   readonly users?: number;
   readonly messagesPerDay?: number;
   readonly online: number;
@@ -37,7 +44,7 @@ interface Options extends JsonOption, Omit<Habits, 'onlineShare' | 'hasSearch'> 
 const MEASURING = 'Measuring:';
 const HABITS = 'Workload:';
 const CLUSTER = 'Cluster (with --users):';
-const ASSUMED = { usedShareMax: USED_SHARE_MAX, ...SIZES };
+const ASSUMED = { usedShareMax: UTILIZATION_MAX, ...SIZES };
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 export function capacityCommand(): Command {
@@ -48,14 +55,14 @@ export function capacityCommand(): Command {
     .option(
       '--users <count>',
       'number of accounts, such as 50k or 2M',
-      count({ min: 1, max: 1e10 }),
+      countParser({ min: 1, max: 1e10 }),
     )
     .option(
       '--messages-per-day <count>',
       'total messages per day across all users',
-      count({ min: 1, max: 1e14 }),
+      countParser({ min: 1, max: 1e14 }),
     );
-  for (const option of habitOptions()) command.addOption(option.helpGroup(HABITS));
+  for (const option of workloadOptions()) command.addOption(option.helpGroup(HABITS));
   for (const option of clusterOptions()) command.addOption(option.helpGroup(CLUSTER));
   command
     .optionsGroup(MEASURING)
@@ -87,7 +94,7 @@ export function capacityCommand(): Command {
         ({ long }) => long === '--directory',
         'applies to measurements, but --users runs a simulation',
       );
-      return plan(command, options);
+      return planCluster(command, options);
     }
     refuse(
       ({ helpGroupHeading }) => helpGroupHeading === CLUSTER,
@@ -97,32 +104,32 @@ export function capacityCommand(): Command {
   });
 }
 
-function habitOptions(): readonly Option[] {
-  const usual = USUAL_HABITS;
+function workloadOptions(): readonly Option[] {
+  const usual = DEFAULT_USAGE;
   return [
     new Option('--messages-each <n>', 'messages per user per day')
-      .argParser(quantity({ min: 0.01, max: 1e6 }))
+      .argParser(quantityParser({ min: 0.01, max: 1e6 }))
       .default(usual.messagesEach),
     new Option('--peak <n>', 'ratio of peak load to the daily average')
-      .argParser(quantity({ min: 1, max: 1000 }, 'x'))
+      .argParser(quantityParser({ min: 1, max: 1000 }, 'x'))
       .default(usual.peak),
     new Option('--online <share>', 'fraction of users online at peak')
-      .argParser(share(0.0001))
-      .default(usual.onlineShare, percent(usual.onlineShare)),
+      .argParser(shareParser(0.0001))
+      .default(usual.onlineShare, formatPercent(usual.onlineShare)),
     new Option('--group-share <share>', 'fraction of messages sent to groups')
-      .argParser(share(0))
-      .default(usual.groupShare, percent(usual.groupShare)),
+      .argParser(shareParser(0))
+      .default(usual.groupShare, formatPercent(usual.groupShare)),
     new Option('--group-members <count>', 'members per group')
-      .argParser(count(CONFIG_TABLE.groupMembersMax))
+      .argParser(countParser(CONFIG_TABLE.groupMembersMax))
       .default(usual.groupMembers),
     new Option('--marks <n>', 'receipts per message and recipient (2 = delivered and read)')
-      .argParser(quantity({ min: 0, max: 2 }))
+      .argParser(quantityParser({ min: 0, max: 2 }))
       .default(usual.marks),
     new Option('--message-bytes <size>', 'message size, for the disk estimate')
-      .argParser(bytes({ min: 1, max: 1e6 }))
+      .argParser(bytesParser({ min: 1, max: 1e6 }))
       .default(usual.messageBytes),
     new Option('--days <count>', 'message retention in days')
-      .argParser(count({ min: 1, max: 36_500 }))
+      .argParser(countParser({ min: 1, max: 36_500 }))
       .default(usual.days),
     new Option('--no-search', 'assume that messages are not indexed for search'),
   ];
@@ -133,50 +140,50 @@ function clusterOptions(): readonly Option[] {
     new Option(
       '--nodes <count>',
       'number of nodes to simulate (default: the minimum required)',
-    ).argParser(count({ min: 1, max: SIMULATED_NODES_MAX })),
+    ).argParser(countParser({ min: 1, max: SIMULATED_NODES_MAX })),
     new Option(
       '--shards <count>',
       'number of shards (default: four per node, 16 to 256)',
-    ).argParser(shards),
+    ).argParser(parseShardCount),
     new Option('--replicas <count>', 'replicas per conversation')
-      .argParser(count(CONFIG_TABLE.clusterReplicas))
+      .argParser(countParser(CONFIG_TABLE.clusterReplicas))
       .default(CONFIG_TABLE.clusterReplicas.default),
     new Option('--cores <n>', 'CPU cores per node')
-      .argParser(quantity({ min: 0.1, max: 1024 }))
+      .argParser(quantityParser({ min: 0.1, max: 1024 }))
       .default(8),
     new Option('--memory <size>', 'memory per node')
-      .argParser(bytes({ min: 2e9, max: 1e14 }))
+      .argParser(bytesParser({ min: 2e9, max: 1e14 }))
       .default(16e9, '16 GB'),
     new Option('--disk <size>', 'disk size per node (default: as large as required)').argParser(
-      bytes({ min: 2e9, max: 1e18 }),
+      bytesParser({ min: 2e9, max: 1e18 }),
     ),
     new Option('--connections <count>', 'maximum connections per node (PARLEY_CONNECTIONS_MAX)')
-      .argParser(count(CONFIG_TABLE.connectionsMax))
+      .argParser(countParser(CONFIG_TABLE.connectionsMax))
       .default(CONFIG_TABLE.connectionsMax.default),
     new Option('--round-trip <ms>', 'round-trip time between nodes')
-      .argParser(quantity({ min: 0, max: 1000 }, 'ms'))
+      .argParser(quantityParser({ min: 0, max: 1000 }, 'ms'))
       .default(0.5),
     new Option('--costs <file>', 'file from --save-costs (default: built-in measurements)'),
   ];
 }
 
-function shards(text: string): number {
-  const value = count(CONFIG_TABLE.shards)(text);
+function parseShardCount(text: string): number {
+  const value = countParser(CONFIG_TABLE.shards)(text);
   if (Number.isInteger(Math.log2(value))) return value;
   throw new InvalidArgumentError(
     'Must be a power of two, because shards divide 4,096 slots evenly.',
   );
 }
 
-function habitsOf(options: Options): Habits {
+function toWorkload(options: Options): UsageProfile {
   const { messagesEach, peak, online, groupShare, groupMembers, marks, messageBytes } = options;
   const mix = { groupShare, groupMembers, marks };
   const kept = { messageBytes, days: options.days, hasSearch: options.search };
   return { messagesEach, peak, onlineShare: online, ...mix, ...kept };
 }
 
-function plan(command: Command, options: Options): void {
-  const { messagesPerDay, messagesEach, nodes, replicas, costs = shippedCostsFile() } = options;
+function planCluster(command: Command, options: Options): void {
+  const { messagesPerDay, messagesEach, nodes, replicas, costs = getBundledCostsPath() } = options;
   const isEachGiven = command.getOptionValueSource('messagesEach') === 'cli';
   if (isEachGiven && options.users !== undefined && messagesPerDay !== undefined)
     command.error(
@@ -184,9 +191,9 @@ function plan(command: Command, options: Options): void {
     );
   const users = options.users ?? Math.ceil((messagesPerDay ?? 0) / messagesEach);
   const each = messagesPerDay === undefined ? messagesEach : messagesPerDay / users;
-  const question: Question = {
+  const question: PlanRequest = {
     users,
-    habits: { ...habitsOf(options), messagesEach: each },
+    habits: { ...toWorkload(options), messagesEach: each },
     machine: {
       cores: options.cores,
       memoryBytes: options.memory,
@@ -197,61 +204,65 @@ function plan(command: Command, options: Options): void {
     replicas,
     nodes,
     shards: options.shards,
-    costs: costsIn(textOf(costs), costs),
+    costs: parseCosts(readText(costs), costs),
   };
-  const found = planFor(question);
+  const found = planCapacity(question);
   const inputs = { ...question, assumed: ASSUMED };
-  tell(options, { ...found, inputs }, () => out(planInWords(found, question)));
+  printResult(options, { ...found, inputs }, () => printOutput(formatPlan(found, question)));
 }
 
 async function measure(command: Command, options: Options): Promise<void> {
-  const { TRIAL_PEOPLE } = await import('./capacity/trial.ts');
+  const { TRIAL_USERS } = await import('./capacity/trial.ts');
   const { measureMachine } = await import('./capacity/this-machine.ts');
-  if (options.groupMembers > TRIAL_PEOPLE)
+  if (options.groupMembers > TRIAL_USERS)
     command.error(
-      `error: --group-members must be at most ${exactly(TRIAL_PEOPLE)} in a measurement; use --users to simulate larger groups`,
+      `error: --group-members must be at most ${formatExact(TRIAL_USERS)} in a measurement; use --users to simulate larger groups`,
     );
-  const { connectionsMax, featuresOff } = settingsOf(command);
+  const { connectionsMax, featuresOff } = loadSettings(command);
   const hasSearch = options.search && !featuresOff.includes('search');
-  const habits = { ...habitsOf(options), hasSearch };
-  const fitting = await inTrialPlace(command, options, (place) => {
-    say(`Measuring for up to a minute, using a temporary server in ${place.directory}.`);
-    return measureMachine(place, { habits, connectionsMax }, (tried) => say(triedInWords(tried)));
+  const habits = { ...toWorkload(options), hasSearch };
+  const fitting = await withTrialDirectory(command, options, (place) => {
+    printMessage(`Measuring for up to a minute, using a temporary server in ${place.directory}.`);
+    return measureMachine(place, { habits, connectionsMax }, (tried) =>
+      printMessage(formatTrial(tried)),
+    );
   });
   const inputs = { habits, assumed: ASSUMED };
-  tell(options, { ...fitting, inputs }, () => out(fittingInWords(fitting, habits)));
+  printResult(options, { ...fitting, inputs }, () => printOutput(formatCapacity(fitting, habits)));
 }
 
 async function saveCosts(command: Command, options: Options, file: string): Promise<void> {
-  if (!isWritable(dirname(resolve(file))) || (existsSync(file) && !isFileOfCosts(file)))
+  if (!isWritable(dirname(resolve(file))) || (existsSync(file) && !isCostsFile(file)))
     throw new ParleyError(
       'BAD_FIELD',
       `cannot save the costs to ${file}: the directory is not writable, or the path is not a regular file`,
     );
   const { calibrate } = await import('./capacity/calibration.ts');
-  const runs = await inTrialPlace(command, options, (place) => {
-    say(`Measuring for about four minutes, using temporary servers in ${place.directory}.`);
-    return calibrate(place, say);
+  const runs = await withTrialDirectory(command, options, (place) => {
+    printMessage(
+      `Measuring for about four minutes, using temporary servers in ${place.directory}.`,
+    );
+    return calibrate(place, printMessage);
   });
   const saved = { ...fitCosts(runs), ...runs };
   writeFileSync(file, `${JSON.stringify(saved, undefined, 2)}\n`);
-  tell(options, saved, () =>
-    say(`To use these costs, run: parley capacity --users 1M --costs ${file}`),
+  printResult(options, saved, () =>
+    printMessage(`To use these costs, run: parley capacity --users 1M --costs ${file}`),
   );
 }
 
 /** On Ctrl-C, stops the trial servers and removes their directory before the command exits. */
-async function inTrialPlace<T>(
+async function withTrialDirectory<T>(
   command: Command,
   options: Options,
-  work: (place: TrialPlace) => Promise<T>,
+  work: (context: TrialContext) => Promise<T>,
 ): Promise<T> {
-  const { dataDir } = settingsOf(command);
-  const directory = resolve(options.directory ?? onDiskOf(dataDir));
+  const { dataDir } = loadSettings(command);
+  const directory = resolve(options.directory ?? findTrialDirectory(dataDir));
   if (!isWritable(directory))
     throw new ParleyError('BAD_FIELD', `${directory} is not a writable directory`);
-  if (processUsing(dataDir) !== undefined)
-    say(
+  if (findOwnerPid(dataDir) !== undefined)
+    printMessage(
       'A server is running on this machine. Its data is not affected, but it and the measurement will slow each other down.',
     );
   const stopping = new AbortController();
@@ -268,7 +279,7 @@ async function inTrialPlace<T>(
 }
 
 /** Returns a directory outside the data directory, on the disk where the data directory is or will be. */
-function onDiskOf(dataDir: string): string {
+function findTrialDirectory(dataDir: string): string {
   const existing = (path: string): string => (existsSync(path) ? path : existing(dirname(path)));
   const { dev } = statSync(existing(dataDir));
   const found = [existing(dirname(dataDir)), tmpdir()].find(
@@ -290,20 +301,20 @@ function isWritable(folder: string): boolean {
   }
 }
 
-function isFileOfCosts(file: string): boolean {
+function isCostsFile(file: string): boolean {
   try {
     const text = readFileSync(file, 'utf8');
-    return text === '' || costsIn(text, file) !== undefined;
+    return text === '' || parseCosts(text, file) !== undefined;
   } catch {
     return false;
   }
 }
 
-function textOf(file: string): string {
+function readText(file: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch (cause) {
-    const code = codeOf(cause) ?? String(cause);
+    const code = getErrorCode(cause) ?? String(cause);
     throw new ParleyError('BAD_FIELD', `cannot read ${file} (${code})`, {}, { cause });
   }
 }

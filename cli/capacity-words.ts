@@ -1,11 +1,11 @@
 /** The human-readable output of `parley capacity`: the result, the bottleneck, and all the assumptions. */
 import type { Costs } from './capacity/costs.ts';
-import { SIZES, USED_SHARE_MAX, type Habits } from './capacity/habits.ts';
-import { NODES_MAX, type Limit, type Plan, type Question } from './capacity/plan.ts';
-import type { Fitting, MachineLimit, Tried } from './capacity/this-machine.ts';
+import { SIZES, UTILIZATION_MAX, type UsageProfile } from './capacity/habits.ts';
+import { NODES_MAX, type Limit, type Plan, type PlanRequest } from './capacity/plan.ts';
+import type { MachineCapacity, MachineLimit, StepResult } from './capacity/this-machine.ts';
 import { HEARTBEAT_MS, PARTS, UNITS } from './capacity/work.ts';
-import { about, exactly, percent, size } from './amounts.ts';
-import { counted, table } from './output.ts';
+import { formatApproximate, formatExact, formatPercent, formatSize } from './amounts.ts';
+import { pluralize, formatTable } from './output.ts';
 
 const LIMITS: Readonly<Record<MachineLimit, string>> = {
   gateway: 'the gateway thread (one per node)',
@@ -24,85 +24,85 @@ const LIMITS: Readonly<Record<MachineLimit, string>> = {
 const NOT_COUNTED =
   'Not included: files, push notifications, sign-ins, reconnects, history reads, presence, typing, client TLS.';
 
-export function triedInWords(tried: Tried): string {
+export function formatTrial(tried: StepResult): string {
   const { messagesPerSecond, p99Ms, cores, used, limit } = tried;
   const verdict = used <= 1 ? 'sustained' : `limited by ${LIMITS[limit]}`;
-  return `${exactly(messagesPerSecond)} messages per second, ${about(cores)} cores, P99 ${about(p99Ms)} ms: ${verdict}`;
+  return `${formatExact(messagesPerSecond)} messages per second, ${formatApproximate(cores)} cores, P99 ${formatApproximate(p99Ms)} ms: ${verdict}`;
 }
 
-export function fittingInWords(fitting: Fitting, habits: Habits): string {
+export function formatCapacity(fitting: MachineCapacity, habits: UsageProfile): string {
   const { users, limit, limits, carried, machine } = fitting;
   return [
     users > 0
-      ? `About ${about(users)} users fit on this machine. The limit is ${LIMITS[limit]}.`
+      ? `About ${formatApproximate(users)} users fit on this machine. The limit is ${LIMITS[limit]}.`
       : `Cannot estimate how many users fit on this machine. The cause is ${LIMITS[limit]}.`,
     carried === null
       ? 'It did not sustain any tested rate with enough headroom.'
-      : `It sustained ${exactly(carried.messagesPerSecond)} messages per second with a P99 delivery latency of ${about(carried.p99Ms)} ms.`,
+      : `It sustained ${formatExact(carried.messagesPerSecond)} messages per second with a P99 delivery latency of ${formatApproximate(carried.p99Ms)} ms.`,
     '',
-    table(
+    formatTable(
       ['USERS', 'LIMITED BY'],
-      limits.map((one) => [about(one.users), LIMITS[one.limit]]),
+      limits.map((one) => [formatApproximate(one.users), LIMITS[one.limit]]),
       Infinity,
     ),
     '',
-    `Machine: ${machine.name}, ${size(machine.memoryBytes)} of memory, ${size(machine.diskFreeBytes)} of free disk space.`,
-    ...assumptions(habits),
+    `Machine: ${machine.name}, ${formatSize(machine.memoryBytes)} of memory, ${formatSize(machine.diskFreeBytes)} of free disk space.`,
+    ...formatAssumptions(habits),
   ].join('\n');
 }
 
-export function planInWords(
+export function formatPlan(
   plan: Plan,
-  { users, habits, machine, costs, nodes }: Question,
+  { users, habits, machine, costs, nodes }: PlanRequest,
 ): string {
   const used = (Object.entries(plan.used) as [Limit, number][])
     .filter(([, share]) => share > 0)
     .toSorted((a, b) => b[1] - a[1]);
   const given =
-    machine.diskBytes === undefined ? '' : `; --disk specifies ${size(machine.diskBytes)}`;
+    machine.diskBytes === undefined ? '' : `; --disk specifies ${formatSize(machine.diskBytes)}`;
   const rows = [
-    ['nodes', `${exactly(plan.nodes)}, with ${counted(plan.shards, 'shard')} and ${counted(plan.replicas, 'replica')} of each`],
-    ['disks', `${exactly(plan.nodes)} of ${size(plan.diskBytes)} required, one per node${given}`],
-    ['memory', `${size(plan.memoryBytes)} required per node`],
-    ['P99', plan.p99Ms === null ? 'unbounded: messages arrive faster than they are processed' : `${about(plan.p99Ms)} ms from sender to receiver`],
-    ['PostgreSQL', `${about(plan.databaseCores)} cores, on one server shared by all nodes`],
-    ['peak load', `${about(plan.messagesPerSecond)} messages per second, ${about(plan.connections)} connections`],
-    ['capacity', `${about(plan.usersMax)} users; the limit is ${LIMITS[plan.limit]}`],
+    ['nodes', `${formatExact(plan.nodes)}, with ${pluralize(plan.shards, 'shard')} and ${pluralize(plan.replicas, 'replica')} of each`],
+    ['disks', `${formatExact(plan.nodes)} of ${formatSize(plan.diskBytes)} required, one per node${given}`],
+    ['memory', `${formatSize(plan.memoryBytes)} required per node`],
+    ['P99', plan.p99Ms === null ? 'unbounded: messages arrive faster than they are processed' : `${formatApproximate(plan.p99Ms)} ms from sender to receiver`],
+    ['PostgreSQL', `${formatApproximate(plan.databaseCores)} cores, on one server shared by all nodes`],
+    ['peak load', `${formatApproximate(plan.messagesPerSecond)} messages per second, ${formatApproximate(plan.connections)} connections`],
+    ['capacity', `${formatApproximate(plan.usersMax)} users; the limit is ${LIMITS[plan.limit]}`],
   ] as const; // biome-ignore format: a row a line
   return [
-    ...verdict(plan, users, nodes === undefined),
+    ...formatVerdict(plan, users, nodes === undefined),
     '',
-    table(rows[0], rows.slice(1), Infinity),
+    formatTable(rows[0], rows.slice(1), Infinity),
     '',
-    table(
+    formatTable(
       ['USED', 'RESOURCE (SHARE OF ITS LIMIT ON THE BUSIEST NODE)'],
-      used.map(([limit, share]) => [percent(share), LIMITS[limit]]),
+      used.map(([limit, share]) => [formatPercent(share), LIMITS[limit]]),
       Infinity,
     ),
     '',
-    `Nodes: ${exactly(machine.cores)} cores, ${size(machine.memoryBytes)} of memory, up to ${exactly(machine.connectionsMax)} connections, ${exactly(machine.roundTripMs)} ms round trip between nodes; every node has all roles.`,
-    ...assumptions(habits),
-    ...costsInWords(costs),
+    `Nodes: ${formatExact(machine.cores)} cores, ${formatSize(machine.memoryBytes)} of memory, up to ${formatExact(machine.connectionsMax)} connections, ${formatExact(machine.roundTripMs)} ms round trip between nodes; every node has all roles.`,
+    ...formatAssumptions(habits),
+    ...formatCosts(costs),
   ].join('\n');
 }
 
-function verdict(plan: Plan, users: number, isFound: boolean): readonly string[] {
-  const nodes = `${exactly(plan.nodes)} node${plan.nodes === 1 ? '' : 's'}`;
+function formatVerdict(plan: Plan, users: number, isFound: boolean): readonly string[] {
+  const nodes = `${formatExact(plan.nodes)} node${plan.nodes === 1 ? '' : 's'}`;
   const lines: string[] = [];
   if (!plan.canBeBuilt)
     lines.push(`${nodes} cannot form one cluster: the highest node ID is ${NODES_MAX}.`);
-  else if (plan.fits) lines.push(`${exactly(users)} users fit on ${nodes}.`);
-  else if (!isFound) lines.push(`${exactly(users)} users do not fit on ${nodes}.`);
+  else if (plan.fits) lines.push(`${formatExact(users)} users fit on ${nodes}.`);
+  else if (!isFound) lines.push(`${formatExact(users)} users do not fit on ${nodes}.`);
   else
     lines.push(
-      `${exactly(users)} users do not fit into one cluster of any size. Of the sizes tested, ${nodes} support the most users: ${about(plan.usersMax)}.`,
+      `${formatExact(users)} users do not fit into one cluster of any size. Of the sizes tested, ${nodes} support the most users: ${formatApproximate(plan.usersMax)}.`,
       'Separate clusters cannot communicate with each other. The figures below assume that all users are on that cluster:',
     );
   if (plan.fits && plan.nodes === 1)
     lines.push('To survive the loss of a machine, use three nodes.');
   if (plan.leadingNothing > 0)
     lines.push(
-      `${exactly(plan.leadingNothing)} of the nodes lead no shard, because there are too few shards.`,
+      `${formatExact(plan.leadingNothing)} of the nodes lead no shard, because there are too few shards.`,
     );
   if (plan.nodes > 3)
     lines.push(
@@ -111,23 +111,23 @@ function verdict(plan: Plan, users: number, isFound: boolean): readonly string[]
   return lines;
 }
 
-function assumptions(habits: Habits): readonly string[] {
+function formatAssumptions(habits: UsageProfile): readonly string[] {
   const { messagesEach, peak, onlineShare, groupShare, groupMembers, marks } = habits;
   return [
     'Assumptions (see --help for the workload options):',
-    `- Each user sends ${about(messagesEach)} messages per day. Peak load is ${exactly(peak)} times the average, with ${percent(onlineShare)} of users online.`,
-    `- ${percent(groupShare)} of messages go to groups of ${exactly(groupMembers)}. Every recipient receives each message immediately and sends ${exactly(marks)} receipts for it.`,
-    `- Each message is ${exactly(habits.messageBytes)} bytes plus ${SIZES.rowBytes} bytes of storage overhead, and is kept for ${counted(habits.days, 'day')}. Search is ${habits.hasSearch ? 'on' : 'off'}.`,
-    `- Memory use is ${size(SIZES.nodeBytes)} per node, ${size(SIZES.connectionBytes)} per connection, and ${size(SIZES.routeBytes)} on every node per online user.`,
-    `- Threads, CPU, memory and disk may be used up to ${percent(USED_SHARE_MAX)}. A cluster reserves capacity for the connections of one failed node.`,
+    `- Each user sends ${formatApproximate(messagesEach)} messages per day. Peak load is ${formatExact(peak)} times the average, with ${formatPercent(onlineShare)} of users online.`,
+    `- ${formatPercent(groupShare)} of messages go to groups of ${formatExact(groupMembers)}. Every recipient receives each message immediately and sends ${formatExact(marks)} receipts for it.`,
+    `- Each message is ${formatExact(habits.messageBytes)} bytes plus ${SIZES.rowBytes} bytes of storage overhead, and is kept for ${pluralize(habits.days, 'day')}. Search is ${habits.hasSearch ? 'on' : 'off'}.`,
+    `- Memory use is ${formatSize(SIZES.nodeBytes)} per node, ${formatSize(SIZES.connectionBytes)} per connection, and ${formatSize(SIZES.routeBytes)} on every node per online user.`,
+    `- Threads, CPU, memory and disk may be used up to ${formatPercent(UTILIZATION_MAX)}. A cluster reserves capacity for the connections of one failed node.`,
     NOT_COUNTED,
   ];
 }
 
-function costsInWords(costs: Costs): string[] {
+function formatCosts(costs: Costs): string[] {
   const { machine, unitUs, searchUs, gatherMs, fullGatherMs, furtherNodeMs, p99Ms } = costs;
   const titles = UNITS.map((unit) => unit.replace(/[A-Z]/, ' $&').toUpperCase());
-  const cell = (us: number | undefined): string => (us === undefined ? '-' : about(us));
+  const cell = (us: number | undefined): string => (us === undefined ? '-' : formatApproximate(us));
   const rows = PARTS.map((part) => [
     part,
     ...UNITS.map((unit) => cell(unitUs[part][unit])),
@@ -137,12 +137,12 @@ function costsInWords(costs: Costs): string[] {
   return [
     '',
     `Costs in µs of CPU time per unit, measured on ${machine.replace(/\p{C}/gu, '')}:`,
-    table(['PART', ...titles, 'SEARCH: SHARD', 'MESSAGE'], rows, Infinity),
+    formatTable(['PART', ...titles, 'SEARCH: SHARD', 'MESSAGE'], rows, Infinity),
     'PART: a thread of a node; "rest" is its other threads, and "database" is its share of PostgreSQL.',
     'SECONDS: one idle second. TURNS: one wakeup. SLABS: one batch of records between threads or nodes.',
     'DELIVERIES: one message to one connection. MARKS: one delivery or read receipt. COPIES: one message or receipt sent to another replica.',
     'SEARCH: indexing cost per shard per second, and per message.',
     `The batching window is ${gatherMs} ms. On a saturated node it is ${fullGatherMs} ms, plus ${furtherNodeMs} ms per additional node, up to ${HEARTBEAT_MS} ms.`,
-    `P99 on one node: ${about(p99Ms.calm)} ms under light load, ${about(p99Ms.busy)} ms with no headroom, ${about(p99Ms.full)} ms when saturated. Double these values for a cluster.`,
+    `P99 on one node: ${formatApproximate(p99Ms.calm)} ms under light load, ${formatApproximate(p99Ms.busy)} ms with no headroom, ${formatApproximate(p99Ms.full)} ms when saturated. Double these values for a cluster.`,
   ];
 }

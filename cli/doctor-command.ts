@@ -4,20 +4,20 @@ import { toParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { ServerStatus } from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
-import { ask, tell, withJson } from './asking.ts';
+import { ask, printResult, withJson } from './asking.ts';
 import type { JsonOption } from './asking.ts';
-import { findingsOf, notRunning, ofBackups, type Finding } from './findings.ts';
-import { counted, out, say, shown } from './output.ts';
+import { diagnoseCluster, diagnoseNotRunning, diagnoseBackups, type Finding } from './findings.ts';
+import { pluralize, printOutput, printMessage, escapeControls } from './output.ts';
 
 const EXIT_FOUND = 1;
 
-async function backupFindings(
+async function fetchBackupFindings(
   admin: AdminCalls,
   { roles }: Plain<ServerStatus>,
 ): Promise<readonly Finding[]> {
   if (roles.length > 0 && !roles.includes('broker')) return [];
   try {
-    return ofBackups(await admin.listBackups({}), Date.now());
+    return diagnoseBackups(await admin.listBackups({}), Date.now());
   } catch (thrown) {
     const { message, reason } = toParleyError(thrown);
     // Older servers do not support backups.
@@ -32,7 +32,7 @@ async function backupFindings(
   }
 }
 
-async function serviceFindings(admin: AdminCalls): Promise<readonly Finding[]> {
+async function fetchServiceFindings(admin: AdminCalls): Promise<readonly Finding[]> {
   try {
     return (await admin.checkServices({})).troubles;
   } catch (thrown) {
@@ -48,26 +48,28 @@ export function doctorCommand(): Command {
   );
   return withJson(command).action(async (options: JsonOption) => {
     const [status, cluster, own] = await ask(command, async (admin) => {
-      const asked = await admin.getStatus({});
-      if (!asked.running) return [asked, { nodes: [], shards: [] }, []];
-      const [seen, told, backups] = await Promise.all([
+      const serverStatus = await admin.getStatus({});
+      if (!serverStatus.running) return [serverStatus, { nodes: [], shards: [] }, []];
+      const [seen, reported, backups] = await Promise.all([
         admin.getCluster({}),
         admin.listTroubles({}),
-        backupFindings(admin, asked),
+        fetchBackupFindings(admin, serverStatus),
       ]);
       // Run this afterward, so that loading client libraries does not distort the clock comparison.
-      const services = await serviceFindings(admin);
-      return [asked, seen, [...told.troubles, ...services, ...backups]];
+      const services = await fetchServiceFindings(admin);
+      return [serverStatus, seen, [...reported.troubles, ...services, ...backups]];
     });
     const findings = status.running
-      ? [...findingsOf(status, cluster), ...own]
-      : [notRunning(status)];
+      ? [...diagnoseCluster(status, cluster), ...own]
+      : [diagnoseNotRunning(status)];
     if (findings.length > 0) process.exitCode = EXIT_FOUND;
-    tell(options, findings, () => {
+    printResult(options, findings, () => {
       if (findings.length === 0)
-        return say(`No problems found on ${counted(cluster.nodes.length, 'node')}.`);
+        return printMessage(`No problems found on ${pluralize(cluster.nodes.length, 'node')}.`);
       for (const { node, what, advice } of findings)
-        out(shown(`${node === 0 ? '' : `node ${node} `}${what}. What to do: ${advice}.`));
+        printOutput(
+          escapeControls(`${node === 0 ? '' : `node ${node} `}${what}. What to do: ${advice}.`),
+        );
     });
   });
 }

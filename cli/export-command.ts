@@ -7,7 +7,7 @@ import { ParleyError } from '../core/errors.ts';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
 import { ask } from './asking.ts';
 import { checkWritable } from './output-file.ts';
-import { say, sizeOf } from './output.ts';
+import { printMessage, formatSize } from './output.ts';
 
 interface ExportOptions {
   readonly everything?: boolean;
@@ -47,18 +47,18 @@ export function exportCommand(): Command {
       // An erased account no longer has a name.
       const isId = held && user.startsWith('usr_');
       const userId = user === '' || isId ? user : ((await admin.getUser({ user })).userId ?? '');
-      const asked = { conversationId: conversation, user: userId, held };
-      const { exportId } = await admin.startExport(asked);
-      return save(admin, exportId, output);
+      const request = { conversationId: conversation, user: userId, held };
+      const { exportId } = await admin.startExport(request);
+      return saveExport(admin, exportId, output);
     });
-    say(
-      `Wrote ${output} (${sizeOf(bytes)}). Anyone who has this file can read the messages in it.`,
+    printMessage(
+      `Wrote ${output} (${formatSize(bytes)}). Anyone who has this file can read the messages in it.`,
     );
   });
 }
 
 /** The file is given its final name only once it is complete. An interrupted download is removed. */
-async function save(admin: AdminCalls, exportId: string, path: string): Promise<number> {
+async function saveExport(admin: AdminCalls, exportId: string, path: string): Promise<number> {
   const making = `${path}.part`;
   let bytes = 0;
   async function* chunks(): AsyncGenerator<Uint8Array> {

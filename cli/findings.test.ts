@@ -8,7 +8,7 @@ import type {
   NodeState,
   ServerStatus,
 } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import { findingsOf, ofBackups } from './findings.ts';
+import { diagnoseCluster, diagnoseBackups } from './findings.ts';
 
 const STATE: Plain<NodeState> = {
   version: '1.0.0',
@@ -54,7 +54,7 @@ function found(second: Partial<Plain<ClusterNode>>, shard = SHARD, users = true)
   // The other fields are irrelevant to the cluster.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const status = { processId: 5, roles: [], users: users ? { total: 0, disabled: 0 } : undefined };
-  return findingsOf(status as unknown as Plain<ServerStatus>, cluster).map(
+  return diagnoseCluster(status as unknown as Plain<ServerStatus>, cluster).map(
     ({ node: about, what, advice }) => `${about}: ${what} > ${advice}`,
   );
 }
@@ -143,12 +143,12 @@ describe('backup problems', () => {
     ...{ backupId: '', timeMs: 10 * HOUR, endTimeMs: 0, bytes: 0, newBytes: 0 },
     test,
   };
-  const list: Parameters<typeof ofBackups>[0] = {
+  const list: Parameters<typeof diagnoseBackups>[0] = {
     ...{ place: '/b', periodMs: HOUR, making: false, fault: '', faultTimeMs: 0 },
     backups: [{ ...newest, files: 0, users: 0 }],
   };
   const saidOf = (more: Partial<typeof list>, hours = 11): string =>
-    ofBackups({ ...list, ...more }, hours * HOUR)
+    diagnoseBackups({ ...list, ...more }, hours * HOUR)
       .map(({ what }) => what)
       .join();
 

@@ -7,9 +7,9 @@ import type {
   ServerStatus,
 } from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { ListBackupsResponse } from '../proto/gen/parley/admin/v1/backup_pb.ts';
-import { REPLICAS_UNSAID } from '../server/admin/cluster-view.ts';
+import { DEFAULT_REPLICAS } from '../server/admin/cluster-view.ts';
 import { CUT_OFF } from '../server/monitoring/ops-page.ts';
-import { momentOf, sizeOf } from './output.ts';
+import { formatUtcTime, formatSize } from './output.ts';
 
 export interface Finding {
   /** 0 if the finding is not about a specific node. */
@@ -20,7 +20,7 @@ export interface Finding {
 }
 
 type Node = Plain<ClusterNode>;
-type Told = Node & { readonly state: Plain<NodeState> };
+type ReachableNode = Node & { readonly state: Plain<NodeState> };
 
 const CLOCK_MS = 500;
 /** State is transferred one shard at a time, and each takes a few seconds. */
@@ -29,13 +29,15 @@ const STATE_MS = 60_000;
 const LATE_TIMES = 2;
 const LATE_MS = 600_000;
 
-export function findingsOf(
+export function diagnoseCluster(
   { users, processId, roles }: Plain<ServerStatus>,
   { nodes, shards }: Plain<Cluster>,
 ): readonly Finding[] {
-  const told = nodes.filter((node): node is Told => node.state !== undefined);
-  const findings = nodes.flatMap((node) => (isTold(node) ? ofNode(node) : [ofSilent(node)]));
-  findings.push(...differences(told));
+  const reachable = nodes.filter((node): node is ReachableNode => node.state !== undefined);
+  const findings = nodes.flatMap((node) =>
+    isReachable(node) ? diagnoseNode(node) : [diagnoseUnreachable(node)],
+  );
+  findings.push(...findMismatches(reachable));
   const knowsAccounts = roles.length === 0 || roles.includes('gateway');
   if (users === undefined && knowsAccounts)
     findings.push({
@@ -48,7 +50,7 @@ export function findingsOf(
   if (orphans.length > 0)
     findings.push({
       node: 0,
-      what: `no leader for ${named('shard', orphans)}: the affected conversations are unavailable`,
+      what: `no leader for ${formatIdList('shard', orphans)}: the affected conversations are unavailable`,
       advice:
         'a shard needs a majority of its nodes: start the nodes that are down; if all are running, check their logs for slow disks',
     });
@@ -63,7 +65,7 @@ export function findingsOf(
 }
 
 /** Checks the server's automatic backups. Returns no findings if backups are not configured. */
-export function ofBackups(
+export function diagnoseBackups(
   { place, periodMs, backups, making, fault, faultTimeMs }: Plain<ListBackupsResponse>,
   nowMs: number,
 ): readonly Finding[] {
@@ -74,25 +76,25 @@ export function ofBackups(
   const ageMs = nowMs - (newest?.timeMs ?? 0);
   if (fault !== '')
     add(
-      `the last backup, on ${momentOf(faultTimeMs)}, failed: ${fault}`,
+      `the last backup, on ${formatUtcTime(faultTimeMs)}, failed: ${fault}`,
       'fix the cause; the server retries automatically, or run "parley backup to" to retry now',
     );
   else if (newest !== undefined && !making && ageMs > LATE_TIMES * periodMs + LATE_MS)
     add(
-      `the latest backup is from ${momentOf(newest.timeMs)}`,
+      `the latest backup is from ${formatUtcTime(newest.timeMs)}`,
       'check the server log to see why no backup has been created since',
     );
   const [tested] = backups.flatMap(({ test }) => test ?? []);
   if (tested !== undefined && tested.fault !== '')
     add(
-      `a backup failed its test on ${momentOf(tested.timeMs)}: ${tested.fault}`,
+      `a backup failed its test on ${formatUtcTime(tested.timeMs)}: ${tested.fault}`,
       'create a new backup in another location, and test it: parley backup test',
     );
   return found;
 }
 
 /** Returns the finding for a server that is not running on this machine. */
-export function notRunning({ notReady }: Plain<ServerStatus>): Finding {
+export function diagnoseNotRunning({ notReady }: Plain<ServerStatus>): Finding {
   return {
     node: 0,
     what: `the local server is not running: ${notReady.join('; ')}`,
@@ -101,15 +103,15 @@ export function notRunning({ notReady }: Plain<ServerStatus>): Finding {
   };
 }
 
-function isTold(node: Node): node is Told {
+function isReachable(node: Node): node is ReachableNode {
   return node.state !== undefined;
 }
 
-function ofSilent({ node, address, unreachable }: Node): Finding {
-  return { node, what: `is unreachable: ${unreachable}`, advice: adviceFor(unreachable, address) };
+function diagnoseUnreachable({ node, address, unreachable }: Node): Finding {
+  return { node, what: `is unreachable: ${unreachable}`, advice: getAdvice(unreachable, address) };
 }
 
-function adviceFor(unreachable: string, address: string): string {
+function getAdvice(unreachable: string, address: string): string {
   if (unreachable.includes('key file'))
     return 'copy the key file from a working node to that machine and restart the node; if you use your own certificates, check that PARLEY_NODE_TLS_CA_FILE contains their CA on every node';
   if (unreachable.includes('certificate'))
@@ -118,7 +120,7 @@ function adviceFor(unreachable: string, address: string): string {
   return `start it; if it is running, check that ${address} is its address and that no firewall blocks the port`;
 }
 
-function ofNode({ node, clockAheadMs, state }: Told): Finding[] {
+function diagnoseNode({ node, clockAheadMs, state }: ReachableNode): Finding[] {
   const found: Finding[] = [];
   const add = (what: string, advice: string): unknown => found.push({ node, what, advice });
   if (state.drained)
@@ -138,7 +140,7 @@ function ofNode({ node, clockAheadMs, state }: Told): Finding[] {
   const freePercent = (100 * state.diskFreeBytes) / Math.max(1, state.diskTotalBytes);
   if (freePercent < 2 * state.diskFreePercentMin)
     add(
-      `has a nearly full disk: ${sizeOf(state.diskFreeBytes)} (${freePercent.toFixed(1)} %) free`,
+      `has a nearly full disk: ${formatSize(state.diskFreeBytes)} (${freePercent.toFixed(1)} %) free`,
       `free up disk space; messages are rejected below ${state.diskFreePercentMin} %`,
     );
   if (state.shardsLacking > 0 && state.lackingSilentMs > STATE_MS)
@@ -157,33 +159,33 @@ function ofNode({ node, clockAheadMs, state }: Told): Finding[] {
 }
 
 /** Checks the values that must be the same on all nodes. The majority's value is assumed to be correct. */
-function differences(nodes: readonly Told[]): Finding[] {
+function findMismatches(nodes: readonly ReachableNode[]): Finding[] {
   return [
-    ...differing(
+    ...findMismatch(
       nodes,
       ({ clusterId }) => clusterId,
       'belongs to another cluster',
       'if it holds no data that you need, move its data directory aside and restart it; it then joins this cluster',
     ),
-    ...differing(
+    ...findMismatch(
       nodes,
       ({ clusterNodes }) => clusterNodes.toSorted().join(','),
       'has a different node list',
       'set PARLEY_CLUSTER_NODES to the same value on every node, and restart the nodes where it changed',
     ),
-    ...differing(
+    ...findMismatch(
       nodes,
       ({ clusterGateways }) => clusterGateways.toSorted().join(',') || 'none',
       'has a different gateway list',
       'set PARLEY_CLUSTER_GATEWAYS to the same value on every node, and restart the nodes where it changed',
     ),
-    ...differing(
+    ...findMismatch(
       nodes,
-      ({ clusterReplicas }) => String(clusterReplicas || REPLICAS_UNSAID),
+      ({ clusterReplicas }) => String(clusterReplicas || DEFAULT_REPLICAS),
       'has a different replica count',
       'set PARLEY_CLUSTER_REPLICAS to the same value on every node, and restart the nodes where it changed',
     ),
-    ...differing(
+    ...findMismatch(
       nodes,
       ({ accounts }) => accounts,
       'uses a different accounts database',
@@ -192,8 +194,8 @@ function differences(nodes: readonly Told[]): Finding[] {
   ];
 }
 
-function differing(
-  nodes: readonly Told[],
+function findMismatch(
+  nodes: readonly ReachableNode[],
   valueOf: (state: Plain<NodeState>) => string,
   what: string,
   advice: string,
@@ -207,6 +209,6 @@ function differing(
     .map(({ node }) => ({ node, what, advice }));
 }
 
-function named(what: string, numbers: readonly number[]): string {
+function formatIdList(what: string, numbers: readonly number[]): string {
   return `${what}${numbers.length === 1 ? '' : 's'} ${numbers.join(', ')}`;
 }

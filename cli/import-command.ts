@@ -8,19 +8,19 @@ import type { ImportLimits } from '../services/history/dry-run-port.ts';
 import { openArchive } from '../services/history/archive.ts';
 import type { ImportPort } from '../services/history/import-port.ts';
 import { ImportReport } from '../services/history/import-report.ts';
-import { Importer, type ImportedUser, type ImporterParts } from '../services/history/importer.ts';
+import { Importer, type ImportedUser, type ImporterOptions } from '../services/history/importer.ts';
 import {
   HISTORY_KINDS,
   readHistory,
   type HistoryKind,
-  type ReadHistory,
+  type ParsedHistory,
 } from '../services/history/read-history.ts';
-import { ask, settingsOf, tell, withJson, type JsonOption } from './asking.ts';
-import { printSummary, summaryOf } from './import-summary.ts';
+import { ask, loadSettings, printResult, withJson, type JsonOption } from './asking.ts';
+import { printSummary, buildSummary } from './import-summary.ts';
 import { checkWritable } from './output-file.ts';
-import { counted, say } from './output.ts';
+import { pluralize, printMessage } from './output.ts';
 import { Progress } from './progress.ts';
-import { cellOf, CSV_START } from './spreadsheet.ts';
+import { escapeCell, CSV_BOM } from './spreadsheet.ts';
 
 interface ImportOptions extends JsonOption {
   readonly from?: HistoryKind;
@@ -32,7 +32,10 @@ interface ImportOptions extends JsonOption {
   readonly addAuthors?: boolean;
 }
 
-type Input = Pick<ImporterParts, 'archive' | 'history' | 'source' | 'enableGuests' | 'addAuthors'>;
+type Input = Pick<
+  ImporterOptions,
+  'archive' | 'history' | 'source' | 'enableGuests' | 'addAuthors'
+>;
 
 const EXIT_INCOMPLETE = 1;
 const CLAIMS_AT_ONCE = 200;
@@ -65,9 +68,9 @@ export function importCommand(): Command {
     if (options.links !== undefined) await checkWritable('--links', options.links);
     const report = new ImportReport();
     const archive = await openArchive(path, (what, where) => report.note(what, where));
-    let history: ReadHistory | undefined;
+    let history: ParsedHistory | undefined;
     try {
-      say(`Reading ${path} …`);
+      printMessage(`Reading ${path} …`);
       const read = await readHistory(archive, options.from, report);
       history = read.history;
       const { kind } = read;
@@ -76,11 +79,11 @@ export function importCommand(): Command {
       const input = { archive, history, source, enableGuests, addAuthors };
       const users = await ask(command, (admin) =>
         options.dryRun === true
-          ? dryRun(admin, input, { ...options, configured: settingsOf(command) })
-          : run(admin, input, options),
+          ? dryRun(admin, input, { ...options, configured: loadSettings(command) })
+          : runImport(admin, input, options),
       );
-      const summary = summaryOf(kind, report, users.filter(({ made }) => made).length);
-      tell(options, summary, () => printSummary(summary, options));
+      const summary = buildSummary(kind, report, users.filter(({ made }) => made).length);
+      printResult(options, summary, () => printSummary(summary, options));
       if (!summary.complete) process.exitCode = EXIT_INCOMPLETE;
     } finally {
       history?.spool.close();
@@ -89,7 +92,7 @@ export function importCommand(): Command {
   });
 }
 
-async function run(
+async function runImport(
   admin: AdminCalls,
   input: Input,
   { existing, links }: ImportOptions,
@@ -101,8 +104,8 @@ async function run(
       'no server is running on this data directory: start it first',
     );
   await checkServer(admin, input, existing);
-  warnOfRetention(input.history, await limitsOf(admin));
-  const users = await importThrough(admin, input, existing);
+  warnAboutRetention(input.history, await fetchLimits(admin));
+  const users = await importWithPort(admin, input, existing);
   if (links !== undefined) await writeLinks(admin, links, users);
   return users;
 }
@@ -119,10 +122,13 @@ async function dryRun(
       if (!(thrown instanceof ParleyError)) throw thrown;
       input.history.report.note('problems that stop the whole import', thrown.message);
     });
-  else say('No server is running, so the limits come from the environment and the settings file.');
-  const limits = running ? await limitsOf(admin) : configured;
-  warnOfRetention(input.history, limits);
-  return importThrough(new DryRunPort(limits), input, existing);
+  else
+    printMessage(
+      'No server is running, so the limits come from the environment and the settings file.',
+    );
+  const limits = running ? await fetchLimits(admin) : configured;
+  warnAboutRetention(input.history, limits);
+  return importWithPort(new DryRunPort(limits), input, existing);
 }
 
 /** Checks that the import is allowed to start, and rejects it otherwise. Has no side effects. */
@@ -139,10 +145,12 @@ async function checkServer(
       'this export was created by this server, which already has all of its data',
     );
   if (existing === undefined)
-    refuseNamesakes(await Importer.namesakes({ ...input, port: admin }, history.people.values()));
+    rejectNameConflicts(
+      await Importer.findUsernameConflicts({ ...input, port: admin }, history.people.values()),
+    );
 }
 
-function importThrough(
+function importWithPort(
   port: ImportPort,
   input: Input,
   existing: ImportOptions['existing'] = 'new',
@@ -151,12 +159,12 @@ function importThrough(
   const importer = new Importer({
     ...{ ...input, port, existing },
     pause: (ms) => sleep(ms),
-    progress: (messages) => progress.add(messages),
+    onProgress: (messages) => progress.add(messages),
   });
   return importer.run().finally(() => progress.end());
 }
 
-async function limitsOf(admin: AdminCalls): Promise<ImportLimits> {
+async function fetchLimits(admin: AdminCalls): Promise<ImportLimits> {
   const { settings } = await admin.listSettings({});
   const valueOf = (wanted: string): string =>
     settings.find(({ name }) => name === wanted)?.value ?? '';
@@ -169,18 +177,18 @@ async function limitsOf(admin: AdminCalls): Promise<ImportLimits> {
   };
 }
 
-function warnOfRetention(
-  { spool, conversations, report }: ReadHistory,
+function warnAboutRetention(
+  { spool, conversations, report }: ParsedHistory,
   { historyMs }: ImportLimits,
 ): void {
   const what =
     'conversations with messages older than PARLEY_HISTORY_MS, which the server will delete';
   for (const key of historyMs > 0 ? spool.conversations : [])
-    if (spool.firstTimeUs(key) / 1000 < Date.now() - historyMs)
+    if (spool.getFirstTimeUs(key) / 1000 < Date.now() - historyMs)
       report.note(what, conversations.get(key)?.name || key, { isExpected: true });
 }
 
-function refuseNamesakes(names: readonly string[]): void {
+function rejectNameConflicts(names: readonly string[]): void {
   if (names.length === 0) return;
   const shown = names.slice(0, NAMES_SHOWN).join(', ');
   const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : '';
@@ -206,14 +214,14 @@ async function writeLinks(
       if (code !== '')
         lines.push(
           [
-            /^\w/.test(username) ? username : cellOf(username),
-            cellOf(displayName),
+            /^\w/.test(username) ? username : escapeCell(username),
+            escapeCell(displayName),
             `${url}/?${query}`,
           ].join(','),
         );
     }
   }
   // Anyone who has one of these links can take over the corresponding account.
-  await writeFile(path, `${CSV_START}${lines.join('\r\n')}\r\n`, { mode: 0o600 });
-  say(`Wrote ${counted(lines.length - 1, 'link')} to ${path}. Keep this file private.`);
+  await writeFile(path, `${CSV_BOM}${lines.join('\r\n')}\r\n`, { mode: 0o600 });
+  printMessage(`Wrote ${pluralize(lines.length - 1, 'link')} to ${path}. Keep this file private.`);
 }

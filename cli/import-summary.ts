@@ -2,7 +2,7 @@
 import { ITEM_KINDS } from '../services/history/contract.ts';
 import type { ImportReport, ReportEntry } from '../services/history/import-report.ts';
 import type { HistoryKind } from '../services/history/read-history.ts';
-import { counted, out, say, table } from './output.ts';
+import { pluralize, printOutput, printMessage, formatTable } from './output.ts';
 
 interface ImportSummary {
   readonly kind: HistoryKind;
@@ -17,7 +17,7 @@ interface ImportSummary {
   readonly complete: boolean;
 }
 
-export function summaryOf(
+export function buildSummary(
   kind: HistoryKind,
   report: ImportReport,
   newAccounts: number,
@@ -39,7 +39,12 @@ export function printSummary(
     const { read, imported, skipped } = counts[kind];
     return [kind, ...[read, imported, skipped].map(String)];
   });
-  say(table(['', 'READ', dryRun ? 'TO IMPORT' : 'IMPORTED', dryRun ? 'TO SKIP' : 'SKIPPED'], rows));
+  printMessage(
+    formatTable(
+      ['', 'READ', dryRun ? 'TO IMPORT' : 'IMPORTED', dryRun ? 'TO SKIP' : 'SKIPPED'],
+      rows,
+    ),
+  );
   printEntries(
     'WARNING: these items are left out or changed',
     leftOut.filter(({ expected }) => expected),
@@ -48,23 +53,23 @@ export function printSummary(
     'ERROR: these items are not imported',
     leftOut.filter(({ expected }) => !expected),
   );
-  const all = `${counted(messages, 'message')} in ${counted(conversations, 'conversation')} from ${people} users`;
-  out(dryRun ? `Would import ${all}. Nothing was changed.` : `Imported ${all}.`);
+  const all = `${pluralize(messages, 'message')} in ${pluralize(conversations, 'conversation')} from ${people} users`;
+  printOutput(dryRun ? `Would import ${all}. Nothing was changed.` : `Imported ${all}.`);
   if (newAccounts > 0 && links === undefined)
-    say(
-      `${counted(newAccounts, 'account')} created. To let users set their passwords, run this command again with --links people.csv, or use "user reset-password".`,
+    printMessage(
+      `${pluralize(newAccounts, 'account')} created. To let users set their passwords, run this command again with --links people.csv, or use "user reset-password".`,
     );
   if (!complete)
-    say(
+    printMessage(
       `The import ${dryRun ? 'would be' : 'is'} incomplete. See "Skipped items" in docs/administer/import-and-export.md.`,
     );
 }
 
 function printEntries(title: string, entries: readonly ReportEntry[]): void {
-  if (entries.length > 0) say(`${title}:`);
+  if (entries.length > 0) printMessage(`${title}:`);
   for (const { what, count, places } of entries) {
-    say(`  ${count} × ${what}`);
-    for (const place of places) say(`      ${place}`);
-    if (places.length > 1 && count > places.length) say('      …');
+    printMessage(`  ${count} × ${what}`);
+    for (const place of places) printMessage(`      ${place}`);
+    if (places.length > 1 && count > places.length) printMessage('      …');
   }
 }

@@ -1,22 +1,22 @@
 /** `parley invite …`: codes for PARLEY_SIGNUP=invite. */
 import { Command } from 'commander';
-import { signupLink } from '../services/identity/sign-in/pages.ts';
-import { ask, listAll, listCommand, tell, withJson } from './asking.ts';
+import { buildSignupLink } from '../services/identity/sign-in/pages.ts';
+import { ask, listAll, withPagination, printResult, withJson } from './asking.ts';
 import type { JsonOption, ListOptions } from './asking.ts';
-import { counted, dayOf, out, say, table } from './output.ts';
+import { pluralize, formatDate, printOutput, printMessage, formatTable } from './output.ts';
 
 const INT32_MAX = 2 ** 31 - 1;
 
 export function inviteCommand(): Command {
   const invite = new Command('invite').description('manage invite codes for PARLEY_SIGNUP=invite');
-  invite.addCommand(create());
-  invite.addCommand(mail());
-  invite.addCommand(list());
-  invite.addCommand(revoke());
+  invite.addCommand(createCommand());
+  invite.addCommand(mailCommand());
+  invite.addCommand(listCommand());
+  invite.addCommand(revokeCommand());
   return invite;
 }
 
-function create(): Command {
+function createCommand(): Command {
   const command = new Command('create')
     .description('create an invite code and link; they are shown only once')
     .option('--uses <count>', 'number of accounts that can sign up with the code', '1');
@@ -28,21 +28,21 @@ function create(): Command {
     await ask(command, async (admin) => {
       const answer = await admin.createInvite({ uses: sent });
       // Scripts read only the code from stdout.
-      tell(options, answer, () => out(answer.code));
+      printResult(options, answer, () => printOutput(answer.code));
       if (options.json === true) return;
-      say(`This code is valid for ${counted(uses, 'new account')}.`);
-      if (answer.url !== '') return say(`Invite link: ${answer.url}`);
+      printMessage(`This code is valid for ${pluralize(uses, 'new account')}.`);
+      if (answer.url !== '') return printMessage(`Invite link: ${answer.url}`);
       const { url } = await admin.getStatus({});
-      say(
+      printMessage(
         url === ''
           ? `The invite link is the server’s public URL followed by /?invite=${answer.code}`
-          : `Invite link: ${signupLink(answer.code, url)}\nIf users reach the server at a different URL, use that in the link or set PARLEY_PUBLIC_URL.`,
+          : `Invite link: ${buildSignupLink(answer.code, url)}\nIf users reach the server at a different URL, use that in the link or set PARLEY_PUBLIC_URL.`,
       );
     });
   });
 }
 
-function mail(): Command {
+function mailCommand(): Command {
   const command = new Command('mail')
     .description('email a single-use invite link to each address')
     .argument('<addresses...>', 'email addresses')
@@ -51,20 +51,20 @@ function mail(): Command {
     async (emails: string[], options: JsonOption & { language: string }) => {
       const { language } = options;
       const { invites } = await ask(command, (admin) => admin.mailInvites({ emails, language }));
-      tell(options, invites, () => {
-        for (const { email, trouble } of invites)
-          say(trouble === '' ? `Sent to ${email}.` : `Not sent to ${email}: ${trouble}.`);
+      printResult(options, invites, () => {
+        for (const { email, trouble: problem } of invites)
+          printMessage(problem === '' ? `Sent to ${email}.` : `Not sent to ${email}: ${problem}.`);
       });
-      if (invites.some(({ trouble }) => trouble !== '')) process.exitCode = 1;
+      if (invites.some(({ trouble: problem }) => problem !== '')) process.exitCode = 1;
     },
   );
 }
 
-function list(): Command {
+function listCommand(): Command {
   const command = new Command('list').description(
     'list invites, newest first, without their codes',
   );
-  return listCommand(command, 'invite').action(async (options: ListOptions) => {
+  return withPagination(command, 'invite').action(async (options: ListOptions) => {
     const invites = await ask(command, (admin) =>
       listAll(
         options,
@@ -75,37 +75,37 @@ function list(): Command {
         ({ inviteId }) => inviteId,
       ),
     );
-    tell(options, invites, () => {
-      if (invites.length === 0) return say('No invites found.');
+    printResult(options, invites, () => {
+      if (invites.length === 0) return printMessage('No invites found.');
       const rows = invites.map(({ inviteId, createTimeMs, revokeTimeMs, uses, usesLeft }) => [
         inviteId,
-        dayOf(createTimeMs),
+        formatDate(createTimeMs),
         uses === 0 ? String(usesLeft) : `${usesLeft} of ${uses}`,
-        stateOf(revokeTimeMs, usesLeft),
+        formatState(revokeTimeMs, usesLeft),
       ]);
-      out(table(['INVITE', 'CREATED', 'USES LEFT', 'STATE'], rows));
+      printOutput(formatTable(['INVITE', 'CREATED', 'USES LEFT', 'STATE'], rows));
     });
   });
 }
 
-function revoke(): Command {
+function revokeCommand(): Command {
   const command = new Command('revoke')
     .description('revoke an invite; accounts created with it are kept')
     .argument('<invite>', 'invite ID from "invite list", or the code itself');
   return withJson(command).action(async (named: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.revokeInvite({ invite: named }));
     const { inviteId = named, revokeTimeMs = 0 } = answer.invite ?? {};
-    tell(options, answer, () =>
-      say(
+    printResult(options, answer, () =>
+      printMessage(
         answer.changed
           ? `Invite ${inviteId} is revoked.`
-          : `Invite ${inviteId} was already revoked on ${dayOf(revokeTimeMs)}.`,
+          : `Invite ${inviteId} was already revoked on ${formatDate(revokeTimeMs)}.`,
       ),
     );
   });
 }
 
-function stateOf(revokeTimeMs: number, usesLeft: number): string {
-  if (revokeTimeMs !== 0) return `revoked ${dayOf(revokeTimeMs)}`;
+function formatState(revokeTimeMs: number, usesLeft: number): string {
+  if (revokeTimeMs !== 0) return `revoked ${formatDate(revokeTimeMs)}`;
   return usesLeft === 0 ? 'used up' : 'open';
 }

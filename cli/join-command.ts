@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { Command } from 'commander';
 import { REAL_CLOCK } from '../services/system/real-time.ts';
-import { settingsOf } from './asking.ts';
-import { say } from './output.ts';
+import { loadSettings } from './asking.ts';
+import { printMessage } from './output.ts';
 
 const CERTIFICATE = [
   'PARLEY_NODE_TLS_CERT_FILE',
@@ -17,24 +17,24 @@ export function joinCommand(): Command {
     .argument('<code>', 'single-use join code, valid for 10 minutes');
   return command.action(async (code: string) => {
     const { joinCluster } = await import('../server/join/new-node.ts');
-    const { settings, settingsFile, keyFile } = await joinCluster(code, settingsOf(command), () =>
+    const { settings, settingsFile, keyFile } = await joinCluster(code, loadSettings(command), () =>
       REAL_CLOCK.nowMs(),
     );
     const named = (name: string): string => settings[name] ?? '';
-    say(`This machine is now node ${named('PARLEY_NODE_ID')}. Two files were written:`);
-    say(`  ${keyFile}  the cluster key: anyone who has it can read all data`);
-    say(
+    printMessage(`This machine is now node ${named('PARLEY_NODE_ID')}. Two files were written:`);
+    printMessage(`  ${keyFile}  the cluster key: anyone who has it can read all data`);
+    printMessage(
       `  ${settingsFile}  the settings that parley start reads; environment variables override them`,
     );
     const files = Object.entries(settings).filter(([name]) => name.endsWith('_FILE'));
     const missing = files.filter(([, file]) => !existsSync(file));
     if (missing.length > 0) {
-      say('The settings refer to files that do not exist yet:');
-      for (const [name, file] of missing) say(`  ${name}=${file}`);
+      printMessage('The settings refer to files that do not exist yet:');
+      for (const [name, file] of missing) printMessage(`  ${name}=${file}`);
     }
     if (missing.some(([name]) => CERTIFICATE.includes(name)))
-      say('Get a certificate for this node from your CA, or with parley ca issue.');
-    say(
+      printMessage('Get a certificate for this node from your CA, or with parley ca issue.');
+    printMessage(
       'Run parley start. Then set the new node list on the other nodes and restart them one at a time.',
     );
   });

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import { REAL_RANDOM } from '../services/system/real-time.ts';
-import { say } from './output.ts';
+import { printMessage } from './output.ts';
 
 export function keyCommand(): Command {
   const create = new Command('create')
@@ -20,8 +20,8 @@ export function keyCommand(): Command {
           'BAD_FIELD',
           `${path} already exists, and existing data may depend on it`,
         );
-      say(`Created a new key file: ${path}`);
-      say('Save a copy in a safe place: the data cannot be read without it.');
+      printMessage(`Created a new key file: ${path}`);
+      printMessage('Save a copy in a safe place: the data cannot be read without it.');
     });
   return new Command('key').description('manage the key file').addCommand(create);
 }

@@ -6,7 +6,7 @@
  */
 import { CommanderError } from 'commander';
 import { ParleyError, toParleyError } from '../core/errors.ts';
-import { say } from './output.ts';
+import { printMessage } from './output.ts';
 import { createProgram } from './program.ts';
 
 const EXIT_FAILED = 1;
@@ -26,27 +26,30 @@ async function main(): Promise<void> {
   const program = createProgram();
   const { commands } = program;
   for (const command of [program, ...commands, ...commands.flatMap((each) => each.commands)])
-    command.exitOverride().configureOutput({ outputError: (text, write) => write(hinted(text)) });
+    command
+      .exitOverride()
+      .configureOutput({ outputError: (text, write) => write(addQuotingHint(text)) });
   for (const leaf of commands.flatMap((each) => each.commands)) leaf.showHelpAfterError();
   try {
     await program.parseAsync();
   } catch (thrown) {
-    process.exitCode = exitCodeOf(thrown);
+    process.exitCode = toExitCode(thrown);
   }
 }
 
 /** An extra argument is usually the second half of an unquoted value. */
-function hinted(complaint: string): string {
+function addQuotingHint(complaint: string): string {
   if (!complaint.startsWith('error: too many arguments')) return complaint;
   return `${complaint}Quote values that contain spaces, such as "2 million" or "Ana Pike".\n`;
 }
 
-function exitCodeOf(thrown: unknown): number {
+function toExitCode(thrown: unknown): number {
   // Commander has already printed the error or the requested help.
   if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? 0 : EXIT_USAGE;
   const error = toParleyError(thrown);
-  say(`parley: ${error.message} (${error.reason})`);
-  if (!(thrown instanceof ParleyError) && thrown instanceof Error) say(String(thrown.stack));
+  printMessage(`parley: ${error.message} (${error.reason})`);
+  if (!(thrown instanceof ParleyError) && thrown instanceof Error)
+    printMessage(String(thrown.stack));
   return EXIT_FAILED;
 }
 

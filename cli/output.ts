@@ -16,21 +16,21 @@ const WIDE =
 const TEXT_COLUMNS_MIN = 20;
 const GAP = '  ';
 
-export function out(text: string): void {
+export function printOutput(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
-export function say(text: string): void {
-  process.stderr.write(`${text.split('\n').map(shown).join('\n')}\n`);
+export function printMessage(text: string): void {
+  process.stderr.write(`${text.split('\n').map(escapeControls).join('\n')}\n`);
 }
 
 /** Returns the text on one line, with terminal control characters escaped. */
-export function shown(text: string): string {
+export function escapeControls(text: string): string {
   return text.replace(NOT_SHOWN, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`);
 }
 
 /** Returns one line of JSON that is also safe to show in a terminal. Unset times are omitted. */
-export function json(value: unknown): string {
+export function formatJson(value: unknown): string {
   const text = JSON.stringify(value, (key, item: unknown) =>
     key.endsWith('TimeMs') && item === 0 ? undefined : item,
   );
@@ -46,24 +46,24 @@ export function json(value: unknown): string {
  * Formats a table with column headers. User-supplied text goes in the last column, so that it cannot shift the others.
  * In a terminal, it is truncated at the edge so that rows never wrap.
  */
-export function table(
+export function formatTable(
   titles: readonly string[],
   rows: readonly (readonly string[])[],
   terminalColumns: number = process.stdout.columns ?? Infinity,
 ): string {
-  const all = [titles, ...rows].map((row) => row.map(shown));
+  const all = [titles, ...rows].map((row) => row.map(escapeControls));
   const widths = titles.map((_, i) => Math.max(...all.map((row) => row[i]?.length ?? 0)));
   const before = widths.slice(0, -1).reduce((sum, width) => sum + width + GAP.length, 0);
   const textColumns = Math.max(TEXT_COLUMNS_MIN, terminalColumns - before);
   return all
     .map((row) => {
       const cells = row.slice(0, -1).map((cell, i) => cell.padEnd(widths[i] ?? 0));
-      return [...cells, cut(row.at(-1) ?? '', textColumns)].join(GAP).trimEnd();
+      return [...cells, truncateToWidth(row.at(-1) ?? '', textColumns)].join(GAP).trimEnd();
     })
     .join('\n');
 }
 
-function cut(text: string, columns: number): string {
+function truncateToWidth(text: string, columns: number): string {
   let used = 0;
   let kept = '';
   for (const { segment } of new Intl.Segmenter().segment(text)) {
@@ -75,32 +75,32 @@ function cut(text: string, columns: number): string {
   return text;
 }
 
-export function dayOf(timeMs: number): string {
+export function formatDate(timeMs: number): string {
   return new Date(timeMs).toISOString().slice(0, 10);
 }
 
 /** In UTC, as the column headers indicate. */
-export function minuteOf(timeMs: number): string {
+export function formatMinute(timeMs: number): string {
   return timeMs === 0 ? 'never' : new Date(timeMs).toISOString().slice(0, 16).replace('T', ' ');
 }
 
-/** Like `minuteOf`, but with seconds, for closely spaced events. */
-export function secondOf(timeMs: number): string {
+/** Like `formatMinute`, but with seconds, for closely spaced events. */
+export function formatSecond(timeMs: number): string {
   return new Date(timeMs).toISOString().slice(0, 19).replace('T', ' ');
 }
 
 /** For use outside a table, so it includes the time zone. */
-export function momentOf(timeMs: number): string {
-  return timeMs === 0 ? 'never' : `${minuteOf(timeMs)} UTC`;
+export function formatUtcTime(timeMs: number): string {
+  return timeMs === 0 ? 'never' : `${formatMinute(timeMs)} UTC`;
 }
 
-export function counted(count: number, one: string): string {
+export function pluralize(count: number, one: string): string {
   return `${count} ${one}${count === 1 ? '' : 's'}`;
 }
 
 const GB = 1e9;
 const MB = 1e6;
 
-export function sizeOf(bytes: number): string {
+export function formatSize(bytes: number): string {
   return bytes >= GB ? `${(bytes / GB).toFixed(1)} GB` : `${Math.ceil(bytes / MB)} MB`;
 }

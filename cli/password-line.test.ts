@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { describe, it } from 'mocha';
-import { passwordLine } from './password-line.ts';
+import { readPassword } from './password-line.ts';
 
 describe('a password on standard input', () => {
   it('is prompted for without echo on a terminal, which is restored afterwards', async () => {
@@ -9,7 +9,7 @@ describe('a password on standard input', () => {
     const setRawMode = (isRaw: boolean): void => void echoes.push(!isRaw);
     const terminal = Object.assign(new PassThrough(), { isTTY: true, setRawMode });
     let said = '';
-    const password = passwordLine(terminal, (text) => (said += text));
+    const password = readPassword(terminal, (text) => (said += text));
     terminal.write('correct horsf\u007fe\r');
     assert.equal(await password, 'correct horse');
     assert.deepEqual(echoes, [false, true]);
@@ -20,9 +20,9 @@ describe('a password on standard input', () => {
     const prompt = (text: string): void => assert.fail(text);
     const pipe = new PassThrough();
     pipe.end('\ncorrect horse\nmore\n');
-    assert.equal(await passwordLine(pipe, prompt), 'correct horse');
+    assert.equal(await readPassword(pipe, prompt), 'correct horse');
     const empty = new PassThrough();
     empty.end();
-    await assert.rejects(passwordLine(empty, prompt), /no password on standard input/);
+    await assert.rejects(readPassword(empty, prompt), /no password on standard input/);
   });
 });

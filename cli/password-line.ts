@@ -4,7 +4,7 @@ import { Writable } from 'node:stream';
 import type { ReadStream } from 'node:tty';
 import { ParleyError } from '../core/errors.ts';
 
-export async function passwordLine(
+export async function readPassword(
   input: NodeJS.ReadableStream & Partial<Pick<ReadStream, 'isTTY'>>,
   prompt: (text: string) => void,
 ): Promise<string> {

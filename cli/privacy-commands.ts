@@ -3,14 +3,23 @@ import { Command, InvalidArgumentError } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { Erasure } from '../proto/gen/parley/admin/v1/privacy_pb.ts';
-import { ask, listAll, listCommand, tell, withJson } from './asking.ts';
+import { ask, listAll, withPagination, printResult, withJson } from './asking.ts';
 import type { JsonOption, ListOptions } from './asking.ts';
-import { counted, dayOf, minuteOf, momentOf, out, say, shown, table } from './output.ts';
+import {
+  pluralize,
+  formatDate,
+  formatMinute,
+  formatUtcTime,
+  printOutput,
+  printMessage,
+  escapeControls,
+  formatTable,
+} from './output.ts';
 
 const UNITS_MS = { h: 3_600_000, d: 86_400_000, w: 7 * 86_400_000, y: 365 * 86_400_000 } as const;
 const HELD = 'username, user ID or conversation ID';
 
-export function userErase(): Command {
+export function userEraseCommand(): Command {
   const command = new Command('erase')
     .description(
       'permanently erase an account, including its name, photo, contacts, devices and keys; see docs/administer/retention-and-privacy.md',
@@ -24,19 +33,19 @@ export function userErase(): Command {
       if (options.yes !== true)
         throw new ParleyError(
           'BAD_FIELD',
-          `erasure cannot be undone, and nothing has been changed yet: add --yes to erase ${shown(user)}${messages ? ' with all messages' : '; messages are kept and attributed to “Deleted user”'}`,
+          `erasure cannot be undone, and nothing has been changed yet: add --yes to erase ${escapeControls(user)}${messages ? ' with all messages' : '; messages are kept and attributed to “Deleted user”'}`,
         );
       const answer = await ask(command, (admin) => admin.eraseUser({ user, messages }));
       const { userId = '', endTimeMs = 0 } = answer.erasure ?? {};
-      tell(options, answer, () => {
-        out(userId);
+      printResult(options, answer, () => {
+        printOutput(userId);
         if (answer.changed && endTimeMs < Date.now())
-          return say(
+          return printMessage(
             'This account was already erased. Any data brought back by a restore will be erased again.',
           );
-        say(
+        printMessage(
           answer.changed
-            ? `The account is deleted. ${counted(answer.sessionsEnded, 'session')} revoked. Its stored data is being erased. The last traces are removed on ${dayOf(endTimeMs)}, when the username becomes available again. Run "user erased ${userId}" to check progress.`
+            ? `The account is deleted. ${pluralize(answer.sessionsEnded, 'session')} revoked. Its stored data is being erased. The last traces are removed on ${formatDate(endTimeMs)}, when the username becomes available again. Run "user erased ${userId}" to check progress.`
             : 'This account is being erased.',
         );
       });
@@ -44,15 +53,15 @@ export function userErase(): Command {
   );
 }
 
-export function userErased(): Command {
+export function userErasedCommand(): Command {
   const command = new Command('erased')
     .description('list erased accounts, or show the erasure history of one account')
     .argument('[user]', 'user ID (usr_…); the username is no longer stored');
-  return listCommand(command, 'id').action(
+  return withPagination(command, 'id').action(
     async (user: string | undefined, options: ListOptions) => {
       if (user !== undefined) {
         const erasure = await ask(command, (admin) => admin.getErasure({ user }));
-        return tell(options, erasure, () => tellErasure(erasure));
+        return printResult(options, erasure, () => printErasure(erasure));
       }
       const erasures = await ask(command, (admin) =>
         listAll(
@@ -64,16 +73,16 @@ export function userErased(): Command {
           ({ userId }) => userId,
         ),
       );
-      tell(options, erasures, () => {
-        if (erasures.length === 0) return say('No accounts have been erased.');
+      printResult(options, erasures, () => {
+        if (erasures.length === 0) return printMessage('No accounts have been erased.');
         const rows = erasures.map((one) => [
           one.userId,
-          minuteOf(one.askTimeMs),
+          formatMinute(one.askTimeMs),
           one.state,
-          dayOf(one.endTimeMs),
+          formatDate(one.endTimeMs),
           one.askedBy,
         ]);
-        out(table(['USER', 'REQUESTED (UTC)', 'STATE', 'ENDS', 'BY'], rows));
+        printOutput(formatTable(['USER', 'REQUESTED (UTC)', 'STATE', 'ENDS', 'BY'], rows));
       });
     },
   );
@@ -87,23 +96,25 @@ const STATES: Readonly<Record<string, string>> = {
   done: 'erased',
 };
 
-function tellErasure(erasure: Plain<Erasure>): void {
+function printErasure(erasure: Plain<Erasure>): void {
   const { userId, askedBy, askTimeMs, messages, state, parts, endTimeMs } = erasure;
-  out(`id            ${userId}`);
-  out(
-    `requested     ${momentOf(askTimeMs)}, by ${askedBy === 'self' ? 'the user' : shown(askedBy)}`,
+  printOutput(`id            ${userId}`);
+  printOutput(
+    `requested     ${formatUtcTime(askTimeMs)}, by ${askedBy === 'self' ? 'the user' : escapeControls(askedBy)}`,
   );
-  out(`messages      ${messages ? 'deleted for everyone' : 'kept, attributed to “Deleted user”'}`);
-  out(`state         ${STATES[state] ?? state}`);
-  out(`end           ${momentOf(endTimeMs)}`);
+  printOutput(
+    `messages      ${messages ? 'deleted for everyone' : 'kept, attributed to “Deleted user”'}`,
+  );
+  printOutput(`state         ${STATES[state] ?? state}`);
+  printOutput(`end           ${formatUtcTime(endTimeMs)}`);
   if (parts.length === 0) return;
-  out('');
+  printOutput('');
   const rows = parts.map(({ what, count, timeMs }) => [
-    minuteOf(timeMs),
+    formatMinute(timeMs),
     count === 0 ? '' : String(count),
     what,
   ]);
-  out(table(['WHEN (UTC)', 'COUNT', 'ERASED'], rows));
+  printOutput(formatTable(['WHEN (UTC)', 'COUNT', 'ERASED'], rows));
 }
 
 export function conversationCommand(): Command {
@@ -114,7 +125,7 @@ export function conversationCommand(): Command {
     .argument(
       '<time>',
       'period such as 24h, 30d, 12w or 7y, or "default" for the server-wide setting',
-      keepMsOf,
+      parseRetentionMs,
     );
   conversation.addCommand(
     withJson(command).action(
@@ -122,9 +133,9 @@ export function conversationCommand(): Command {
         const answer = await ask(command, (admin) =>
           admin.keepMessages({ conversationId, keepMs }),
         );
-        tell(options, answer, () => {
-          if (!answer.changed) return say('The retention period is unchanged.');
-          say(
+        printResult(options, answer, () => {
+          if (!answer.changed) return printMessage('The retention period is unchanged.');
+          printMessage(
             keepMs === 0
               ? 'This conversation now uses the default retention period.'
               : 'Older messages in this conversation will be deleted within an hour. Group owners cannot change this setting.',
@@ -136,7 +147,7 @@ export function conversationCommand(): Command {
   return conversation;
 }
 
-function keepMsOf(text: string): number {
+function parseRetentionMs(text: string): number {
   if (text === 'default') return 0;
   const [, count = '', unit = ''] = /^(\d{1,5})([hdwy])$/.exec(text) ?? [];
   if (count !== '' && Number(count) > 0) return Number(count) * UNITS_MS[unit as 'h'];
@@ -147,13 +158,13 @@ export function holdCommand(): Command {
   const hold = new Command('hold').description(
     'manage legal holds, which preserve the data of a user or conversation even if it is deleted',
   );
-  hold.addCommand(holdAdd());
-  hold.addCommand(holdList());
-  hold.addCommand(holdRemove());
+  hold.addCommand(holdAddCommand());
+  hold.addCommand(holdListCommand());
+  hold.addCommand(holdRemoveCommand());
   return hold;
 }
 
-function holdAdd(): Command {
+function holdAddCommand(): Command {
   const command = new Command('add')
     .description('place a hold that prevents permanent erasure; users are not notified')
     .argument('<of>', HELD)
@@ -161,10 +172,10 @@ function holdAdd(): Command {
   return withJson(command).action(async (of: string, options: JsonOption & { reason: string }) => {
     const request = { of, reason: options.reason };
     const answer = await ask(command, (admin) => admin.addHold(request));
-    tell(options, answer, () => {
-      out(answer.hold?.of ?? of);
-      if (!answer.changed) return say('A hold is already in place.');
-      say(
+    printResult(options, answer, () => {
+      printOutput(answer.hold?.of ?? of);
+      if (!answer.changed) return printMessage('A hold is already in place.');
+      printMessage(
         answer.hold?.inForce === true
           ? 'Hold placed. "export --held" includes content that is deleted from now on.'
           : 'Hold recorded, but not yet active on every node. Content deleted in the meantime may be lost. Run "hold list" to check its status.',
@@ -173,33 +184,33 @@ function holdAdd(): Command {
   });
 }
 
-function holdList(): Command {
+function holdListCommand(): Command {
   const command = new Command('list').description('list holds with their start times and reasons');
   return withJson(command).action(async (options: JsonOption) => {
     const { holds } = await ask(command, (admin) => admin.listHolds({}));
-    tell(options, holds, () => {
-      if (holds.length === 0) return say('No holds found.');
+    printResult(options, holds, () => {
+      if (holds.length === 0) return printMessage('No holds found.');
       const rows = holds.map((one) => [
         one.of,
-        minuteOf(one.addTimeMs),
+        formatMinute(one.addTimeMs),
         one.inForce ? 'active' : 'not yet on all nodes',
         one.addedBy,
         one.reason,
       ]);
-      out(table(['HELD', 'SINCE (UTC)', 'STATE', 'BY', 'REASON'], rows));
+      printOutput(formatTable(['HELD', 'SINCE (UTC)', 'STATE', 'BY', 'REASON'], rows));
     });
   });
 }
 
-function holdRemove(): Command {
+function holdRemoveCommand(): Command {
   const command = new Command('remove')
     .description('release a hold; content deleted during the hold is erased within a day')
     .argument('<of>', HELD);
   return withJson(command).action(async (of: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.removeHold({ of }));
-    tell(options, answer, () =>
-      say(
-        `Released the hold on ${answer.hold?.of ?? of}, which was placed on ${momentOf(answer.hold?.addTimeMs ?? 0)}.`,
+    printResult(options, answer, () =>
+      printMessage(
+        `Released the hold on ${answer.hold?.of ?? of}, which was placed on ${formatUtcTime(answer.hold?.addTimeMs ?? 0)}.`,
       ),
     );
   });

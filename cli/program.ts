@@ -1,6 +1,6 @@
 /** Defines the `parley` program and its commands. docs/reference/cli.md is generated from it. */
 import { Command } from 'commander';
-import { programVersion } from '../server/monitoring/version.ts';
+import { readProgramVersion } from '../server/monitoring/version.ts';
 import { auditCommand } from './audit-commands.ts';
 import { backupCommand, restoreCommand } from './backup-commands.ts';
 import { botCommand } from './bot-commands.ts';
@@ -33,7 +33,7 @@ import { webhookCommand } from './webhook-commands.ts';
 type Run = (name: string, flags: readonly string[]) => Promise<void>;
 
 /** Creates a command that accepts every setting as a flag and lists them in its own help. */
-function runningCommand(name: string, description: string, load: () => Promise<Run>): Command {
+function createRunCommand(name: string, description: string, load: () => Promise<Run>): Command {
   const command = new Command(name)
     .description(`${description}; "${name} --help" lists all settings`)
     .helpOption(false)
@@ -48,14 +48,14 @@ function runningCommand(name: string, description: string, load: () => Promise<R
 }
 
 function startCommand(): Command {
-  return runningCommand('start', 'run the server in this process', async () => {
+  return createRunCommand('start', 'run the server in this process', async () => {
     const { runServer } = await import('../server/run.ts');
     return runServer;
   });
 }
 
 function clusterCommand(): Command {
-  return runningCommand(
+  return createRunCommand(
     'cluster',
     'run a three-node cluster on this machine, or a larger one with --nodes 5',
     async () => {
@@ -68,7 +68,7 @@ function clusterCommand(): Command {
 export function createProgram(): Command {
   const program = new Command('parley')
     .description('Run and operate a Parley server.')
-    .version(programVersion(), '--version')
+    .version(readProgramVersion(), '--version')
     .option('--data-dir <path>', 'data directory of the server (PARLEY_DATA_DIR)');
   const commands = [
     startCommand(),

@@ -1,19 +1,19 @@
 /** Shows the progress of a long command, as a bar in a terminal or as occasional lines otherwise. */
-import { say } from './output.ts';
+import { printMessage } from './output.ts';
 
 const BAR_WIDTH = 30;
 const DRAWN_MS = 100;
-const TOLD_MS = 10_000;
+const LOG_INTERVAL_MS = 10_000;
 
 export class Progress {
-  readonly #what: string;
+  readonly #label: string;
   readonly #total: number;
   readonly #isTerminal: boolean;
   #done = 0;
-  #shownMs = 0;
+  #renderedMs = 0;
 
   constructor(what: string, total: number, isTerminal: boolean = process.stderr.isTTY === true) {
-    this.#what = what;
+    this.#label = what;
     this.#total = total;
     this.#isTerminal = isTerminal;
   }
@@ -21,22 +21,22 @@ export class Progress {
   add(count: number): void {
     this.#done += count;
     const now = Date.now();
-    const isDue = now - this.#shownMs >= (this.#isTerminal ? DRAWN_MS : TOLD_MS);
+    const isDue = now - this.#renderedMs >= (this.#isTerminal ? DRAWN_MS : LOG_INTERVAL_MS);
     if (!isDue && this.#done < this.#total) return;
-    this.#shownMs = now;
+    this.#renderedMs = now;
     if (this.#isTerminal) process.stderr.write(`\r${this.line}`);
-    else say(this.line);
+    else printMessage(this.line);
   }
 
   /** Ends the bar so that the next output starts on a new line. */
   end(): void {
-    if (this.#isTerminal && this.#shownMs > 0) process.stderr.write('\n');
+    if (this.#isTerminal && this.#renderedMs > 0) process.stderr.write('\n');
   }
 
   get line(): string {
     const share = this.#total === 0 ? 1 : Math.min(1, this.#done / this.#total);
     const full = Math.round(share * BAR_WIDTH);
     const bar = this.#isTerminal ? `${'█'.repeat(full)}${'░'.repeat(BAR_WIDTH - full)} ` : '';
-    return `${bar}${this.#done} of ${this.#total} ${this.#what} (${Math.floor(share * 100)} %)`;
+    return `${bar}${this.#done} of ${this.#total} ${this.#label} (${Math.floor(share * 100)} %)`;
   }
 }

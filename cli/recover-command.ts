@@ -1,8 +1,8 @@
 /** `parley recover`. */
 import { Command, InvalidArgumentError } from 'commander';
 import { createLogger } from '../server/monitoring/log.ts';
-import { settingsOf, tell, withJson, type JsonOption } from './asking.ts';
-import { say } from './output.ts';
+import { loadSettings, printResult, withJson, type JsonOption } from './asking.ts';
+import { printMessage } from './output.ts';
 
 interface RecoverOptions extends JsonOption {
   readonly force?: boolean;
@@ -22,29 +22,29 @@ export function recoverCommand(): Command {
     .option(
       '--survivors <numbers>',
       'IDs of all surviving nodes, such as 3,4,5; use with --force on each of them if none has all the data',
-      numbersOf,
+      parseNodeIds,
     )
     .option(
       '--epoch <number>',
       'epoch for --survivors, the same on every node; if omitted, the command proposes one',
-      epochOf,
+      parseEpoch,
     );
   return withJson(command).action(async (options: RecoverOptions) => {
-    const config = settingsOf(command);
-    const { mustNameNoEngine, recoverNode } = await import('../server/cluster/recover.ts');
-    mustNameNoEngine(config);
+    const config = loadSettings(command);
+    const { assertNoLogEngine, recoverNode } = await import('../server/cluster/recover.ts');
+    assertNoLogEngine(config);
     const answer = await recoverNode(config, {
       isForced: options.force === true,
       survivors: options.survivors ?? [],
       epoch: options.epoch,
       log: createLogger(config.logLevel, 'recover'),
     });
-    tell(options, answer, () => {
+    printResult(options, answer, () => {
       if (options.survivors !== undefined)
-        return say(
+        return printMessage(
           'A new epoch has begun for the data that this node keeps. Repeat this with the same --epoch on the other surviving nodes, then start them all with a node list that includes them.',
         );
-      say(
+      printMessage(
         answer.left.length === 0
           ? 'A new epoch has begun. Start the server. Devices will resync and offer to resend lost messages.'
           : `A new epoch has begun, and this node is the only leader. Start it, then start the others with empty data directories: node ${answer.left.join(' and node ')} cannot rejoin with the old data.`,
@@ -53,13 +53,13 @@ export function recoverCommand(): Command {
   });
 }
 
-function numbersOf(given: string): readonly number[] {
+function parseNodeIds(given: string): readonly number[] {
   if (!/^\d+(,\d+)*$/.test(given))
     throw new InvalidArgumentError('Expected node IDs, such as 3,4,5.');
   return given.split(',').map(Number);
 }
 
-function epochOf(given: string): number {
+function parseEpoch(given: string): number {
   if (!/^\d{1,10}$/.test(given))
     throw new InvalidArgumentError('Expected the number that the command proposed.');
   return Number(given);

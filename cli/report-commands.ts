@@ -1,8 +1,15 @@
 /** `parley report …`: manages user reports. */
 import { Command } from 'commander';
-import { ask, listAll, listCommand, tell, withJson } from './asking.ts';
+import { ask, listAll, withPagination, printResult, withJson } from './asking.ts';
 import type { JsonOption, ListOptions } from './asking.ts';
-import { minuteOf, momentOf, out, say, shown, table } from './output.ts';
+import {
+  formatMinute,
+  formatUtcTime,
+  printOutput,
+  printMessage,
+  escapeControls,
+  formatTable,
+} from './output.ts';
 
 const REPORT = 'report ID from "report list"';
 /** Labels for encrypted messages that the reporter's device has disclosed. */
@@ -14,51 +21,53 @@ const PROOFS: Readonly<Record<string, string>> = {
 
 export function reportCommand(): Command {
   const report = new Command('report').description('review reported users and messages');
-  report.addCommand(list());
-  report.addCommand(show());
-  report.addCommand(close());
+  report.addCommand(listReportsCommand());
+  report.addCommand(showCommand());
+  report.addCommand(closeCommand());
   return report;
 }
 
-function list(): Command {
+function listReportsCommand(): Command {
   const command = new Command('list')
     .description('list open reports, newest first')
     .option('--all', 'include closed reports, which are kept for 90 days');
-  return listCommand(command, 'report').action(async (options: ListOptions & { all?: boolean }) => {
-    const includeClosed = options.all === true;
-    const reports = await ask(command, (admin) =>
-      listAll(
-        options,
-        async (page) => {
-          const answer = await admin.listReports({ ...page, includeClosed });
-          return { items: answer.reports, hasMore: answer.hasMore };
-        },
-        ({ reportId }) => reportId,
-      ),
-    );
-    tell(options, reports, () => {
-      if (reports.length === 0)
-        return say(includeClosed ? 'No reports found.' : 'No open reports.');
-      const rows = reports.map((one) => [
-        one.reportId,
-        minuteOf(one.createTimeMs),
-        one.closeTimeMs === 0 ? 'open' : 'closed',
-        one.user?.username ?? '',
-        one.messages.length === 0 ? 'none' : String(one.messages.length),
-        one.reporter?.username ?? '',
-        one.text,
-      ]);
-      out(
-        table(
-          ['REPORT', 'CREATED (UTC)', 'STATE', 'USER', 'MESSAGES', 'REPORTER', 'COMMENT'],
-          rows,
+  return withPagination(command, 'report').action(
+    async (options: ListOptions & { all?: boolean }) => {
+      const includeClosed = options.all === true;
+      const reports = await ask(command, (admin) =>
+        listAll(
+          options,
+          async (page) => {
+            const answer = await admin.listReports({ ...page, includeClosed });
+            return { items: answer.reports, hasMore: answer.hasMore };
+          },
+          ({ reportId }) => reportId,
         ),
       );
-    });
-  });
+      printResult(options, reports, () => {
+        if (reports.length === 0)
+          return printMessage(includeClosed ? 'No reports found.' : 'No open reports.');
+        const rows = reports.map((one) => [
+          one.reportId,
+          formatMinute(one.createTimeMs),
+          one.closeTimeMs === 0 ? 'open' : 'closed',
+          one.user?.username ?? '',
+          one.messages.length === 0 ? 'none' : String(one.messages.length),
+          one.reporter?.username ?? '',
+          one.text,
+        ]);
+        printOutput(
+          formatTable(
+            ['REPORT', 'CREATED (UTC)', 'STATE', 'USER', 'MESSAGES', 'REPORTER', 'COMMENT'],
+            rows,
+          ),
+        );
+      });
+    },
+  );
 }
 
-function show(): Command {
+function showCommand(): Command {
   const command = new Command('show')
     .description(
       'show a report with the messages as they were when reported; your access is logged',
@@ -66,26 +75,33 @@ function show(): Command {
     .argument('<report>', REPORT);
   return withJson(command).action(async (reportId: string, options: JsonOption) => {
     const report = await ask(command, (admin) => admin.getReport({ reportId }));
-    tell(options, report, () => {
+    printResult(options, report, () => {
       const { reporter, user } = report;
-      out(`user          ${user?.username} (${shown(user?.displayName ?? '')}) ${user?.userId}`);
-      out(`reported by   ${reporter?.username} ${reporter?.userId}`);
-      out(`created       ${momentOf(report.createTimeMs)}`);
-      out(`closed        ${report.closeTimeMs === 0 ? 'no' : momentOf(report.closeTimeMs)}`);
-      for (const line of report.text.split('\n')) out(`comment       ${shown(line)}`);
-      if (report.conversationId !== '') out(`conversation  ${report.conversationId}`);
+      printOutput(
+        `user          ${user?.username} (${escapeControls(user?.displayName ?? '')}) ${user?.userId}`,
+      );
+      printOutput(`reported by   ${reporter?.username} ${reporter?.userId}`);
+      printOutput(`created       ${formatUtcTime(report.createTimeMs)}`);
+      printOutput(
+        `closed        ${report.closeTimeMs === 0 ? 'no' : formatUtcTime(report.closeTimeMs)}`,
+      );
+      for (const line of report.text.split('\n'))
+        printOutput(`comment       ${escapeControls(line)}`);
+      if (report.conversationId !== '') printOutput(`conversation  ${report.conversationId}`);
       for (const { sequence, timeMs, text, proof } of report.messages) {
-        out(`\nmessage ${sequence}, ${momentOf(timeMs)}${PROOFS[proof] ?? ''}`);
-        for (const line of text.split('\n')) out(`  ${shown(line)}`);
+        printOutput(`\nmessage ${sequence}, ${formatUtcTime(timeMs)}${PROOFS[proof] ?? ''}`);
+        for (const line of text.split('\n')) printOutput(`  ${escapeControls(line)}`);
       }
-      out('');
+      printOutput('');
       for (const { timeMs, act, by, note } of report.acts)
-        out(`${momentOf(timeMs)}  ${act} by ${shown(by)}${note === '' ? '' : `: ${shown(note)}`}`);
+        printOutput(
+          `${formatUtcTime(timeMs)}  ${act} by ${escapeControls(by)}${note === '' ? '' : `: ${escapeControls(note)}`}`,
+        );
     });
   });
 }
 
-function close(): Command {
+function closeCommand(): Command {
   const command = new Command('close')
     .description('close a report; the reporter is not notified')
     .argument('<report>', REPORT)
@@ -94,11 +110,11 @@ function close(): Command {
     async (reportId: string, options: JsonOption & { note: string }) => {
       const request = { reportId, note: options.note };
       const answer = await ask(command, (admin) => admin.closeReport(request));
-      tell(options, answer, () =>
-        say(
+      printResult(options, answer, () =>
+        printMessage(
           answer.changed
             ? `The report is closed. To disable the account, run "user disable ${answer.report?.user?.username}".`
-            : `The report was already closed on ${momentOf(answer.report?.closeTimeMs ?? 0)}.`,
+            : `The report was already closed on ${formatUtcTime(answer.report?.closeTimeMs ?? 0)}.`,
         ),
       );
     },

@@ -2,40 +2,40 @@
 import { Command } from 'commander';
 import type { Plain } from '../proto/codec.ts';
 import type { SearchIndex } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import { ask, tell, withJson } from './asking.ts';
+import { ask, printResult, withJson } from './asking.ts';
 import type { JsonOption } from './asking.ts';
-import { out, say } from './output.ts';
+import { printOutput, printMessage } from './output.ts';
 
 const MIB = 1024 * 1024;
 
 export function searchCommand(): Command {
   const search = new Command('search').description('manage the message search index');
-  search.addCommand(status());
-  search.addCommand(rebuild());
+  search.addCommand(statusCommand());
+  search.addCommand(rebuildCommand());
   return search;
 }
 
-function status(): Command {
+function statusCommand(): Command {
   const command = new Command('status').description('show the progress and size of the index');
   return withJson(command).action(async (options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.getSearch({}));
-    tell(options, answer, () => out(inWords(answer)));
+    printResult(options, answer, () => printOutput(formatStatus(answer)));
   });
 }
 
-function rebuild(): Command {
+function rebuildCommand(): Command {
   const command = new Command('rebuild').description(
     'rebuild the index; messages are not searchable until they are reindexed',
   );
   return withJson(command).action(async (options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.rebuildSearch({}));
-    tell(options, answer, () =>
-      say('Rebuilding the index. Run "parley search status" to check progress.'),
+    printResult(options, answer, () =>
+      printMessage('Rebuilding the index. Run "parley search status" to check progress.'),
     );
   });
 }
 
-function inWords({ shardsWhole, shards, bytes }: Plain<SearchIndex>): string {
+function formatStatus({ shardsWhole, shards, bytes }: Plain<SearchIndex>): string {
   const size = `${Math.ceil(bytes / MIB)} MiB`;
   return shards > 0 && shardsWhole === shards
     ? `complete, ${size}`

@@ -1,45 +1,47 @@
 /** `parley session …`. */
 import { Command } from 'commander';
-import { ask, listAll, listCommand, tell, withJson } from './asking.ts';
+import { ask, listAll, withPagination, printResult, withJson } from './asking.ts';
 import type { JsonOption, ListOptions } from './asking.ts';
-import { counted, minuteOf, out, say, table } from './output.ts';
+import { pluralize, formatMinute, printOutput, printMessage, formatTable } from './output.ts';
 
 export function sessionCommand(): Command {
   const session = new Command('session').description('manage user sessions');
-  session.addCommand(list());
-  session.addCommand(end());
+  session.addCommand(listSessionsCommand());
+  session.addCommand(endCommand());
   return session;
 }
 
-function list(): Command {
+function listSessionsCommand(): Command {
   const command = new Command('list')
     .description('list a user’s sessions, newest first')
     .argument('<user>', 'username or user ID (usr_…)');
-  return listCommand(command, 'session-id').action(async (user: string, options: ListOptions) => {
-    const sessions = await ask(command, (admin) =>
-      listAll(
-        options,
-        async (page) => {
-          const answer = await admin.listSessions({ ...page, user });
-          return { items: answer.sessions, hasMore: answer.hasMore };
-        },
-        ({ sessionId }) => sessionId,
-      ),
-    );
-    tell(options, sessions, () => {
-      if (sessions.length === 0) return say(`${user} has no active sessions.`);
-      const rows = sessions.map((one) => [
-        one.sessionId,
-        minuteOf(one.createTimeMs),
-        minuteOf(one.lastSeenTimeMs),
-        [one.deviceName, one.platform].filter(Boolean).join(', '),
-      ]);
-      out(table(['SESSION', 'SIGNED IN (UTC)', 'REFRESHED (UTC)', 'DEVICE'], rows));
-    });
-  });
+  return withPagination(command, 'session-id').action(
+    async (user: string, options: ListOptions) => {
+      const sessions = await ask(command, (admin) =>
+        listAll(
+          options,
+          async (page) => {
+            const answer = await admin.listSessions({ ...page, user });
+            return { items: answer.sessions, hasMore: answer.hasMore };
+          },
+          ({ sessionId }) => sessionId,
+        ),
+      );
+      printResult(options, sessions, () => {
+        if (sessions.length === 0) return printMessage(`${user} has no active sessions.`);
+        const rows = sessions.map((one) => [
+          one.sessionId,
+          formatMinute(one.createTimeMs),
+          formatMinute(one.lastSeenTimeMs),
+          [one.deviceName, one.platform].filter(Boolean).join(', '),
+        ]);
+        printOutput(formatTable(['SESSION', 'SIGNED IN (UTC)', 'REFRESHED (UTC)', 'DEVICE'], rows));
+      });
+    },
+  );
 }
 
-function end(): Command {
+function endCommand(): Command {
   const command = new Command('end')
     .description('revoke one session, or all sessions of a user')
     .argument('[session-id]', 'session ID (ses_…)')
@@ -51,10 +53,10 @@ function end(): Command {
       const request = sessionId === undefined ? { user: options.user } : { sessionId };
       const answer = await ask(command, (admin) => admin.endSessions(request));
       const name = answer.user?.username ?? '';
-      tell(options, answer, () => {
+      printResult(options, answer, () => {
         if (answer.sessionsEnded > 0)
-          return say(`${counted(answer.sessionsEnded, 'session')} of ${name} revoked.`);
-        say(
+          return printMessage(`${pluralize(answer.sessionsEnded, 'session')} of ${name} revoked.`);
+        printMessage(
           sessionId === undefined
             ? `${name} had no active sessions.`
             : `This session of ${name} had already ended.`,

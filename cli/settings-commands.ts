@@ -1,9 +1,9 @@
 /** `parley settings …`: shows the current settings and changes them without a restart. */
 import { Command } from 'commander';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
-import { ask, tell, withJson } from './asking.ts';
+import { ask, printResult, withJson } from './asking.ts';
 import type { JsonOption } from './asking.ts';
-import { momentOf, out, say, table } from './output.ts';
+import { formatUtcTime, printOutput, printMessage, formatTable } from './output.ts';
 
 type Setting = Awaited<ReturnType<AdminCalls['listSettings']>>['settings'][number];
 
@@ -11,13 +11,13 @@ export function settingsCommand(): Command {
   const settings = new Command('settings').description(
     'view settings and change them without a restart',
   );
-  settings.addCommand(list());
-  settings.addCommand(set());
-  settings.addCommand(unset());
+  settings.addCommand(listSettingsCommand());
+  settings.addCommand(setCommand());
+  settings.addCommand(unsetCommand());
   return settings;
 }
 
-function list(): Command {
+function listSettingsCommand(): Command {
   const command = new Command('list')
     .description('list live settings and the source of each value')
     .argument('[text]', 'filter by part of the name')
@@ -29,16 +29,18 @@ function list(): Command {
       const shown = settings.filter(
         ({ name, live }) => (live || options.all === true) && name.includes(wanted),
       );
-      tell(options, shown, () => {
+      printResult(options, shown, () => {
         if (shown.length === 0)
-          return say('No matching settings. Use --all to include settings that require a restart.');
-        out(table(['SETTING', 'SOURCE', 'VALUE'], shown.map(rowOf)));
+          return printMessage(
+            'No matching settings. Use --all to include settings that require a restart.',
+          );
+        printOutput(formatTable(['SETTING', 'SOURCE', 'VALUE'], shown.map(toRow)));
       });
     },
   );
 }
 
-function set(): Command {
+function setCommand(): Command {
   const command = new Command('set')
     .description('change settings atomically; all nodes apply them within seconds')
     .argument('<NAME=value...>', 'settings to change, such as PARLEY_SIGNUP=invite');
@@ -49,23 +51,23 @@ function set(): Command {
     const isApart = given.length === 2 && !name.includes('=') && !value.includes('=');
     const wanted = isApart ? [`${name}=${value}`] : given;
     const answer = await ask(command, (admin) => admin.setSettings({ set: wanted }));
-    tell(options, answer.settings, () => told(answer.settings));
+    printResult(options, answer.settings, () => printChanges(answer.settings));
   });
 }
 
-function unset(): Command {
+function unsetCommand(): Command {
   const command = new Command('unset')
     .description('revert settings to the values that the nodes were started with')
     .argument('<NAME...>', 'settings to revert, such as PARLEY_SIGNUP');
   return withJson(command).action(async (names: string[], options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.setSettings({ unset: names }));
-    tell(options, answer.settings, () => told(answer.settings));
+    printResult(options, answer.settings, () => printChanges(answer.settings));
   });
 }
 
-function told(settings: readonly Setting[]): void {
-  out(table(['SETTING', 'SOURCE', 'VALUE'], settings.map(rowOf)));
-  say('All nodes will apply the change within seconds.');
+function printChanges(settings: readonly Setting[]): void {
+  printOutput(formatTable(['SETTING', 'SOURCE', 'VALUE'], settings.map(toRow)));
+  printMessage('All nodes will apply the change within seconds.');
 }
 
 const ORIGINS: Readonly<Record<string, string>> = {
@@ -75,10 +77,11 @@ const ORIGINS: Readonly<Record<string, string>> = {
   default: 'default',
 };
 
-function rowOf({ name, type, unit, value, origin, setTimeMs }: Setting): readonly string[] {
-  const from = origin === 'settings' ? `set ${momentOf(setTimeMs)}` : (ORIGINS[origin] ?? origin);
+function toRow({ name, type, unit, value, origin, setTimeMs }: Setting): readonly string[] {
+  const from =
+    origin === 'settings' ? `set ${formatUtcTime(setTimeMs)}` : (ORIGINS[origin] ?? origin);
   if (type === 'secret') return [name, from, origin === 'default' ? '' : '(secret)'];
-  return [name, from, type === 'integer' ? value + inWords(Number(value), unit) : value];
+  return [name, from, type === 'integer' ? value + formatQuantity(Number(value), unit) : value];
 }
 
 const LARGER: Readonly<Record<string, readonly (readonly [size: number, name: string])[]>> = {
@@ -94,7 +97,7 @@ const LARGER: Readonly<Record<string, readonly (readonly [size: number, name: st
 };
 
 /** Uses a larger unit where possible, because 172800000 ms is hard to read as two days. */
-function inWords(value: number, unit: string): string {
+function formatQuantity(value: number, unit: string): string {
   const [size = 1, name = unit] =
     (LARGER[unit] ?? []).find(([one]) => value >= one && value % one === 0) ?? [];
   return size === 1 ? ` ${unit}`.trimEnd() : ` ${unit} (${value / size} ${name})`;

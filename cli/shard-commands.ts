@@ -2,34 +2,34 @@
 import { Command } from 'commander';
 import type { Plain } from '../proto/codec.ts';
 import type { Follower } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import { ask, smallNumber, tell, withJson } from './asking.ts';
+import { ask, parseSmallNumber, printResult, withJson } from './asking.ts';
 import type { JsonOption } from './asking.ts';
-import { out, say, table } from './output.ts';
+import { printOutput, printMessage, formatTable } from './output.ts';
 
 export function shardCommand(): Command {
   const shard = new Command('shard').description(
     'manage the shards that conversations are distributed across',
   );
-  shard.addCommand(list());
-  shard.addCommand(transfer());
+  shard.addCommand(listShardsCommand());
+  shard.addCommand(transferCommand());
   return shard;
 }
 
-function list(): Command {
+function listShardsCommand(): Command {
   const command = new Command('list')
     .description('list shards with their leaders, followers and replication lag')
     .option('--json', 'print the result as a JSON array');
   return command.action(async (options: JsonOption) => {
     const { shards } = await ask(command, (admin) => admin.getCluster({}));
-    tell(options, shards, () =>
-      out(
-        table(
+    printResult(options, shards, () =>
+      printOutput(
+        formatTable(
           ['SHARD', 'LEADER', 'FOLLOWERS'],
           shards.map(({ shard, leader, followers, stoppedNodes }) => [
             `${shard}`,
             leader === 0 ? 'none' : `node ${leader}`,
             [
-              ...followers.map(followerInWords),
+              ...followers.map(formatFollower),
               ...stoppedNodes.map((node) => `node ${node} stopped after a fault`),
             ].join(', '),
           ]),
@@ -39,17 +39,17 @@ function list(): Command {
   });
 }
 
-function transfer(): Command {
+function transferCommand(): Command {
   const command = new Command('transfer')
     .description(
       'transfer shard leadership to a node, until the next transfer or until that node stops',
     )
-    .argument('<shard>', 'shard number', smallNumber)
-    .argument('<node>', 'ID of the new leader node', smallNumber);
+    .argument('<shard>', 'shard number', parseSmallNumber)
+    .argument('<node>', 'ID of the new leader node', parseSmallNumber);
   return withJson(command).action(async (shard: number, node: number, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.transferShard({ shard, node }));
-    tell(options, answer, () =>
-      say(
+    printResult(options, answer, () =>
+      printMessage(
         answer.from === node
           ? `Shard ${shard} was already led by node ${node}.`
           : `Shard ${shard} is now led by node ${node} (previously node ${answer.from}).`,
@@ -58,7 +58,7 @@ function transfer(): Command {
   });
 }
 
-function followerInWords({ node, entriesBehind, well }: Plain<Follower>): string {
+function formatFollower({ node, entriesBehind, well }: Plain<Follower>): string {
   const lacks = entriesBehind === 0 ? '' : `${entriesBehind} behind`;
   const state = [lacks, well ? '' : 'falling behind'].filter((part) => part !== '').join(', ');
   return state === '' ? `node ${node}` : `node ${node} (${state})`;

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { csvLine } from './spreadsheet.ts';
+import { formatCsvLine } from './spreadsheet.ts';
 
 describe('CSV for spreadsheets', () => {
   it('never lets user content run as a formula or split into two cells', () => {
     const formulas = ['=1+1', '+1', '-1', '@SUM(A1)', '\t=1', ' =1'];
-    assert.equal(csvLine(formulas), `${formulas.map((each) => `"'${each}"`).join(',')}\r\n`);
+    assert.equal(formatCsvLine(formulas), `${formulas.map((each) => `"'${each}"`).join(',')}\r\n`);
     assert.equal(
-      csvLine(['a,b', 'he said "no"', 'two\nlines', 'a=1']),
+      formatCsvLine(['a,b', 'he said "no"', 'two\nlines', 'a=1']),
       '"a,b","he said ""no""","two\nlines","a=1"\r\n',
     );
   });

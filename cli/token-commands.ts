@@ -1,18 +1,18 @@
 /** `parley token …`: manages tokens for bots and internal services. */
 import { Command } from 'commander';
-import { ask, listAll, tell, withJson } from './asking.ts';
+import { ask, listAll, printResult, withJson } from './asking.ts';
 import type { JsonOption, ListOptions } from './asking.ts';
-import { dayOf, out, say, shown } from './output.ts';
+import { formatDate, printOutput, printMessage, escapeControls } from './output.ts';
 
 export function tokenCommand(): Command {
   const token = new Command('token').description('manage tokens for bots and internal services');
-  token.addCommand(create());
-  token.addCommand(list());
-  token.addCommand(revoke());
+  token.addCommand(createCommand());
+  token.addCommand(listTokensCommand());
+  token.addCommand(revokeCommand());
   return token;
 }
 
-function create(): Command {
+function createCommand(): Command {
   const command = new Command('create')
     .description('create a token; it is shown only once')
     .requiredOption('--name <name>', 'label for the token')
@@ -24,9 +24,9 @@ function create(): Command {
     async ({ name, scope, ...options }: JsonOption & { name: string; scope: string[] }) => {
       const scopes = scope.flatMap((each) => each.split(','));
       const answer = await ask(command, (admin) => admin.createToken({ name, scopes }));
-      tell(options, answer, () => {
-        out(answer.text);
-        say(
+      printResult(options, answer, () => {
+        printOutput(answer.text);
+        printMessage(
           `Token ${answer.token?.tokenId} (${scopes.join(', ')}). Save it: it is not shown again.`,
         );
       });
@@ -35,7 +35,7 @@ function create(): Command {
 }
 
 /** Prints all tokens without headers, because scripts have relied on this format since the first version. */
-function list(): Command {
+function listTokensCommand(): Command {
   const command = new Command('list')
     .description('list tokens, without their secrets')
     .option('--json', 'print the result as a JSON array');
@@ -50,29 +50,31 @@ function list(): Command {
         ({ tokenId }) => tokenId,
       ),
     );
-    tell(options, tokens, () => {
-      if (tokens.length === 0) return say('No tokens found.');
+    printResult(options, tokens, () => {
+      if (tokens.length === 0) return printMessage('No tokens found.');
       for (const { tokenId, name, scopes, createTimeMs, revokeTimeMs } of tokens) {
-        const state = revokeTimeMs === 0 ? 'active' : `revoked ${dayOf(revokeTimeMs)}`;
-        const made = dayOf(createTimeMs);
-        out(`${tokenId}  ${made}  ${state.padEnd(18)}  ${scopes.join(',')}  ${shown(name)}`);
+        const state = revokeTimeMs === 0 ? 'active' : `revoked ${formatDate(revokeTimeMs)}`;
+        const made = formatDate(createTimeMs);
+        printOutput(
+          `${tokenId}  ${made}  ${state.padEnd(18)}  ${scopes.join(',')}  ${escapeControls(name)}`,
+        );
       }
     });
   });
 }
 
-function revoke(): Command {
+function revokeCommand(): Command {
   const command = new Command('revoke')
     .description('revoke a token permanently')
     .argument('<token-id>', 'token ID from "token list"');
   return withJson(command).action(async (tokenId: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.revokeToken({ tokenId }));
     const { name = '', revokeTimeMs = 0 } = answer.token ?? {};
-    tell(options, answer, () =>
-      say(
+    printResult(options, answer, () =>
+      printMessage(
         answer.changed
-          ? `Token ${tokenId} (${shown(name)}) is revoked.`
-          : `Token ${tokenId} (${shown(name)}) was already revoked on ${dayOf(revokeTimeMs)}.`,
+          ? `Token ${tokenId} (${escapeControls(name)}) is revoked.`
+          : `Token ${tokenId} (${escapeControls(name)}) was already revoked on ${formatDate(revokeTimeMs)}.`,
       ),
     );
   });

@@ -6,9 +6,9 @@ import type {
   TracedRecipient,
   TraceMessageResponse,
 } from '../proto/gen/parley/admin/v1/trace_pb.ts';
-import { ask, tell, withJson } from './asking.ts';
+import { ask, printResult, withJson } from './asking.ts';
 import type { JsonOption } from './asking.ts';
-import { out, say, shown } from './output.ts';
+import { printOutput, printMessage, escapeControls } from './output.ts';
 
 interface TraceOptions extends JsonOption {
   readonly user?: string;
@@ -40,14 +40,14 @@ export function traceCommand(): Command {
     const answer = await ask(command, (admin) =>
       admin.traceMessage({ message, user: options.user ?? '' }),
     );
-    tell(options, answer, () => {
-      out(inWords(answer).map(shown).join('\n'));
-      for (const what of answer.unknown) say(`Unknown: ${what}.`);
+    printResult(options, answer, () => {
+      printOutput(formatTrace(answer).map(escapeControls).join('\n'));
+      for (const what of answer.unknown) printMessage(`Unknown: ${what}.`);
     });
   });
 }
 
-export function inWords(trace: Plain<TraceMessageResponse>): readonly string[] {
+export function formatTrace(trace: Plain<TraceMessageResponse>): readonly string[] {
   const { messageId, conversationId, sequence, hops, to, slow } = trace;
   const { senderName, senderId, senderDeviceId } = trace;
   const stampedMs = hops.find(({ what }) => what === 'stamped')?.timeMs ?? 0;
@@ -56,22 +56,22 @@ export function inWords(trace: Plain<TraceMessageResponse>): readonly string[] {
   return [
     `message ${messageId}, ${sequence} of ${conversationId}`,
     `from ${senderName || senderId} (${senderDeviceId}), ${day} UTC`,
-    ...linesOf(hops, undefined),
+    ...formatHops(hops, undefined),
     `delivered to ${trace.delivered} of ${trace.recipients}, read by ${trace.read}`,
-    ...to.flatMap((one) => [headOf(one), ...linesOf(one.hops, stampedMs)]),
+    ...to.flatMap((one) => [formatRecipient(one), ...formatHops(one.hops, stampedMs)]),
     ...(rest > 0 && to.length > 1 ? [`and ${rest} more: use --user to show one recipient`] : []),
-    ...(slow.length > 0 ? ['concurrent slowdowns', ...linesOf(slow, undefined, true)] : []),
+    ...(slow.length > 0 ? ['concurrent slowdowns', ...formatHops(slow, undefined, true)] : []),
   ];
 }
 
-function headOf({ userName, userId, state, connected }: Plain<TracedRecipient>): string {
+function formatRecipient({ userName, userId, state, connected }: Plain<TracedRecipient>): string {
   const now =
     connected.length === 0 ? 'not connected now' : `connected now: ${connected.join(', ')}`;
   return `${userName || userId}: ${state}${state === 'waiting' ? `, ${now}` : ''}`;
 }
 
 /** Formats each hop with the time since the previous line, or with its own duration. */
-function linesOf(
+function formatHops(
   hops: readonly Plain<TracedHop>[],
   sinceMs: number | undefined,
   isOwnTime = false,
@@ -80,7 +80,9 @@ function linesOf(
   return hops.map(({ what, timeMs, tookMs, node, deviceId, text }) => {
     const laterMs = isOwnTime ? tookMs : timeMs - (beforeMs ?? timeMs);
     const later =
-      beforeMs === undefined && !isOwnTime ? '' : `${isOwnTime ? '' : '+'}${lasting(laterMs)}`;
+      beforeMs === undefined && !isOwnTime
+        ? ''
+        : `${isOwnTime ? '' : '+'}${formatDuration(laterMs)}`;
     beforeMs = timeMs;
     const where = [node === 0 ? '' : `node ${node}`, deviceId, text].filter(Boolean).join(', ');
     const time = new Date(timeMs).toISOString().slice(11, 23);
@@ -90,7 +92,7 @@ function linesOf(
 }
 
 /** Formats a duration in a natural unit. */
-function lasting(ms: number): string {
+function formatDuration(ms: number): string {
   const whole = Math.max(0, ms);
   if (whole < 1000) return `${whole} ms`;
   if (whole < 120_000) return `${(whole / 1000).toFixed(1)} s`;

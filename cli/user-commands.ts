@@ -1,38 +1,48 @@
 /** `parley user …`. */
 import { Argument, Command } from 'commander';
 import type { GetSignInResponse } from '../proto/gen/parley/admin/v1/sign_in_pb.ts';
-import { ask, listAll, listCommand, settingsOf, tell, withJson } from './asking.ts';
+import { ask, listAll, withPagination, loadSettings, printResult, withJson } from './asking.ts';
 import type { JsonOption, ListOptions } from './asking.ts';
-import { counted, dayOf, minuteOf, momentOf, out, say, shown, sizeOf, table } from './output.ts';
-import { passwordLine } from './password-line.ts';
-import { userErase, userErased } from './privacy-commands.ts';
+import {
+  pluralize,
+  formatDate,
+  formatMinute,
+  formatUtcTime,
+  printOutput,
+  printMessage,
+  escapeControls,
+  formatSize,
+  formatTable,
+} from './output.ts';
+import { readPassword } from './password-line.ts';
+import { userEraseCommand, userErasedCommand } from './privacy-commands.ts';
 
 const USER = 'username or user ID (usr_…)';
 
 export function userCommand(): Command {
   const user = new Command('user').description('manage user accounts');
-  user.addCommand(list());
-  user.addCommand(show());
-  user.addCommand(create());
-  user.addCommand(quota());
-  user.addCommand(resetPassword());
-  user.addCommand(removeFactors());
-  user.addCommand(unlink());
-  user.addCommand(disable());
-  user.addCommand(enable());
-  user.addCommand(role());
-  user.addCommand(userErase());
-  user.addCommand(userErased());
-  user.addCommand(copy());
+  user.addCommand(listUsersCommand());
+  user.addCommand(showCommand());
+  user.addCommand(createCommand());
+  user.addCommand(quotaCommand());
+  user.addCommand(resetPasswordCommand());
+  user.addCommand(removeFactorsCommand());
+  user.addCommand(unlinkCommand());
+  user.addCommand(disableCommand());
+  user.addCommand(enableCommand());
+  user.addCommand(roleCommand());
+  user.addCommand(userEraseCommand());
+  user.addCommand(userErasedCommand());
+  user.addCommand(copyCommand());
   return user;
 }
 
-function list(): Command {
+function listUsersCommand(): Command {
   const command = new Command('list')
     .description('list users in sign-up order')
     .argument('[text]', 'filter by part of the username or display name')
     .option('--disabled', 'list only disabled users');
-  return listCommand(command, 'username').action(
+  return withPagination(command, 'username').action(
     async (text: string | undefined, options: ListOptions & { disabled?: boolean }) => {
       const search = text ?? '';
       const disabledOnly = options.disabled === true;
@@ -46,22 +56,22 @@ function list(): Command {
           ({ username }) => username,
         ),
       );
-      tell(options, users, () => {
-        if (users.length === 0) return say('No matching users.');
+      printResult(options, users, () => {
+        if (users.length === 0) return printMessage('No matching users.');
         const rows = users.map((one) => [
           one.username,
           one.disableTimeMs === 0 ? 'active' : 'disabled',
-          dayOf(one.createTimeMs),
-          minuteOf(one.lastSeenTimeMs),
+          formatDate(one.createTimeMs),
+          formatMinute(one.lastSeenTimeMs),
           one.displayName,
         ]);
-        out(table(['USER', 'STATE', 'CREATED', 'LAST SEEN (UTC)', 'NAME'], rows));
+        printOutput(formatTable(['USER', 'STATE', 'CREATED', 'LAST SEEN (UTC)', 'NAME'], rows));
       });
     },
   );
 }
 
-function show(): Command {
+function showCommand(): Command {
   const command = new Command('show')
     .description('show a user’s account details')
     .argument('<user>', USER);
@@ -69,22 +79,23 @@ function show(): Command {
     const [user, signIn] = await ask(command, (admin) =>
       Promise.all([admin.getUser({ user: named }), admin.getSignIn({ user: named })]),
     );
-    tell(options, { ...user, signIn }, () => {
-      const disabled = user.disableTimeMs === 0 ? 'no' : `since ${momentOf(user.disableTimeMs)}`;
-      out(`username      ${user.username}`);
-      out(`name          ${shown(user.displayName)}`);
-      out(`id            ${user.userId}`);
-      out(`created       ${momentOf(user.createTimeMs)}`);
-      out(`last seen     ${momentOf(user.lastSeenTimeMs)}`);
-      out(`disabled      ${disabled}`);
-      if (user.role !== '') out(`role          ${user.role}`);
-      out(`sign-in       ${waysIn(signIn)}`);
-      out(`email         ${signIn.email || 'none'}`);
+    printResult(options, { ...user, signIn }, () => {
+      const disabled =
+        user.disableTimeMs === 0 ? 'no' : `since ${formatUtcTime(user.disableTimeMs)}`;
+      printOutput(`username      ${user.username}`);
+      printOutput(`name          ${escapeControls(user.displayName)}`);
+      printOutput(`id            ${user.userId}`);
+      printOutput(`created       ${formatUtcTime(user.createTimeMs)}`);
+      printOutput(`last seen     ${formatUtcTime(user.lastSeenTimeMs)}`);
+      printOutput(`disabled      ${disabled}`);
+      if (user.role !== '') printOutput(`role          ${user.role}`);
+      printOutput(`sign-in       ${formatSignInMethods(signIn)}`);
+      printOutput(`email         ${signIn.email || 'none'}`);
     });
   });
 }
 
-function waysIn({
+function formatSignInMethods({
   hasPassword,
   hasProvider,
   factors,
@@ -96,7 +107,7 @@ function waysIn({
   return ways.join(', or ') || 'not set up';
 }
 
-function create(): Command {
+function createCommand(): Command {
   const command = new Command('create')
     .description('create an account, even if sign-up is closed')
     .argument('<username>', '3 to 50 characters from a-z 0-9 . _ -')
@@ -105,11 +116,13 @@ function create(): Command {
     async (username: string, options: JsonOption & { name: string }) => {
       const request = { username, displayName: options.name };
       const made = await ask(command, (admin) => admin.createUser(request));
-      tell(options, made, () => {
+      printResult(options, made, () => {
         if (made.password === '')
-          return say(`Created an account for ${made.username}, who signs in with single sign-on.`);
-        out(made.password);
-        say(
+          return printMessage(
+            `Created an account for ${made.username}, who signs in with single sign-on.`,
+          );
+        printOutput(made.password);
+        printMessage(
           `Created an account for ${made.username} with this password, which is shown only once.`,
         );
       });
@@ -117,7 +130,7 @@ function create(): Command {
   );
 }
 
-function quota(): Command {
+function quotaCommand(): Command {
   const command = new Command('quota')
     .description('show a user’s storage usage and quota, or set the quota')
     .argument('<user>', USER)
@@ -130,16 +143,17 @@ function quota(): Command {
     const answer = await ask(command, (admin) =>
       words.length === 0 ? admin.getQuota({ user }) : admin.setQuota({ user, size }),
     );
-    tell(options, answer, () => {
+    printResult(options, answer, () => {
       const { usedBytes, bytesMax, own } = answer;
       const whose = own ? 'custom quota' : 'default quota';
-      out(`${sizeOf(usedBytes)} of ${sizeOf(bytesMax)} used (${whose})`);
-      if (usedBytes >= bytesMax) say('Further uploads are rejected. Existing files are kept.');
+      printOutput(`${formatSize(usedBytes)} of ${formatSize(bytesMax)} used (${whose})`);
+      if (usedBytes >= bytesMax)
+        printMessage('Further uploads are rejected. Existing files are kept.');
     });
   });
 }
 
-function resetPassword(): Command {
+function resetPasswordCommand(): Command {
   const command = new Command('reset-password')
     .description('reset a user’s password and revoke all of their sessions')
     .argument('<user>', USER)
@@ -151,43 +165,43 @@ function resetPassword(): Command {
     async (named: string, options: JsonOption & { passwordStdin?: boolean }) => {
       const prompt = (text: string): void => void process.stderr.write(text);
       const password =
-        options.passwordStdin === true ? await passwordLine(process.stdin, prompt) : '';
+        options.passwordStdin === true ? await readPassword(process.stdin, prompt) : '';
       const answer = await ask(command, (admin) => admin.resetPassword({ user: named, password }));
       const name = answer.user?.username ?? named;
-      tell(options, answer, () => {
-        if (answer.password !== '') out(answer.password);
-        say(
-          `${name} has a new password${answer.password === '' ? '' : ', shown only once'}. ${signedOut(answer.sessionsEnded)}`,
+      printResult(options, answer, () => {
+        if (answer.password !== '') printOutput(answer.password);
+        printMessage(
+          `${name} has a new password${answer.password === '' ? '' : ', shown only once'}. ${formatRevokedSessions(answer.sessionsEnded)}`,
         );
       });
     },
   );
 }
 
-function removeFactors(): Command {
+function removeFactorsCommand(): Command {
   const command = new Command('remove-factors')
     .description('reset two-factor authentication (2FA) for a user who has lost access')
     .argument('<user>', USER);
   return withJson(command).action(async (named: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.removeFactors({ user: named }));
-    tell(options, answer, () =>
-      say(
+    printResult(options, answer, () =>
+      printMessage(
         answer.removed === 0
           ? `${named} had no two-factor authentication.`
-          : `${counted(answer.removed, 'factor')} removed. ${named} can now sign in with only a password.`,
+          : `${pluralize(answer.removed, 'factor')} removed. ${named} can now sign in with only a password.`,
       ),
     );
   });
 }
 
-function unlink(): Command {
+function unlinkCommand(): Command {
   const command = new Command('unlink')
     .description('remove the single sign-on link of an account, so that it can be linked again')
     .argument('<user>', USER);
   return withJson(command).action(async (named: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.unlinkUser({ user: named }));
-    tell(options, answer, () =>
-      say(
+    printResult(options, answer, () =>
+      printMessage(
         answer.changed
           ? `Removed the single sign-on link of ${named}.`
           : `${named} had no single sign-on link.`,
@@ -196,7 +210,7 @@ function unlink(): Command {
   });
 }
 
-function disable(): Command {
+function disableCommand(): Command {
   const command = new Command('disable')
     .description(
       'sign a user out and block sign-in until the account is enabled; messages are kept',
@@ -205,30 +219,30 @@ function disable(): Command {
   return withJson(command).action(async (named: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.disableUser({ user: named }));
     const { username = named, disableTimeMs = 0 } = answer.user ?? {};
-    tell(options, answer, () => {
+    printResult(options, answer, () => {
       if (!answer.changed)
-        return say(`${username} was already disabled on ${dayOf(disableTimeMs)}.`);
-      say(
-        `${username} is disabled. ${signedOut(answer.sessionsEnded)} Sign-ins are rejected with ACCOUNT_SUSPENDED (“This account is suspended.”) until you run "user enable ${username}". Messages are kept.`,
+        return printMessage(`${username} was already disabled on ${formatDate(disableTimeMs)}.`);
+      printMessage(
+        `${username} is disabled. ${formatRevokedSessions(answer.sessionsEnded)} Sign-ins are rejected with ACCOUNT_SUSPENDED (“This account is suspended.”) until you run "user enable ${username}". Messages are kept.`,
       );
     });
   });
 }
 
-function enable(): Command {
+function enableCommand(): Command {
   const command = new Command('enable')
     .description('allow a disabled user to sign in again')
     .argument('<user>', USER);
   return withJson(command).action(async (named: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.enableUser({ user: named }));
     const name = answer.user?.username ?? named;
-    tell(options, answer, () =>
-      say(answer.changed ? `${name} can sign in again.` : `${name} was not disabled.`),
+    printResult(options, answer, () =>
+      printMessage(answer.changed ? `${name} can sign in again.` : `${name} was not disabled.`),
     );
   });
 }
 
-function role(): Command {
+function roleCommand(): Command {
   const command = new Command('role')
     .description('grant or revoke admin access through the web client and HTTP API')
     .argument('<user>', USER)
@@ -236,29 +250,29 @@ function role(): Command {
   return withJson(command).action(async (named: string, wanted: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.setUserRole({ user: named, role: wanted }));
     const name = answer.user?.username ?? named;
-    tell(options, answer, () => {
+    printResult(options, answer, () => {
       const now = wanted === 'admin' ? 'is an admin' : 'is not an admin';
-      say(answer.changed ? `${name} ${now} from now on.` : `${name} ${now} (unchanged).`);
+      printMessage(answer.changed ? `${name} ${now} from now on.` : `${name} ${now} (unchanged).`);
     });
   });
 }
 
-function signedOut(sessions: number): string {
+function formatRevokedSessions(sessions: number): string {
   return sessions === 0
     ? 'There were no active sessions.'
-    : `${counted(sessions, 'session')} revoked.`;
+    : `${pluralize(sessions, 'session')} revoked.`;
 }
 
-function copy(): Command {
+function copyCommand(): Command {
   const command = new Command('copy').description(
     'copy all accounts of a stopped server to the empty database at PARLEY_POSTGRES_URL',
   );
   return withJson(command).action(async (options: JsonOption) => {
     const { copyEmbeddedAccounts } = await import('../server/accounts/accounts.ts');
-    const users = await copyEmbeddedAccounts(settingsOf(command));
-    tell(options, { users }, () =>
-      say(
-        `${counted(users, 'account')} copied. Start the server with the same PARLEY_POSTGRES_URL.`,
+    const users = await copyEmbeddedAccounts(loadSettings(command));
+    printResult(options, { users }, () =>
+      printMessage(
+        `${pluralize(users, 'account')} copied. Start the server with the same PARLEY_POSTGRES_URL.`,
       ),
     );
   });

@@ -2,9 +2,16 @@
 import { Command } from 'commander';
 import type { Plain } from '../proto/codec.ts';
 import type { Webhook, WebhookDelivery } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import { ask, listAll, listCommand, tell, timeIn, withJson } from './asking.ts';
+import { ask, listAll, withPagination, printResult, parseTime, withJson } from './asking.ts';
 import type { JsonOption, ListOptions } from './asking.ts';
-import { counted, minuteOf, momentOf, out, say, table } from './output.ts';
+import {
+  pluralize,
+  formatMinute,
+  formatUtcTime,
+  printOutput,
+  printMessage,
+  formatTable,
+} from './output.ts';
 
 const WEBHOOK = 'webhook ID from "webhook list"';
 
@@ -12,18 +19,18 @@ export function webhookCommand(): Command {
   const webhook = new Command('webhook').description(
     'manage webhooks, which receive signed events',
   );
-  webhook.addCommand(add());
-  webhook.addCommand(list());
-  webhook.addCommand(remove());
-  webhook.addCommand(test());
-  webhook.addCommand(rotate());
-  webhook.addCommand(resume());
-  webhook.addCommand(deliveries());
-  webhook.addCommand(replay());
+  webhook.addCommand(addCommand());
+  webhook.addCommand(listWebhooksCommand());
+  webhook.addCommand(removeCommand());
+  webhook.addCommand(testCommand());
+  webhook.addCommand(rotateCommand());
+  webhook.addCommand(resumeCommand());
+  webhook.addCommand(deliveriesCommand());
+  webhook.addCommand(replayCommand());
   return webhook;
 }
 
-function add(): Command {
+function addCommand(): Command {
   const command = new Command('add')
     .description('add a webhook for the given topics; the signing secret is shown only once')
     .argument('<url>', 'URL that receives the events')
@@ -33,12 +40,12 @@ function add(): Command {
     )
     .option('--from <earliest>', 'start with the oldest retained events instead of new events');
   return withJson(command).action(
-    async (url: string, { topic, from = '', ...options }: JsonOption & Wanted) => {
+    async (url: string, { topic, from = '', ...options }: JsonOption & AddOptions) => {
       const topics = topic.flatMap((each) => each.split(','));
       const answer = await ask(command, (admin) => admin.addWebhook({ url, topics, from }));
-      tell(options, answer, () => {
-        out(answer.secret);
-        say(
+      printResult(options, answer, () => {
+        printOutput(answer.secret);
+        printMessage(
           `Webhook ${answer.webhook?.webhookId}. Configure the receiver with the secret, which is not shown again.\nRun "parley webhook test ${answer.webhook?.webhookId}" to test it.`,
         );
       });
@@ -46,53 +53,55 @@ function add(): Command {
   );
 }
 
-function list(): Command {
+function listWebhooksCommand(): Command {
   const command = new Command('list').description('list webhooks and their status');
   return withJson(command).action(async (options: JsonOption) => {
     const { webhooks } = await ask(command, (admin) => admin.listWebhooks({}));
-    tell(options, webhooks, () => {
-      if (webhooks.length === 0) return say('No webhooks found.');
+    printResult(options, webhooks, () => {
+      if (webhooks.length === 0) return printMessage('No webhooks found.');
       const rows = webhooks.map((one) => [
         one.webhookId,
-        stateOf(one),
+        formatState(one),
         one.topics.join(','),
         one.url,
       ]);
-      out(table(['webhook', 'state', 'topics', 'url'], rows));
+      printOutput(formatTable(['webhook', 'state', 'topics', 'url'], rows));
       for (const { webhookId, pauseReason } of webhooks)
         if (pauseReason !== '')
-          say(
+          printMessage(
             `${webhookId} is paused: ${pauseReason}. Run "parley webhook resume ${webhookId}" to resume it.`,
           );
     });
   });
 }
 
-function remove(): Command {
+function removeCommand(): Command {
   const command = new Command('remove')
     .description('remove a webhook and its delivery history')
     .argument('<webhook-id>', WEBHOOK);
   return withJson(command).action(async (webhookId: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.removeWebhook({ webhookId }));
-    tell(options, answer, () => say(`Webhook ${webhookId} (${answer.url}) is removed.`));
+    printResult(options, answer, () =>
+      printMessage(`Webhook ${webhookId} (${answer.url}) is removed.`),
+    );
   });
 }
 
-function test(): Command {
+function testCommand(): Command {
   const command = new Command('test')
     .description('send a test event and show the response')
     .argument('<webhook-id>', WEBHOOK);
   return withJson(command).action(async (webhookId: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.testWebhook({ webhookId }));
     const { taken, answer: text, tookMs } = answer;
-    tell(options, answer, () =>
-      say(`${taken ? 'Accepted' : 'Not accepted'}: ${text}, after ${tookMs} ms.`),
+    printResult(options, answer, () =>
+      printMessage(`${taken ? 'Accepted' : 'Not accepted'}: ${text}, after ${tookMs} ms.`),
     );
     if (!taken) process.exitCode = 1;
   });
 }
 
-function rotate(): Command {
+function rotateCommand(): Command {
   const command = new Command('rotate')
     .description(
       'rotate the signing secret; requests are also signed with the old secret for one day',
@@ -100,27 +109,29 @@ function rotate(): Command {
     .argument('<webhook-id>', WEBHOOK);
   return withJson(command).action(async (webhookId: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.rotateWebhook({ webhookId }));
-    tell(options, answer, () => {
-      out(answer.secret);
-      say(`The previous secret remains valid until ${momentOf(answer.formerUntilTimeMs)}.`);
+    printResult(options, answer, () => {
+      printOutput(answer.secret);
+      printMessage(
+        `The previous secret remains valid until ${formatUtcTime(answer.formerUntilTimeMs)}.`,
+      );
     });
   });
 }
 
-function resume(): Command {
+function resumeCommand(): Command {
   const command = new Command('resume')
     .description('resume a paused webhook from where it stopped')
     .argument('<webhook-id>', WEBHOOK);
   return withJson(command).action(async (webhookId: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.resumeWebhook({ webhookId }));
-    tell(options, answer, () =>
-      say(`Webhook ${webhookId} ${answer.changed ? 'has resumed' : 'was not paused'}.`),
+    printResult(options, answer, () =>
+      printMessage(`Webhook ${webhookId} ${answer.changed ? 'has resumed' : 'was not paused'}.`),
     );
   });
 }
 
-function deliveries(): Command {
-  const command = listCommand(
+function deliveriesCommand(): Command {
+  const command = withPagination(
     new Command('deliveries')
       .description('list deliveries from the last three days, newest first')
       .argument('<webhook-id>', WEBHOOK)
@@ -136,57 +147,62 @@ function deliveries(): Command {
         listAll(
           options,
           async (page) => {
-            const asked = { ...page, webhookId, onlyUntaken };
-            const answer = await admin.listWebhookDeliveries(asked);
+            const request = { ...page, webhookId, onlyUntaken };
+            const answer = await admin.listWebhookDeliveries(request);
             return { items: answer.deliveries, hasMore: answer.hasMore };
           },
           ({ eventId }) => eventId,
         ),
       );
-      tell(options, found, () => {
-        if (found.length === 0) say('No deliveries found.');
-        else out(table(['event', 'time (UTC)', 'type', 'state', 'response'], found.map(rowOf)));
+      printResult(options, found, () => {
+        if (found.length === 0) printMessage('No deliveries found.');
+        else
+          printOutput(
+            formatTable(['event', 'time (UTC)', 'type', 'state', 'response'], found.map(toRow)),
+          );
       });
     },
   );
 }
 
-function replay(): Command {
+function replayCommand(): Command {
   const command = new Command('replay')
     .description('resend one event, or all events since a given time')
     .argument('<webhook-id>', WEBHOOK)
     .option('--event <event-id>', 'event ID from "webhook deliveries"')
-    .option('--since <time>', 'start time, such as 2030-01-31T08:00Z', timeIn);
+    .option('--since <time>', 'start time, such as 2030-01-31T08:00Z', parseTime);
   return withJson(command).action(
     async (
       webhookId: string,
-      { event: eventId = '', since = 0, ...options }: JsonOption & Replayed,
+      { event: eventId = '', since = 0, ...options }: JsonOption & ReplayOptions,
     ) => {
-      const asked = { webhookId, eventId, sinceTimeMs: since };
-      const answer = await ask(command, (admin) => admin.replayWebhook(asked));
-      tell(options, answer, () => say(`${counted(answer.deliveries, 'event')} will be resent.`));
+      const request = { webhookId, eventId, sinceTimeMs: since };
+      const answer = await ask(command, (admin) => admin.replayWebhook(request));
+      printResult(options, answer, () =>
+        printMessage(`${pluralize(answer.deliveries, 'event')} will be resent.`),
+      );
     },
   );
 }
 
-interface Wanted {
+interface AddOptions {
   readonly topic: string[];
   readonly from?: string;
 }
 
-interface Replayed {
+interface ReplayOptions {
   readonly event?: string;
   readonly since?: number;
 }
 
-function stateOf({ pauseTimeMs, failingTimeMs }: Plain<Webhook>): string {
-  if (pauseTimeMs > 0) return `paused ${minuteOf(pauseTimeMs)}`;
-  return failingTimeMs > 0 ? `failing since ${minuteOf(failingTimeMs)}` : 'healthy';
+function formatState({ pauseTimeMs, failingTimeMs }: Plain<Webhook>): string {
+  if (pauseTimeMs > 0) return `paused ${formatMinute(pauseTimeMs)}`;
+  return failingTimeMs > 0 ? `failing since ${formatMinute(failingTimeMs)}` : 'healthy';
 }
 
-function rowOf(one: Plain<WebhookDelivery>): readonly string[] {
+function toRow(one: Plain<WebhookDelivery>): readonly string[] {
   const { eventId, timeMs, type, state, tries, dueTimeMs, answer, tookMs } = one;
-  const next = dueTimeMs > 0 && tries > 0 ? `, retry ${minuteOf(dueTimeMs)}` : '';
+  const next = dueTimeMs > 0 && tries > 0 ? `, retry ${formatMinute(dueTimeMs)}` : '';
   const took = tries > 0 ? `${answer}, ${tookMs} ms` : '';
-  return [eventId, minuteOf(timeMs), type, state + next, took];
+  return [eventId, formatMinute(timeMs), type, state + next, took];
 }

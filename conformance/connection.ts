@@ -1,35 +1,35 @@
 /** A live connection for use in a case. It sends requests and waits for frames, always with a timeout. */
 import { randomUUID } from 'node:crypto';
-import type { Down, Ended, Json, Line, Opening } from './carriers/carrier.ts';
+import type { DownFrame, CloseInfo, Json, Line, OpenOptions } from './carriers/carrier.ts';
 
 const WAIT_MS = 10_000;
 
-interface Wait {
-  readonly isWanted: (frame: Down) => boolean;
-  readonly found: (frame: Down) => void;
+interface Waiter {
+  readonly matches: (frame: DownFrame) => boolean;
+  readonly resolve: (frame: DownFrame) => void;
 }
 
-export interface SeenRow {
+export interface ReceivedRow {
   readonly sequence: number;
   readonly body: string | undefined;
 }
 
 export class Connection {
-  readonly frames: Down[] = [];
+  readonly frames: DownFrame[] = [];
   readonly outboxId: string = randomUUID();
-  readonly #line: Line;
-  readonly #waits = new Set<Wait>();
-  readonly #ended: Promise<Ended>;
+  readonly #stream: Line;
+  readonly #waiters = new Set<Waiter>();
+  readonly #ended: Promise<CloseInfo>;
   #lastId = 1;
   readonly #lastSent = new Map<string, number>();
 
-  constructor(open: (opening: Opening) => Line, token: string, first: Json | undefined) {
-    let ended: (how: Ended) => void = () => undefined;
+  constructor(open: (opening: OpenOptions) => Line, token: string, first: Json | undefined) {
+    let onClose: (how: CloseInfo) => void = () => undefined;
     this.#ended = new Promise((resolve) => {
-      ended = resolve;
+      onClose = resolve;
     });
-    const listener = { frame: (frame: Down) => this.#received(frame), ended };
-    this.#line = open({ first: first && { id: 1, ...first }, token, listener });
+    const listener = { onFrame: (frame: DownFrame) => this.#onFrame(frame), onClose };
+    this.#stream = open({ first: first && { id: 1, ...first }, token, listener });
   }
 
   /** The latest sync token, which covers everything received so far. */
@@ -43,55 +43,55 @@ export class Connection {
   }
 
   /** Resolves when the connection has ended. Fails if it stays open. */
-  ended(withinMs: number = WAIT_MS): Promise<Ended> {
-    return inTime(this.#ended, withinMs, 'the connection to close');
+  waitForClose(withinMs: number = WAIT_MS): Promise<CloseInfo> {
+    return withTimeout(this.#ended, withinMs, 'the connection to close');
   }
 
   /** Sends a frame and returns its single reply. */
-  ask(frame: Json): Promise<Down> {
+  request(frame: Json): Promise<DownFrame> {
     const id = ++this.#lastId;
-    this.tell({ id, ...frame });
+    this.send({ id, ...frame });
     const what = `the reply to ${JSON.stringify(frame).slice(0, 80)}`;
-    return this.until((answer) => answer.id === id, what);
+    return this.waitFor((answer) => answer.id === id, what);
   }
 
-  tell(frame: Json): void {
-    this.#line.send(frame);
+  send(frame: Json): void {
+    this.#stream.send(frame);
   }
 
   /** Sends a text through this connection's outbox, following the previous send. */
-  say(to: string, text: string): Promise<Down> {
+  sendText(to: string, text: string): Promise<DownFrame> {
     const after = this.#lastSent.get(to) ?? 0;
     this.#lastSent.set(to, after + 1);
     const clientMessageId = randomUUID();
     const body = { message: { text: { body: text } } };
     const place = { outboxId: this.outboxId, clientSeq: after + 1, after };
-    return this.ask({ send: { to, ...place, clientMessageId, body } });
+    return this.request({ send: { to, ...place, clientMessageId, body } });
   }
 
   /** Returns the first matching frame, waiting for one if necessary. Fails on timeout. */
-  until(
-    isWanted: (frame: Down) => boolean,
+  waitFor(
+    matches: (frame: DownFrame) => boolean,
     what: string,
     withinMs: number = WAIT_MS,
-  ): Promise<Down> {
-    const known = this.frames.find(isWanted);
+  ): Promise<DownFrame> {
+    const known = this.frames.find(matches);
     if (known !== undefined) return Promise.resolve(known);
-    let wait: Wait | undefined;
-    const coming = new Promise<Down>((found) => {
-      wait = { isWanted, found };
-      this.#waits.add(wait);
+    let wait: Waiter | undefined;
+    const coming = new Promise<DownFrame>((resolve) => {
+      wait = { matches, resolve };
+      this.#waiters.add(wait);
     });
     const ended = this.#ended.then(({ code, reason }) => {
       throw new Error(`the connection closed with ${code} ${reason} while waiting for ${what}`);
     });
-    return inTime(Promise.race([coming, ended]), withinMs, what).finally(() => {
-      if (wait !== undefined) this.#waits.delete(wait);
+    return withTimeout(Promise.race([coming, ended]), withinMs, what).finally(() => {
+      if (wait !== undefined) this.#waiters.delete(wait);
     });
   }
 
   /** Returns all pushed rows of a conversation, in arrival order. */
-  rows(conversationId: string): SeenRow[] {
+  getRows(conversationId: string): ReceivedRow[] {
     return this.frames
       .flatMap(({ rows }) => rows?.items ?? [])
       .filter((item) => item.conversationId === conversationId)
@@ -99,8 +99,8 @@ export class Connection {
       .map(({ sequence, body }) => ({ sequence, body: body?.message?.text?.body }));
   }
 
-  async row(conversationId: string, sequence: number): Promise<void> {
-    await this.until(
+  async waitForRow(conversationId: string, sequence: number): Promise<void> {
+    await this.waitFor(
       ({ rows }) =>
         rows?.items.some(
           (item) =>
@@ -111,18 +111,18 @@ export class Connection {
     );
   }
 
-  cut(): void {
-    this.#line.cut();
+  abort(): void {
+    this.#stream.drop();
   }
 
-  #received(frame: Down): void {
+  #onFrame(frame: DownFrame): void {
     this.frames.push(frame);
-    if (frame.ping !== undefined) this.tell({ pong: {} });
-    for (const wait of this.#waits) if (wait.isWanted(frame)) wait.found(frame);
+    if (frame.ping !== undefined) this.send({ pong: {} });
+    for (const wait of this.#waiters) if (wait.matches(frame)) wait.resolve(frame);
   }
 }
 
-export async function inTime<T>(what: Promise<T>, ms: number, name: string): Promise<T> {
+export async function withTimeout<T>(what: Promise<T>, ms: number, name: string): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, fail) => {
     timer = setTimeout(() => fail(new Error(`timed out after ${ms} ms waiting for ${name}`)), ms);

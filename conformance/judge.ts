@@ -1,9 +1,13 @@
 /** Runs cases on transports and always produces exactly one verdict for each. */
 import type { AnyCase } from './case.ts';
 import type { Carrier } from './carriers/carrier.ts';
-import { inTime } from './connection.ts';
-import { Needs, NotOffered, NotOnCarrier } from './not-judged.ts';
-import { Stage, type Server } from './stage.ts';
+import { withTimeout } from './connection.ts';
+import {
+  PrerequisiteError,
+  FeatureDisabledError,
+  UnsupportedTransportError,
+} from './not-judged.ts';
+import { CaseFixture, type Server } from './stage.ts';
 
 /** `later`: the server does not have the feature. `none`: the case does not apply to the transport. */
 export interface Verdict {
@@ -13,7 +17,7 @@ export interface Verdict {
   readonly ms: number;
 }
 
-export interface JudgedCase {
+export interface CaseResult {
   readonly case: AnyCase;
   /** Keyed by transport name. */
   readonly verdicts: Readonly<Record<string, Verdict>>;
@@ -25,15 +29,19 @@ const CASE_MS_MAX = 180_000;
 const AT_ONCE = 16;
 
 /** Runs each case on each of the selected transports. */
-export async function judgeAll(
+export async function runCases(
   server: Server,
   cases: readonly AnyCase[],
   selected: readonly Carrier[],
-): Promise<JudgedCase[]> {
+): Promise<CaseResult[]> {
   const verdicts = cases.map((): Record<string, Verdict> => ({}));
   const waiting = cases.flatMap((one, i) =>
-    selected.map((carrier) => async (): Promise<void> => {
-      (verdicts[i] as Record<string, Verdict>)[carrier.name] = await judge(server, one, carrier);
+    selected.map((transport) => async (): Promise<void> => {
+      (verdicts[i] as Record<string, Verdict>)[transport.name] = await runCase(
+        server,
+        one,
+        transport,
+      );
     }),
   );
   const worker = async (): Promise<void> => {
@@ -43,31 +51,31 @@ export async function judgeAll(
   return cases.map((one, i) => ({ case: one, verdicts: verdicts[i] ?? {} }));
 }
 
-async function judge(server: Server, one: AnyCase, carrier: Carrier): Promise<Verdict> {
+async function runCase(server: Server, one: AnyCase, transport: Carrier): Promise<Verdict> {
   if ('needs' in one) return { is: 'needs', why: one.needs, ms: 0 };
-  if ('feature' in one) return laterOrForgotten(server, one.feature);
+  if ('feature' in one) return checkFutureCase(server, one.feature);
   const began = performance.now();
-  const stage = new Stage(server, carrier);
-  const verdict = await inTime(one.judge(stage), CASE_MS_MAX, 'the case').then(
+  const fixture = new CaseFixture(server, transport);
+  const verdict = await withTimeout(one.run(fixture), CASE_MS_MAX, 'the case').then(
     () => ({ is: 'passed', why: '' }) as const,
-    refused,
+    errorToVerdict,
   );
-  stage.end();
+  fixture.close();
   return { ...verdict, ms: Math.round(performance.now() - began) };
 }
 
 /** Every feature that a server offers must be tested. An untested feature means that this suite is too old for the server. */
-function laterOrForgotten({ meta }: Server, feature: string): Verdict {
+function checkFutureCase({ meta }: Server, feature: string): Verdict {
   const offered = (meta['features'] ?? []) as readonly string[];
   if (!offered.includes(feature)) return { is: 'later', why: feature, ms: 0 };
   const why = `the server supports ${feature}, but no case tests it`;
   return { is: 'failed', why, ms: 0 };
 }
 
-function refused(error: unknown): Pick<Verdict, 'is' | 'why'> {
+function errorToVerdict(error: unknown): Pick<Verdict, 'is' | 'why'> {
   const why = error instanceof Error ? error.message : String(error);
-  if (error instanceof Needs) return { is: 'needs', why };
-  if (error instanceof NotOffered) return { is: 'later', why };
-  if (error instanceof NotOnCarrier) return { is: 'none', why };
+  if (error instanceof PrerequisiteError) return { is: 'needs', why };
+  if (error instanceof FeatureDisabledError) return { is: 'later', why };
+  if (error instanceof UnsupportedTransportError) return { is: 'none', why };
   return { is: 'failed', why };
 }

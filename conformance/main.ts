@@ -3,13 +3,13 @@
  * nothing failed, and 1 if something failed or the server could not be tested.
  */
 import { Command } from 'commander';
-import { carriersAt } from './carriers/all.ts';
+import { createTransports } from './carriers/all.ts';
 import type { Carrier, Json } from './carriers/carrier.ts';
-import { ask } from './carriers/http-json.ts';
+import { fetchJson } from './carriers/http-json.ts';
 import { ALL_CASES } from './cases/all.ts';
-import { judgeAll } from './judge.ts';
-import { People } from './people.ts';
-import { matrixOf, reportOf } from './report.ts';
+import { runCases } from './judge.ts';
+import { AccountPool } from './people.ts';
+import { formatMatrix, buildReport } from './report.ts';
 
 interface Options {
   readonly url: string;
@@ -39,23 +39,29 @@ const command = new Command('conformance')
 
 async function run(options: Options): Promise<boolean> {
   const { url, invite, account, json } = options;
-  const meta = await metaOf(url);
+  const meta = await fetchMeta(url);
   const webSocketUrl = options.websocketUrl ?? String(meta['webSocketUrl']);
-  const carriers = carriersAt(url, webSocketUrl);
-  const selected = selectTransports(carriers, options.transport);
-  const also = options.also ?? (await otherNodeOf(url));
+  const transports = createTransports(url, webSocketUrl);
+  const selected = selectTransports(transports, options.transport);
+  const also = options.also ?? (await findOtherNode(url));
   const elsewhere =
-    also === undefined ? [] : carriersAt(also, String((await metaOf(also))['webSocketUrl']));
-  const people = new People({ url, inviteCode: invite, accounts: account });
+    also === undefined
+      ? []
+      : createTransports(also, String((await fetchMeta(also))['webSocketUrl']));
+  const people = new AccountPool({ url, inviteCode: invite, accounts: account });
   const wanted = options.cases;
   const cases = ALL_CASES.filter(({ number }) => wanted?.includes(String(number)) ?? true);
   // Report a sign-in failure once instead of in every case.
-  people.giveBack(await people.borrow(1));
-  const judged = await judgeAll({ url, meta, people, carriers, elsewhere }, cases, selected);
-  for (const carrier of [...carriers, ...elsewhere]) carrier.close?.();
+  people.release(await people.acquire(1));
+  const results = await runCases(
+    { url, meta, people, carriers: transports, elsewhere },
+    cases,
+    selected,
+  );
+  for (const transport of [...transports, ...elsewhere]) transport.close?.();
   const names = selected.map(({ name }) => name);
-  const report = reportOf(url, names, judged);
-  process.stdout.write(json ? `${JSON.stringify(report)}\n` : matrixOf(report));
+  const report = buildReport(url, names, results);
+  process.stdout.write(json ? `${JSON.stringify(report)}\n` : formatMatrix(report));
   return report.counts.failed === 0 && report.counts.passed > 0;
 }
 
@@ -66,21 +72,21 @@ function selectTransports(all: readonly Carrier[], text: string): readonly Carri
   throw new Error(`no transport has "${text}" in its name. The transports are: ${names}`);
 }
 
-async function metaOf(url: string): Promise<Json> {
-  const { status, body } = await ask(url, { line: 'GET /v1/meta' });
+async function fetchMeta(url: string): Promise<Json> {
+  const { status, body } = await fetchJson(url, { line: 'GET /v1/meta' });
   if (status !== 200) throw new Error(`GET /v1/meta returned ${status}`);
   return body;
 }
 
 /** Finds another node that is reachable from this machine. */
-async function otherNodeOf(url: string): Promise<string | undefined> {
-  const { status, body } = await ask(url, { line: 'GET /v1/gateways' });
+async function findOtherNode(url: string): Promise<string | undefined> {
+  const { status, body } = await fetchJson(url, { line: 'GET /v1/gateways' });
   const named = status === 200 ? (body as unknown as readonly { readonly url: string }[]) : [];
   // A single-node server may be reachable under several names.
   if (named.length < 2) return undefined;
   for (const other of named) {
     if (new URL(other.url).origin === new URL(url).origin) continue;
-    const isThere = await metaOf(other.url).catch(() => undefined);
+    const isThere = await fetchMeta(other.url).catch(() => undefined);
     if (isThere !== undefined) return other.url;
   }
   return undefined;

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Json } from './carriers/carrier.ts';
-import { ask, refusalIn } from './carriers/http-json.ts';
+import { fetchJson, parseRejection } from './carriers/http-json.ts';
 
 export interface Account {
   readonly username: string;
@@ -20,7 +20,7 @@ export interface Account {
   readonly signedInAtMs: number;
 }
 
-export interface PeopleOptions {
+export interface AccountPoolOptions {
   readonly url: string;
   readonly inviteCode: string;
   /** Entries in the form `name:password`. If any are given, no accounts are created. */
@@ -30,16 +30,16 @@ export interface PeopleOptions {
 /** Password hashing is slow, so additional concurrent sign-ins would only queue. */
 const SIGN_INS_AT_ONCE = 8;
 
-export class People {
-  readonly #options: PeopleOptions;
-  readonly #run = randomBytes(4).toString('hex');
+export class AccountPool {
+  readonly #options: AccountPoolOptions;
+  readonly #runId = randomBytes(4).toString('hex');
   readonly #free: Account[] = [];
   readonly #named: string[];
   readonly #waiting: (() => void)[] = [];
-  #made = 0;
+  #createdCount = 0;
   #signingIn = 0;
 
-  constructor(options: PeopleOptions) {
+  constructor(options: AccountPoolOptions) {
     this.#options = options;
     this.#named = [...options.accounts];
   }
@@ -49,36 +49,36 @@ export class People {
   }
 
   /** Reserves accounts exclusively until they are returned. The accounts may already have interacted with each other. */
-  async borrow(count: number): Promise<Account[]> {
+  async acquire(count: number): Promise<Account[]> {
     if (this.areNamed && count > this.#options.accounts.length)
       throw new Error(`this case needs ${count} accounts: add more with --account`);
     const known = this.#free.splice(0, count);
-    const more = Array.from({ length: count - known.length }, () => this.#another());
-    return Promise.all([...known.map((account) => this.#renewed(account)), ...more]);
+    const more = Array.from({ length: count - known.length }, () => this.#nextAccount());
+    return Promise.all([...known.map((account) => this.#renewToken(account)), ...more]);
   }
 
-  giveBack(accounts: readonly Account[]): void {
+  release(accounts: readonly Account[]): void {
     this.#free.push(...accounts);
   }
 
   /** Creates new accounts that have no conversations. */
-  fresh(count: number): Promise<Account[]> {
+  create(count: number): Promise<Account[]> {
     return Promise.all(Array.from({ length: count }, () => this.#signUp()));
   }
 
   /** Signs in another device of the same user. */
-  async device({ username, password }: Account): Promise<Account> {
+  async addDevice({ username, password }: Account): Promise<Account> {
     return this.#signIn('login', { username, password });
   }
 
   /** Renews the device's token if necessary, so that it outlasts a case even if tokens are valid for only minutes. */
-  async #renewed(account: Account): Promise<Account> {
+  async #renewToken(account: Account): Promise<Account> {
     const { username, password, deviceId, expiresInMs, signedInAtMs } = account;
     if (performance.now() - signedInAtMs < expiresInMs / 4) return account;
     return this.#signIn('login', { username, password, device: { deviceId } });
   }
 
-  async #another(): Promise<Account> {
+  async #nextAccount(): Promise<Account> {
     if (!this.areNamed) return this.#signUp();
     const name = this.#named.shift();
     if (name === undefined) throw new Error('all accounts from --account are in use');
@@ -89,20 +89,20 @@ export class People {
   #signUp(): Promise<Account> {
     const { inviteCode } = this.#options;
     return this.#signIn('signup', {
-      username: `conformance-${this.#run}-${++this.#made}`,
+      username: `conformance-${this.#runId}-${++this.#createdCount}`,
       password: randomBytes(12).toString('hex'),
       ...(inviteCode !== '' && { inviteCode }),
     });
   }
 
   async #signIn(how: 'signup' | 'login', who: Json): Promise<Account> {
-    await this.#turn();
+    await this.#acquireSlot();
     try {
       for (;;) {
         const body = { device: { name: 'conformance', platform: 'node' }, ...who };
-        const reply = await ask(this.#options.url, { line: `POST /v1/auth/${how}`, body });
-        if (reply.status < 300) return accountOf(who, reply.body);
-        const { reason, message, retryAfterMs } = refusalIn(reply);
+        const reply = await fetchJson(this.#options.url, { line: `POST /v1/auth/${how}`, body });
+        if (reply.status < 300) return toAccount(who, reply.body);
+        const { reason, message, retryAfterMs } = parseRejection(reply);
         if (reason !== 'RATE_LIMITED') throw new Error(`${how}: ${reason}: ${message}`);
         await sleep(retryAfterMs);
       }
@@ -112,14 +112,14 @@ export class People {
     }
   }
 
-  async #turn(): Promise<void> {
+  async #acquireSlot(): Promise<void> {
     while (this.#signingIn >= SIGN_INS_AT_ONCE)
       await new Promise<void>((next) => this.#waiting.push(next));
     this.#signingIn++;
   }
 }
 
-function accountOf(who: Json, { tokens }: Json): Account {
+function toAccount(who: Json, { tokens }: Json): Account {
   const signedInAtMs = performance.now();
   return { ...who, ...(tokens as object), signedInAtMs } as unknown as Account;
 }

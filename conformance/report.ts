@@ -1,14 +1,14 @@
 /** The matrix of cases and transports, in human-readable and machine-readable form. */
-import type { JudgedCase, Verdict } from './judge.ts';
+import type { CaseResult, Verdict } from './judge.ts';
 
 export interface Report {
   readonly url: string;
   readonly carriers: readonly string[];
   readonly counts: Readonly<Record<Verdict['is'], number>>;
-  readonly cases: readonly JudgedRow[];
+  readonly cases: readonly ReportRow[];
 }
 
-interface JudgedRow {
+interface ReportRow {
   readonly number: number;
   readonly title: string;
   readonly untried?: string;
@@ -24,32 +24,32 @@ const SIGNS: Readonly<Record<Verdict['is'], string>> = {
 };
 const LEGEND = '✓ passed  ✗ failed  ? unmet prerequisite  - unsupported feature  · not applicable';
 
-export function reportOf(
+export function buildReport(
   url: string,
-  carriers: readonly string[],
-  judged: readonly JudgedCase[],
+  transports: readonly string[],
+  results: readonly CaseResult[],
 ): Report {
   const counts = { passed: 0, failed: 0, needs: 0, later: 0, none: 0 };
-  const cases = judged.map(({ case: one, verdicts }) => {
+  const cases = results.map(({ case: one, verdicts }) => {
     for (const { is } of Object.values(verdicts)) counts[is]++;
     const { number, title } = one;
     const untried = 'untried' in one ? { untried: one.untried } : {};
     return { number, title, ...untried, verdicts };
   });
-  return { url, carriers, counts, cases };
+  return { url, carriers: transports, counts, cases };
 }
 
-export function matrixOf({ url, carriers, counts, cases }: Report): string {
+export function formatMatrix({ url, carriers: transports, counts, cases }: Report): string {
   const lines = [`Parley at ${url}`, ''];
-  for (const [i, name] of carriers.entries()) lines.push(`${'│ '.repeat(i)}${name}`);
-  for (const row of cases) lines.push(lineOf(row, carriers));
+  for (const [i, name] of transports.entries()) lines.push(`${'│ '.repeat(i)}${name}`);
+  for (const row of cases) lines.push(formatRow(row, transports));
   lines.push('', LEGEND);
   const partly = cases.filter(({ untried }) => untried !== undefined);
   if (partly.length > 0) lines.push('', 'Partially tested. Not covered:');
   for (const { number, untried } of partly) lines.push(`${String(number).padStart(3)} ${untried}`);
   for (const { number, title, verdicts } of cases)
-    for (const [carrier, { is, why }] of Object.entries(verdicts))
-      if (is === 'failed') lines.push('', `FAILED on ${carrier}: ${number} ${title}`, why);
+    for (const [transport, { is, why }] of Object.entries(verdicts))
+      if (is === 'failed') lines.push('', `FAILED on ${transport}: ${number} ${title}`, why);
   const { passed, failed, needs, later, none } = counts;
   lines.push(
     '',
@@ -58,8 +58,8 @@ export function matrixOf({ url, carriers, counts, cases }: Report): string {
   return `${lines.join('\n')}\n`;
 }
 
-function lineOf({ number, title, verdicts }: JudgedRow, carriers: readonly string[]): string {
-  const all = carriers.flatMap((name) => verdicts[name] ?? []);
+function formatRow({ number, title, verdicts }: ReportRow, transports: readonly string[]): string {
+  const all = transports.flatMap((name) => verdicts[name] ?? []);
   const signs = all.map(({ is }) => SIGNS[is]).join(' ');
   const why = all.find(({ is }) => is === 'needs' || is === 'later');
   const more = why === undefined ? '' : ` [${why.is}: ${why.why}]`;

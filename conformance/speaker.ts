@@ -7,24 +7,30 @@ import type { Plain } from '../proto/codec.ts';
 import type { Conversation } from '../proto/gen/parley/v1/types_pb.ts';
 import { ConversationsService } from '../proto/gen/parley/client/v1/conversations_pb.ts';
 import { MessagesService, type Commit } from '../proto/gen/parley/client/v1/messages_pb.ts';
-import { nameOf, type Answer, type Carrier, type Json, type Refusal } from './carriers/carrier.ts';
-import { responseOf } from './carriers/encoding.ts';
+import {
+  getMethodName,
+  type CallResult,
+  type Carrier,
+  type Json,
+  type Rejection,
+} from './carriers/carrier.ts';
+import { decodeResponse } from './carriers/encoding.ts';
 import { Connection } from './connection.ts';
 import type { Account } from './people.ts';
 
 const { send } = MessagesService.method;
 const { create } = ConversationsService.method;
 
-export class Speaker {
+export class TestClient {
   readonly account: Account;
   readonly carrier: Carrier;
   token: string;
   #live: Promise<Connection> | undefined;
   readonly #connections: Connection[] = [];
 
-  constructor(account: Account, carrier: Carrier) {
+  constructor(account: Account, transport: Carrier) {
     this.account = account;
-    this.carrier = carrier;
+    this.carrier = transport;
     this.token = account.accessToken;
   }
 
@@ -48,80 +54,85 @@ export class Speaker {
   }
 
   /** Returns the response. Fails if the call is rejected. */
-  async do<M extends DescMethodUnary>(
+  async call<M extends DescMethodUnary>(
     method: M,
     request: Json = {},
   ): Promise<Plain<MessageShape<M['output']>>> {
-    const answer = await this.#call(method, request);
+    const answer = await this.#callWithRetry(method, request);
     if ('refusal' in answer) {
       const { reason, message } = answer.refusal;
-      throw new Error(`${nameOf(method)} failed with ${reason}: ${message}`);
+      throw new Error(`${getMethodName(method)} failed with ${reason}: ${message}`);
     }
     return answer.done as Plain<MessageShape<M['output']>>;
   }
 
   /** Returns the call's error. Fails if the call succeeds. */
-  async refusal(method: DescMethodUnary, request: Json = {}): Promise<Refusal> {
-    const answer = await this.#call(method, request);
-    assert.ok('refusal' in answer, `${nameOf(method)} was not rejected`);
+  async refusal(method: DescMethodUnary, request: Json = {}): Promise<Rejection> {
+    const answer = await this.#callWithRetry(method, request);
+    assert.ok('refusal' in answer, `${getMethodName(method)} was not rejected`);
     return answer.refusal;
   }
 
-  async refused(method: DescMethodUnary, request: Json = {}): Promise<string> {
+  async expectRejection(method: DescMethodUnary, request: Json = {}): Promise<string> {
     return (await this.refusal(method, request)).reason;
   }
 
   /** Sends a text without an outbox. */
-  say(to: string, body: string): Promise<Plain<Commit>> {
-    return this.write(to, textOf(body));
+  sendText(to: string, body: string): Promise<Plain<Commit>> {
+    return this.sendBody(to, textBody(body));
   }
 
-  write(to: string, body: Json): Promise<Plain<Commit>> {
-    return this.do(send, { to, clientMessageId: randomUUID(), body });
+  sendBody(to: string, body: Json): Promise<Plain<Commit>> {
+    return this.call(send, { to, clientMessageId: randomUUID(), body });
   }
 
-  group(members: readonly Speaker[], more: Json = {}): Promise<Plain<Conversation>> {
+  createGroup(members: readonly TestClient[], more: Json = {}): Promise<Plain<Conversation>> {
     const userIds = members.map(({ userId }) => userId);
-    return this.do(create, { requestId: randomUUID(), name: 'a group', members: userIds, ...more });
+    return this.call(create, {
+      requestId: randomUUID(),
+      name: 'a group',
+      members: userIds,
+      ...more,
+    });
   }
 
-  leave(): void {
-    for (const connection of this.#connections) connection.cut();
+  disconnect(): void {
+    for (const connection of this.#connections) connection.abort();
   }
 
   async #connect(hello: Json): Promise<Connection> {
     const connection = this.open({ hello: { token: this.token, ...hello } });
-    const answer = await connection.until(({ id }) => id === 1, 'the reply to hello');
+    const answer = await connection.waitFor(({ id }) => id === 1, 'the reply to hello');
     assert.ok(answer.ready !== undefined, `hello was rejected: ${answer.error?.reason}`);
-    await connection.until(({ caughtUp }) => caughtUp !== undefined, 'caughtUp');
+    await connection.waitFor(({ caughtUp }) => caughtUp !== undefined, 'caughtUp');
     return connection;
   }
 
-  async #call(method: DescMethodUnary, request: Json): Promise<Answer> {
+  async #callWithRetry(method: DescMethodUnary, request: Json): Promise<CallResult> {
     for (;;) {
-      const answer = await this.#once(method, request);
+      const answer = await this.#callOnce(method, request);
       if (!('refusal' in answer) || answer.refusal.reason !== 'RATE_LIMITED') return answer;
       // The server's rate limits are not under test here.
       await sleep(answer.refusal.retryAfterMs);
     }
   }
 
-  async #once(method: DescMethodUnary, request: Json): Promise<Answer> {
+  async #callOnce(method: DescMethodUnary, request: Json): Promise<CallResult> {
     const { call } = this.carrier;
     if (call !== undefined) return call({ method, request, token: this.token });
     this.#live ??= this.online();
     const connection = await this.#live;
-    const reply = await connection.ask(
-      method === send ? { send: request } : { call: { method: nameOf(method), request } },
+    const reply = await connection.request(
+      method === send ? { send: request } : { call: { method: getMethodName(method), request } },
     );
     const { error, commit, result } = reply;
     if (error !== undefined) return { refusal: error };
     if (commit !== undefined) return { done: commit };
     assert.ok(result !== undefined, `expected a result but received ${JSON.stringify(reply)}`);
-    return { done: responseOf(method.output, result) };
+    return { done: decodeResponse(method.output, result) };
   }
 }
 
-export function textOf(body: string): Json {
+export function textBody(body: string): Json {
   return { message: { text: { body } } };
 }

@@ -11,12 +11,13 @@ const HIGH = 2 ** 32;
 export const EMPTY: Uint8Array = new Uint8Array(0);
 
 /** Allocates a new zero-filled chunk, from which many small buffers are carved. */
-export type NewChunk = (bytes: number) => Uint8Array;
+export type ChunkAllocator = (bytes: number) => Uint8Array;
 
-export const newChunk: NewChunk = (bytes) => new Uint8Array(bytes);
+export const allocateChunk: ChunkAllocator = (bytes) => new Uint8Array(bytes);
 
 /** Allocates shareable memory, which V8's garbage collector does not count. */
-export const sharedChunk: NewChunk = (bytes) => new Uint8Array(new SharedArrayBuffer(bytes));
+export const allocateSharedChunk: ChunkAllocator = (bytes) =>
+  new Uint8Array(new SharedArrayBuffer(bytes));
 
 export function utf8(text: string): Uint8Array {
   return encoder.encode(text);
@@ -81,7 +82,7 @@ export function writeU53(view: DataView, at: number, value: number): void {
   view.setUint32(at + 4, Math.floor(value / HIGH), true);
 }
 
-export function viewOf(bytes: Uint8Array): DataView {
+export function toDataView(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
@@ -89,16 +90,16 @@ export function viewOf(bytes: Uint8Array): DataView {
 export class ByteWriter {
   #bytes: Uint8Array;
   #view: DataView;
-  #at = 0;
+  #offset = 0;
 
   /** If given a buffer instead of a size, writes into that buffer until it is full. */
   constructor(room: number | Uint8Array = 256) {
     this.#bytes = typeof room === 'number' ? new Uint8Array(room) : room;
-    this.#view = viewOf(this.#bytes);
+    this.#view = toDataView(this.#bytes);
   }
 
   get length(): number {
-    return this.#at;
+    return this.#offset;
   }
 
   u8(value: number): this {
@@ -143,18 +144,18 @@ export class ByteWriter {
   }
 
   finish(): Uint8Array {
-    return this.#bytes.subarray(0, this.#at);
+    return this.#bytes.subarray(0, this.#offset);
   }
 
   /** May replace the buffer, so call this before accessing the view. */
   #reserve(count: number): number {
-    const at = this.#at;
-    this.#at = at + count;
-    if (this.#at > this.#bytes.length) {
-      const grown = new Uint8Array(Math.max(this.#at, this.#bytes.length * 2));
+    const at = this.#offset;
+    this.#offset = at + count;
+    if (this.#offset > this.#bytes.length) {
+      const grown = new Uint8Array(Math.max(this.#offset, this.#bytes.length * 2));
       grown.set(this.#bytes);
       this.#bytes = grown;
-      this.#view = viewOf(grown);
+      this.#view = toDataView(grown);
     }
     return at;
   }
@@ -164,40 +165,40 @@ export class ByteWriter {
 export class ByteReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
-  #at: number;
+  #offset: number;
 
   constructor(bytes: Uint8Array, at = 0) {
     this.#bytes = bytes;
-    this.#view = viewOf(bytes);
-    this.#at = at;
+    this.#view = toDataView(bytes);
+    this.#offset = at;
   }
 
   get position(): number {
-    return this.#at;
+    return this.#offset;
   }
 
   get remaining(): number {
-    return this.#bytes.length - this.#at;
+    return this.#bytes.length - this.#offset;
   }
 
   u8(): number {
-    return this.#view.getUint8(this.#step(1));
+    return this.#view.getUint8(this.#advance(1));
   }
 
   u16(): number {
-    return this.#view.getUint16(this.#step(2), true);
+    return this.#view.getUint16(this.#advance(2), true);
   }
 
   u32(): number {
-    return this.#view.getUint32(this.#step(4), true);
+    return this.#view.getUint32(this.#advance(4), true);
   }
 
   u53(): number {
-    return readU53(this.#view, this.#step(8));
+    return readU53(this.#view, this.#advance(8));
   }
 
   raw(count: number): Uint8Array {
-    const at = this.#step(count);
+    const at = this.#advance(count);
     return this.#bytes.subarray(at, at + count);
   }
 
@@ -223,14 +224,14 @@ export class ByteReader {
     return Array.from({ length: count }, read);
   }
 
-  #step(count: number): number {
-    const at = this.#at;
+  #advance(count: number): number {
+    const at = this.#offset;
     invariant(at + count <= this.#bytes.length, 'bytes.read-past-end', () => ({
       at,
       count,
       length: this.#bytes.length,
     }));
-    this.#at = at + count;
+    this.#offset = at + count;
     return at;
   }
 }

@@ -2,7 +2,7 @@
  * Idempotency keys (names) for group changes. A gateway that does not know whether a change was applied can resend it
  * and get the original result.
  */
-import { COMMAND_AT, COMMAND_KIND, commandKind } from './command.ts';
+import { COMMAND_OFFSET, COMMAND_KIND, commandKind } from './command.ts';
 import { invariant } from './invariant.ts';
 
 const NAMED = 1;
@@ -20,18 +20,18 @@ export function isGroupChange(bytes: Uint8Array): boolean {
  * Appends a 16-byte name to a group change. A gateway that does not know whether the change was applied resends it with
  * the same name and gets the original result.
  */
-export function nameChange(bytes: Uint8Array, name: Uint8Array): Uint8Array {
+export function appendChangeKey(bytes: Uint8Array, name: Uint8Array): Uint8Array {
   invariant(isGroupChange(bytes) && name.length === 16, 'command.change-is-named');
   const named = new Uint8Array(bytes.length + 16);
   named.set(bytes);
-  named[COMMAND_AT.flags] = (named[COMMAND_AT.flags] ?? 0) | NAMED;
+  named[COMMAND_OFFSET.flags] = (named[COMMAND_OFFSET.flags] ?? 0) | NAMED;
   named.set(name, bytes.length);
   return named;
 }
 
 /** Returns the offset of the change's name, or -1 if it has none. */
-export function nameOfChangeAt(bytes: Uint8Array): number {
-  return isGroupChange(bytes) && ((bytes[COMMAND_AT.flags] ?? 0) & NAMED) !== 0
+export function findChangeKeyOffset(bytes: Uint8Array): number {
+  return isGroupChange(bytes) && ((bytes[COMMAND_OFFSET.flags] ?? 0) & NAMED) !== 0
     ? bytes.length - 16
     : -1;
 }

@@ -35,7 +35,7 @@ export interface Random {
  * Returns the delay until the next periodic check, aligned to a multiple of `periodMs` so that it fires together with
  * the thread's other timers.
  */
-export function untilRoundMs(clock: Pick<Clock, 'monotonicMs'>, periodMs: number): number {
+export function msUntilNextPeriod(clock: Pick<Clock, 'monotonicMs'>, periodMs: number): number {
   const leftMs = Math.ceil(periodMs - (clock.monotonicMs() % periodMs));
   // The timer for the current check may have fired slightly early.
   return leftMs <= EARLY_MS_MAX ? leftMs + periodMs : leftMs;
@@ -47,4 +47,4 @@ const EARLY_MS_MAX = 2;
  * Row timestamps increase, except when a clock that was running ahead is corrected. If the clock was ahead by more than
  * this value, timestamps move backward. Otherwise they stop advancing until the clock catches up.
  */
-export const STAMPS_FALL_MS_MIN = 60_000;
+export const CLOCK_CORRECTION_MS_MIN = 60_000;

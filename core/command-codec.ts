@@ -2,9 +2,9 @@
  * The general-purpose encoder for commands other than sends, and the decoder for all commands. command.ts writes and
  * reads sends in place instead. These are on-disk formats, covered by golden tests (command-codec.test.ts).
  */
-import { ByteReader, ByteWriter, readU53, viewOf } from './bytes.ts';
+import { ByteReader, ByteWriter, readU53, toDataView } from './bytes.ts';
 import {
-  COMMAND_AT,
+  COMMAND_OFFSET,
   COMMAND_HEADER_BYTES,
   COMMAND_KIND,
   COMMAND_VERSION,
@@ -14,7 +14,7 @@ import {
   commandCaller,
   commandKey,
   commandKind,
-  stampOf,
+  readTimestamp,
   type Command,
   type CommandKind,
   type CreateGroupCommand,
@@ -28,7 +28,7 @@ import {
   type UpdateConversationCommand,
 } from './command.ts';
 import { invariant } from './invariant.ts';
-import { originTimeOf } from './origin-time.ts';
+import { getOriginTime } from './origin-time.ts';
 
 /** Encodes any command except a send. */
 export function encodeCommand(command: Exclude<Command, SendCommand>): Uint8Array {
@@ -39,7 +39,7 @@ export function encodeCommand(command: Exclude<Command, SendCommand>): Uint8Arra
   out
     .u8(COMMAND_VERSION)
     .u8(command.kind)
-    .u16(flagsOf(command))
+    .u16(encodeFlags(command))
     .u32(0)
     .u53(command.timeMs)
     .u53(ifVersion);
@@ -48,7 +48,7 @@ export function encodeCommand(command: Exclude<Command, SendCommand>): Uint8Arra
   return out.finish();
 }
 
-function flagsOf(command: Exclude<Command, SendCommand>): number {
+function encodeFlags(command: Exclude<Command, SendCommand>): number {
   if (command.kind === COMMAND_KIND.mark)
     return command.hidesReads === true ? MARK_FLAG.hidesReads : 0;
   const isSealed = command.kind === COMMAND_KIND.createGroup && command.isSealed === true;
@@ -193,21 +193,21 @@ function encodeMyState(command: SetMyStateCommand, out: ByteWriter): void {
 
 /** Decodes a command. Byte fields in the result are views of the input. */
 export function decodeCommand(bytes: Uint8Array): Command {
-  invariant(bytes[COMMAND_AT.version] === COMMAND_VERSION, 'command.version-known', () => ({
-    version: bytes[COMMAND_AT.version] ?? 0,
+  invariant(bytes[COMMAND_OFFSET.version] === COMMAND_VERSION, 'command.version-known', () => ({
+    version: bytes[COMMAND_OFFSET.version] ?? 0,
   }));
-  const view = viewOf(bytes);
-  const ifVersion = originTimeOf(view) === undefined ? readU53(view, COMMAND_AT.ifVersion) : 0;
+  const view = toDataView(bytes);
+  const ifVersion = getOriginTime(view) === undefined ? readU53(view, COMMAND_OFFSET.ifVersion) : 0;
   const header = {
     ...(ifVersion === 0 ? {} : { ifVersion }),
-    timeMs: stampOf(view),
+    timeMs: readTimestamp(view),
     key: commandKey(bytes),
     caller: commandCaller(bytes),
   };
   const kind = commandKind(bytes);
   if (kind === COMMAND_KIND.send) return decodeSend(bytes, header);
   const input = new ByteReader(bytes, COMMAND_HEADER_BYTES);
-  const flags = view.getUint16(COMMAND_AT.flags, true);
+  const flags = view.getUint16(COMMAND_OFFSET.flags, true);
   if (kind === COMMAND_KIND.mark) return decodeMark(header, flags, input);
   if (kind === COMMAND_KIND.createGroup) return decodeCreate(header, flags, input);
   return kind < COMMAND_KIND.accountMembership
@@ -215,9 +215,9 @@ export function decodeCommand(bytes: Uint8Array): Command {
     : decodeOtherCommand(kind, header, input);
 }
 
-type Common = Omit<GroupChange, 'kind'>;
+type CommonFields = Omit<GroupChange, 'kind'>;
 
-function decodeSend(bytes: Uint8Array, header: Common): SendCommand {
+function decodeSend(bytes: Uint8Array, header: CommonFields): SendCommand {
   const send = new SendView(bytes);
   return {
     kind: COMMAND_KIND.send,
@@ -238,7 +238,7 @@ function decodeSend(bytes: Uint8Array, header: Common): SendCommand {
   };
 }
 
-function decodeMark(header: Common, flags: number, input: ByteReader): MarkCommand {
+function decodeMark(header: CommonFields, flags: number, input: ByteReader): MarkCommand {
   return {
     kind: COMMAND_KIND.mark,
     ...header,
@@ -248,7 +248,7 @@ function decodeMark(header: Common, flags: number, input: ByteReader): MarkComma
   };
 }
 
-function decodeCreate(header: Common, flags: number, input: ByteReader): CreateGroupCommand {
+function decodeCreate(header: CommonFields, flags: number, input: ByteReader): CreateGroupCommand {
   return {
     kind: COMMAND_KIND.createGroup,
     ...header,
@@ -264,7 +264,11 @@ function decodeUsers(input: ByteReader): Uint8Array[] {
   return Array.from({ length: input.u16() }, () => input.raw(16));
 }
 
-function decodeConversationCommand(kind: CommandKind, header: Common, input: ByteReader): Command {
+function decodeConversationCommand(
+  kind: CommandKind,
+  header: CommonFields,
+  input: ByteReader,
+): Command {
   switch (kind) {
     case COMMAND_KIND.addMembers:
       return { kind, ...header, role: input.u8(), users: decodeUsers(input) };
@@ -312,7 +316,7 @@ function decodeConversationCommand(kind: CommandKind, header: Common, input: Byt
   }
 }
 
-function decodeOtherCommand(kind: CommandKind, header: Common, input: ByteReader): Command {
+function decodeOtherCommand(kind: CommandKind, header: CommonFields, input: ByteReader): Command {
   switch (kind) {
     case COMMAND_KIND.accountMembership:
       return {
@@ -352,7 +356,7 @@ function decodeOtherCommand(kind: CommandKind, header: Common, input: ByteReader
   }
 }
 
-function decodeUpdate(header: Common, input: ByteReader): UpdateConversationCommand {
+function decodeUpdate(header: CommonFields, input: ByteReader): UpdateConversationCommand {
   const present = input.u8();
   const ifVersion = input.u53();
   return {
@@ -368,7 +372,7 @@ function decodeUpdate(header: Common, input: ByteReader): UpdateConversationComm
   };
 }
 
-function decodeMyState(header: Common, input: ByteReader): SetMyStateCommand {
+function decodeMyState(header: CommonFields, input: ByteReader): SetMyStateCommand {
   const present = input.u8();
   const read = (i: number): number | undefined =>
     (present & (1 << i)) === 0 ? undefined : input.u53();

@@ -4,7 +4,7 @@
  * payload of a `command` record and, once the leader has timestamped it, of the log entry. These are on-disk formats,
  * covered by golden tests (command-codec.test.ts).
  */
-import { readU53, viewOf, writeU53 } from './bytes.ts';
+import { readU53, toDataView, writeU53 } from './bytes.ts';
 import { invariant } from './invariant.ts';
 import { BODY_KIND, type BodyKind } from './row.ts';
 
@@ -39,7 +39,7 @@ export type CommandKind = (typeof COMMAND_KIND)[keyof typeof COMMAND_KIND];
 export const COMMAND_HEADER_BYTES = 56;
 
 /** The field offsets of the header that all commands share. */
-export const COMMAND_AT = {
+export const COMMAND_OFFSET = {
   /** u8 */
   version: 0,
   /** u8 */
@@ -327,7 +327,7 @@ export type Command =
 const EXPIRING = 7;
 
 /** The offsets of a send's fields after the header. */
-export const SEND_AT = {
+export const SEND_OFFSET = {
   /** u8: BODY_KIND or EXPIRING */
   bodyKind: 56,
   /** u16 */
@@ -349,23 +349,23 @@ export const SEND_AT = {
 } as const;
 
 export function commandKind(bytes: Uint8Array): CommandKind {
-  return bytes[COMMAND_AT.kind] as CommandKind;
+  return bytes[COMMAND_OFFSET.kind] as CommandKind;
 }
 
 /** Returns a view of the conversation (or user) ID that the command applies to. */
 export function commandKey(bytes: Uint8Array): Uint8Array {
-  return bytes.subarray(COMMAND_AT.key, COMMAND_AT.key + 16);
+  return bytes.subarray(COMMAND_OFFSET.key, COMMAND_OFFSET.key + 16);
 }
 
 /** Returns a view of the ID of the user on whose behalf the command is proposed. */
 export function commandCaller(bytes: Uint8Array): Uint8Array {
-  return bytes.subarray(COMMAND_AT.caller, COMMAND_AT.caller + 16);
+  return bytes.subarray(COMMAND_OFFSET.caller, COMMAND_OFFSET.caller + 16);
 }
 
 /** Flags an encoded marker command, in place, so that its reads are hidden from others. */
 export function hideReads(mark: Uint8Array): void {
   invariant(commandKind(mark) === COMMAND_KIND.mark, 'command.mark-hides-reads');
-  mark[COMMAND_AT.flags] = (mark[COMMAND_AT.flags] ?? 0) | MARK_FLAG.hidesReads;
+  mark[COMMAND_OFFSET.flags] = (mark[COMMAND_OFFSET.flags] ?? 0) | MARK_FLAG.hidesReads;
 }
 
 /** LIMIT: if a timestamp is further ahead than this, the recorded offset is capped at this value. The condition lasts for at most a minute. */
@@ -376,45 +376,47 @@ const AHEAD_MS_MAX: number = 2 ** 32 - 1;
  * timestamp is ahead of the leader's clock.
  */
 export function stampCommand(bytes: Uint8Array, timeMs: number, aheadMs: number = 0): void {
-  const view = viewOf(bytes);
-  writeU53(view, COMMAND_AT.timeMs, timeMs);
-  if (aheadMs > 0) view.setUint32(COMMAND_AT.aheadMs, Math.min(aheadMs, AHEAD_MS_MAX), true);
+  const view = toDataView(bytes);
+  writeU53(view, COMMAND_OFFSET.timeMs, timeMs);
+  if (aheadMs > 0) view.setUint32(COMMAND_OFFSET.aheadMs, Math.min(aheadMs, AHEAD_MS_MAX), true);
 }
 
 /** Returns the leader's timestamp from an encoded command. */
-export function stampOf(command: DataView): number {
-  return readU53(command, COMMAND_AT.timeMs);
+export function readTimestamp(command: DataView): number {
+  return readU53(command, COMMAND_OFFSET.timeMs);
 }
 
 /** Returns the time on the leader's clock when it timestamped the command. Use this to measure the time between two commands even while timestamps are not advancing. */
-export function clockOf(command: DataView): number {
-  return stampOf(command) - command.getUint32(COMMAND_AT.aheadMs, true);
+export function readLeaderClock(command: DataView): number {
+  return readTimestamp(command) - command.getUint32(COMMAND_OFFSET.aheadMs, true);
 }
 
 export function encodeSend(command: Omit<SendCommand, 'kind'>): Uint8Array {
-  const bytes = new Uint8Array(SEND_AT.mentions + command.mentions.length + command.body.length);
-  const view = viewOf(bytes);
+  const bytes = new Uint8Array(
+    SEND_OFFSET.mentions + command.mentions.length + command.body.length,
+  );
+  const view = toDataView(bytes);
   const { expireAfterS = 0 } = command;
-  bytes[COMMAND_AT.version] = COMMAND_VERSION;
-  bytes[COMMAND_AT.kind] = COMMAND_KIND.send;
-  view.setUint16(COMMAND_AT.flags, command.flags, true);
-  writeU53(view, COMMAND_AT.timeMs, command.timeMs);
-  bytes.set(command.key, COMMAND_AT.key);
-  bytes.set(command.caller, COMMAND_AT.caller);
+  bytes[COMMAND_OFFSET.version] = COMMAND_VERSION;
+  bytes[COMMAND_OFFSET.kind] = COMMAND_KIND.send;
+  view.setUint16(COMMAND_OFFSET.flags, command.flags, true);
+  writeU53(view, COMMAND_OFFSET.timeMs, command.timeMs);
+  bytes.set(command.key, COMMAND_OFFSET.key);
+  bytes.set(command.caller, COMMAND_OFFSET.caller);
   const isExpiring = expireAfterS > 0 && command.bodyKind === BODY_KIND.message;
-  bytes[SEND_AT.bodyKind] = isExpiring ? EXPIRING : command.bodyKind;
-  view.setUint16(SEND_AT.mentionCount, command.mentions.length / 16, true);
-  view.setUint32(SEND_AT.expireAfterS, expireAfterS, true);
-  writeU53(view, SEND_AT.clientSeq, command.clientSeq);
-  writeU53(view, SEND_AT.after, command.after);
-  writeU53(view, SEND_AT.target, command.target);
-  bytes.set(command.device, SEND_AT.device);
-  bytes.set(command.outbox, SEND_AT.outbox);
-  bytes.set(command.clientMessageId, SEND_AT.clientMessageId);
-  bytes.set(command.payloadHash, SEND_AT.payloadHash);
-  bytes.set(command.peer, SEND_AT.peer);
-  bytes.set(command.mentions, SEND_AT.mentions);
-  bytes.set(command.body, SEND_AT.mentions + command.mentions.length);
+  bytes[SEND_OFFSET.bodyKind] = isExpiring ? EXPIRING : command.bodyKind;
+  view.setUint16(SEND_OFFSET.mentionCount, command.mentions.length / 16, true);
+  view.setUint32(SEND_OFFSET.expireAfterS, expireAfterS, true);
+  writeU53(view, SEND_OFFSET.clientSeq, command.clientSeq);
+  writeU53(view, SEND_OFFSET.after, command.after);
+  writeU53(view, SEND_OFFSET.target, command.target);
+  bytes.set(command.device, SEND_OFFSET.device);
+  bytes.set(command.outbox, SEND_OFFSET.outbox);
+  bytes.set(command.clientMessageId, SEND_OFFSET.clientMessageId);
+  bytes.set(command.payloadHash, SEND_OFFSET.payloadHash);
+  bytes.set(command.peer, SEND_OFFSET.peer);
+  bytes.set(command.mentions, SEND_OFFSET.mentions);
+  bytes.set(command.body, SEND_OFFSET.mentions + command.mentions.length);
   return bytes;
 }
 
@@ -425,22 +427,22 @@ export class SendView {
 
   constructor(bytes: Uint8Array) {
     invariant(
-      bytes.length >= SEND_AT.mentions && bytes[COMMAND_AT.kind] === COMMAND_KIND.send,
+      bytes.length >= SEND_OFFSET.mentions && bytes[COMMAND_OFFSET.kind] === COMMAND_KIND.send,
       'command.is-send',
       { length: bytes.length },
     );
     this.bytes = bytes;
-    this.#view = viewOf(bytes);
+    this.#view = toDataView(bytes);
   }
 
   get flags(): number {
-    return this.#view.getUint16(COMMAND_AT.flags, true);
+    return this.#view.getUint16(COMMAND_OFFSET.flags, true);
   }
   has(flag: number): boolean {
     return (this.flags & flag) !== 0;
   }
   get timeMs(): number {
-    return readU53(this.#view, COMMAND_AT.timeMs);
+    return readU53(this.#view, COMMAND_OFFSET.timeMs);
   }
   get key(): Uint8Array {
     return commandKey(this.bytes);
@@ -449,44 +451,44 @@ export class SendView {
     return commandCaller(this.bytes);
   }
   get bodyKind(): BodyKind {
-    const kind = this.bytes[SEND_AT.bodyKind];
+    const kind = this.bytes[SEND_OFFSET.bodyKind];
     return kind === EXPIRING ? BODY_KIND.message : (kind as BodyKind);
   }
   get mentionCount(): number {
-    return this.#view.getUint16(SEND_AT.mentionCount, true);
+    return this.#view.getUint16(SEND_OFFSET.mentionCount, true);
   }
   get expireAfterS(): number {
-    return this.#view.getUint32(SEND_AT.expireAfterS, true);
+    return this.#view.getUint32(SEND_OFFSET.expireAfterS, true);
   }
   get clientSeq(): number {
-    return readU53(this.#view, SEND_AT.clientSeq);
+    return readU53(this.#view, SEND_OFFSET.clientSeq);
   }
   get after(): number {
-    return readU53(this.#view, SEND_AT.after);
+    return readU53(this.#view, SEND_OFFSET.after);
   }
   get target(): number {
-    return readU53(this.#view, SEND_AT.target);
+    return readU53(this.#view, SEND_OFFSET.target);
   }
   get device(): Uint8Array {
-    return this.bytes.subarray(SEND_AT.device, SEND_AT.outbox);
+    return this.bytes.subarray(SEND_OFFSET.device, SEND_OFFSET.outbox);
   }
   get outbox(): Uint8Array {
-    return this.bytes.subarray(SEND_AT.outbox, SEND_AT.clientMessageId);
+    return this.bytes.subarray(SEND_OFFSET.outbox, SEND_OFFSET.clientMessageId);
   }
   get clientMessageId(): Uint8Array {
-    return this.bytes.subarray(SEND_AT.clientMessageId, SEND_AT.payloadHash);
+    return this.bytes.subarray(SEND_OFFSET.clientMessageId, SEND_OFFSET.payloadHash);
   }
   get payloadHash(): Uint8Array {
-    return this.bytes.subarray(SEND_AT.payloadHash, SEND_AT.peer);
+    return this.bytes.subarray(SEND_OFFSET.payloadHash, SEND_OFFSET.peer);
   }
   get peer(): Uint8Array {
-    return this.bytes.subarray(SEND_AT.peer, SEND_AT.mentions);
+    return this.bytes.subarray(SEND_OFFSET.peer, SEND_OFFSET.mentions);
   }
   get mentions(): Uint8Array {
-    return this.bytes.subarray(SEND_AT.mentions, SEND_AT.mentions + this.mentionCount * 16);
+    return this.bytes.subarray(SEND_OFFSET.mentions, SEND_OFFSET.mentions + this.mentionCount * 16);
   }
   get bodyAt(): number {
-    return SEND_AT.mentions + this.mentionCount * 16;
+    return SEND_OFFSET.mentions + this.mentionCount * 16;
   }
   get body(): Uint8Array {
     return this.bytes.subarray(this.bodyAt);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { canonicalEmoji, reactionForm } from './emoji-forms.ts';
+import { canonicalEmoji, chooseReactionForm } from './emoji-forms.ts';
 
 describe('the form of a reaction', () => {
   it('is the same with and without variation selectors', () => {
@@ -17,9 +17,12 @@ describe('the form of a reaction', () => {
 
   it('is the user’s own stored form, then any stored form, then the canonical form', () => {
     const [plain, variant] = ['👍', '👍\ufe0f'];
-    assert.equal(reactionForm(plain, [{ emoji: plain }, { emoji: variant, me: true }]), variant);
-    assert.equal(reactionForm(variant, [{ emoji: plain }, { emoji: variant }]), variant);
-    assert.equal(reactionForm(plain, [{ emoji: variant }]), variant);
-    assert.equal(reactionForm(variant, [{ emoji: '👍🏽', me: true }]), plain);
+    assert.equal(
+      chooseReactionForm(plain, [{ emoji: plain }, { emoji: variant, me: true }]),
+      variant,
+    );
+    assert.equal(chooseReactionForm(variant, [{ emoji: plain }, { emoji: variant }]), variant);
+    assert.equal(chooseReactionForm(plain, [{ emoji: variant }]), variant);
+    assert.equal(chooseReactionForm(variant, [{ emoji: '👍🏽', me: true }]), plain);
   });
 });

@@ -37,14 +37,14 @@ export class ParleyError extends Error {
 }
 
 /** Transient store errors, most of which clear once there is a new leader. Gateways retry them. */
-export const PASSING: ReadonlySet<Reason> = new Set<Reason>([
+export const TRANSIENT_REASONS: ReadonlySet<Reason> = new Set<Reason>([
   'SHARD_UNAVAILABLE',
   'NOT_LEADER',
   'MOVED',
   'COMMIT_UNKNOWN',
 ]);
 
-export function ruleOf(reason: Reason): ReasonRule {
+export function getReasonRule(reason: Reason): ReasonRule {
   return REASONS[reason];
 }
 
@@ -67,6 +67,6 @@ export function messageOf(thrown: unknown): string {
 }
 
 /** Returns the code of a system or library error, such as `ENOENT` or an SQLSTATE. */
-export function codeOf(thrown: unknown): string | undefined {
+export function getErrorCode(thrown: unknown): string | undefined {
   return thrown instanceof Error && 'code' in thrown ? String(thrown.code) : undefined;
 }

@@ -3,10 +3,10 @@ import { describe, it } from 'mocha';
 import { encodeFacts, ROLE } from './facts.ts';
 import { encodeId } from './ids.ts';
 import { BODY_KIND } from './row.ts';
-import { codecOf } from '../proto/codec.ts';
+import { getCodec } from '../proto/codec.ts';
 import { ContentSchema } from '../proto/gen/parley/v1/content_pb.ts';
 
-const contents = codecOf(ContentSchema);
+const contents = getCodec(ContentSchema);
 const ANA = new Uint8Array(16).fill(3);
 const BO = new Uint8Array(16).fill(4);
 

@@ -1,5 +1,5 @@
 /** File names. Any name is accepted, and only characters that cannot be stored or displayed are changed. */
-import { isBlank, onOneLine, truncate } from './texts.ts';
+import { isBlank, toSingleLine, truncate } from './texts.ts';
 
 /** ext4, APFS and NTFS limit names to 255 bytes, characters or UTF-16 units, which is never more than 255 code points. */
 export const FILE_NAME_CODE_POINTS_MAX = 255;
@@ -9,7 +9,7 @@ const UNSTORABLE = /[\u0000-\u001f\p{Surrogate}]/gu;
 
 /** Returns the name to store. The name is collapsed to a single line and, if too long, truncated while keeping its extension. */
 export function normalizeFileName(given: string): string {
-  const name = onOneLine(given).replace(UNSTORABLE, '\ufffd');
+  const name = toSingleLine(given).replace(UNSTORABLE, '\ufffd');
   if (isBlank(name)) return '';
   if (name.length <= FILE_NAME_CODE_POINTS_MAX) return name;
   if (Array.from(name).length <= FILE_NAME_CODE_POINTS_MAX) return name;

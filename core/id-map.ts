@@ -61,7 +61,7 @@ export class IdMap<T> {
     const values = this.#values;
     const mask = this.#mask;
     for (let at = (free + 1) & mask; values[at] !== undefined; at = (at + 1) & mask) {
-      if (((at - this.#home(at)) & mask) < ((at - free) & mask)) continue;
+      if (((at - this.#homeSlot(at)) & mask) < ((at - free) & mask)) continue;
       keys.copyWithin(free << 2, at << 2, (at << 2) + 4);
       values[free] = values[at];
       free = at;
@@ -96,7 +96,7 @@ export class IdMap<T> {
     const keys = this.#keys;
     const values = this.#values;
     const mask = this.#mask;
-    for (let at = spread(k0, k1, k3) & mask; ; at = (at + 1) & mask) {
+    for (let at = mixWords(k0, k1, k3) & mask; ; at = (at + 1) & mask) {
       if (values[at] === undefined) return at;
       const key = at << 2;
       if (keys[key + 3] === k3 && keys[key + 2] === k2 && keys[key + 1] === k1 && keys[key] === k0)
@@ -104,10 +104,10 @@ export class IdMap<T> {
     }
   }
 
-  #home(at: number): number {
+  #homeSlot(at: number): number {
     const keys = this.#keys;
     const key = at << 2;
-    return spread(keys[key] ?? 0, keys[key + 1] ?? 0, keys[key + 3] ?? 0) & this.#mask;
+    return mixWords(keys[key] ?? 0, keys[key + 1] ?? 0, keys[key + 3] ?? 0) & this.#mask;
   }
 
   // Doubles the table in one step. At a million entries, this is a one-time cost of a few ms.
@@ -122,7 +122,7 @@ export class IdMap<T> {
       const value = values[from];
       if (value === undefined) continue;
       const key = from << 2;
-      let at = spread(keys[key] ?? 0, keys[key + 1] ?? 0, keys[key + 3] ?? 0) & this.#mask;
+      let at = mixWords(keys[key] ?? 0, keys[key + 1] ?? 0, keys[key + 3] ?? 0) & this.#mask;
       while (this.#values[at] !== undefined) at = (at + 1) & this.#mask;
       this.#keys.set(keys.subarray(key, key + 4), at << 2);
       this.#values[at] = value;
@@ -131,11 +131,11 @@ export class IdMap<T> {
 }
 
 /** Also used by other tables that are keyed by ID. */
-export function idHash(id: Uint8Array): number {
-  return spread(u32At(id, 0), u32At(id, 4), u32At(id, 12));
+export function hashId(id: Uint8Array): number {
+  return mixWords(u32At(id, 0), u32At(id, 4), u32At(id, 12));
 }
 
-function spread(k0: number, k1: number, k3: number): number {
+function mixWords(k0: number, k1: number, k3: number): number {
   const mixed = Math.imul(k3, 0x9e3779b1) ^ Math.imul(k1, 0xc2b2ae35);
   return mixed ^ (mixed >>> 15) ^ k0;
 }

@@ -10,7 +10,7 @@ import {
   messageIdRaw,
   newRawId,
   parseId,
-  slotOf,
+  getSlot,
 } from './ids.ts';
 
 describe('ids', () => {
@@ -48,7 +48,7 @@ describe('ids', () => {
     const sequences = [1, 2, 2 ** 22, 2 ** 28 - 1, 2 ** 28, 2 ** 40 - 1];
     const raws = sequences.map((s) => messageIdRaw(1_700_000_000_000, s, conversation));
     for (const [i, raw] of raws.entries()) {
-      assert.equal(slotOf(raw), slotOf(conversation));
+      assert.equal(getSlot(raw), getSlot(conversation));
       assert.equal((raw[6] ?? 0) >>> 4, 7);
       assert.equal((raw[8] ?? 0) >>> 6, 2);
       if (i > 0) assert.ok(Buffer.compare(raws[i - 1] as Uint8Array, raw) < 0);

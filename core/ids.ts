@@ -44,7 +44,7 @@ const CHARACTER: Buffer = Buffer.from(ALPHABET, 'latin1');
 const SCRATCH: Buffer = Buffer.alloc(64);
 
 /** Splits concatenated raw IDs. */
-export function rawIdsIn(bytes: Uint8Array): Uint8Array[] {
+export function splitRawIds(bytes: Uint8Array): Uint8Array[] {
   return Array.from({ length: bytes.length / ID_BYTES }, (_, i) =>
     bytes.slice(i * ID_BYTES, (i + 1) * ID_BYTES),
   );
@@ -172,12 +172,12 @@ export function newId(
 /** Returns the ID of the 1:1 conversation between two users. Passing the same user twice gives their notes to self. */
 export function directConversationRaw(a: Uint8Array, b: Uint8Array): Uint8Array {
   const isOrdered = Buffer.compare(a, b) <= 0;
-  return derived('parley.direct.v1\0', isOrdered ? a : b, isOrdered ? b : a);
+  return deriveId('parley.direct.v1\0', isOrdered ? a : b, isOrdered ? b : a);
 }
 
 /** Derives a group's conversation ID, so that retrying the create request returns the same group. */
 export function groupConversationRaw(creator: Uint8Array, requestId: Uint8Array): Uint8Array {
-  return derived('parley.group.v1\0', creator, requestId);
+  return deriveId('parley.group.v1\0', creator, requestId);
 }
 
 const SECRET_BYTES = 8;
@@ -207,7 +207,7 @@ export function decodeInviteCode(
 }
 
 /** Returns the slot of a user or conversation ID, which is its last 12 bits. This must never change. */
-export function slotOf(raw: Uint8Array): number {
+export function getSlot(raw: Uint8Array): number {
   return (((raw[14] ?? 0) & 15) << 8) | (raw[15] ?? 0);
 }
 
@@ -256,7 +256,7 @@ export function readMessageId(raw: Uint8Array): {
   return { timeMs, sequence: high * 2 ** 28 + low };
 }
 
-function derived(label: string, first: Uint8Array, second: Uint8Array): Uint8Array {
+function deriveId(label: string, first: Uint8Array, second: Uint8Array): Uint8Array {
   for (let i = 0; i < label.length; i++) SCRATCH[i] = label.charCodeAt(i);
   SCRATCH.set(first, label.length);
   SCRATCH.set(second, label.length + first.length);

@@ -25,7 +25,7 @@ export function invariant(
 ): asserts condition {
   if (condition) return;
   const shown = typeof detail === 'function' ? detail() : detail;
-  throw new InvariantViolation(rule, shown === undefined ? '' : describe(shown));
+  throw new InvariantViolation(rule, shown === undefined ? '' : formatDetail(shown));
 }
 
 /** For switch statements whose cases are meant to be exhaustive. */
@@ -33,7 +33,7 @@ export function unreachable(rule: string, value: never): never {
   throw new InvariantViolation(rule, String(value));
 }
 
-function describe(detail: InvariantDetail): string {
+function formatDetail(detail: InvariantDetail): string {
   return Object.entries(detail)
     .map(([name, value]) => `${name}=${String(value)}`)
     .join(' ');

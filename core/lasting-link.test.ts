@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { LastingLink } from './lasting-link.ts';
+import { ReconnectingLink } from './lasting-link.ts';
 import type { Link, LinkEvents } from './link.ts';
-import { SILENT } from './observe.ts';
+import { NOOP_LOGGER } from './observe.ts';
 import { VirtualTime } from './testing/virtual-time.ts';
 
 /** A peer that accepts everything and never responds. */
@@ -12,7 +12,7 @@ function silentLink(listens: (events: LinkEvents) => void): Link {
     bytesUnderWay: 0,
     listen: listens,
     send: () => undefined,
-    giveBack: () => undefined,
+    recycle: () => undefined,
     close: () => undefined,
   };
 }
@@ -22,17 +22,17 @@ describe('a reconnecting link', () => {
     const time = new VirtualTime();
     let isThere = false;
     let other: LinkEvents | undefined;
-    const link = new LastingLink({
+    const link = new ReconnectingLink({
       to: 'a store',
       connect: () => {
         if (!isThere) throw new TypeError('nobody is there');
         return silentLink((events) => (other = events));
       },
       timers: time,
-      log: SILENT,
-      received: () => undefined,
-      connected: () => undefined,
-      lost: () => undefined,
+      log: NOOP_LOGGER,
+      onSlab: () => undefined,
+      onConnect: () => undefined,
+      onDisconnect: () => undefined,
     });
     link.connect();
     await time.advance(10_000);

@@ -4,36 +4,36 @@ import type { Link } from './link.ts';
 import type { Logger } from './observe.ts';
 import { SlabWriter, type RecordHeader, type Slab } from './record.ts';
 
-interface LastingLinkOptions {
+interface ReconnectingLinkOptions {
   /** The peer's name, for log messages. */
   readonly to: string;
   /** Creates a new Link. The call is retried later if it throws. */
   readonly connect: () => Link;
   readonly timers: Timers;
   readonly log: Logger;
-  /** Called with a slab of records. The receiver returns the slab through `done` after reading it. */
-  readonly received: (slab: Slab) => void;
+  /** Called with a slab of records. The receiver returns the slab through `recycle` after reading it. */
+  readonly onSlab: (slab: Slab) => void;
   /** Called on every connect and reconnect. */
-  readonly connected: (isFirst: boolean) => void;
-  readonly lost: () => void;
+  readonly onConnect: (isFirst: boolean) => void;
+  readonly onDisconnect: () => void;
 }
 
 const RECONNECT_MIN_MS = 50;
 const RECONNECT_MAX_MS = 2000;
 
-export class LastingLink {
-  readonly #options: LastingLinkOptions;
+export class ReconnectingLink {
+  readonly #options: ReconnectingLinkOptions;
   #link: Link | undefined;
   #writer: SlabWriter;
   #reconnectMs = RECONNECT_MIN_MS;
   /** The most recently logged reason why the Link is down. Undefined if the Link has been up since then. */
-  #toldWhy: string | undefined;
+  #loggedReason: string | undefined;
   #isStopped = false;
   connections = 0;
 
-  constructor(options: LastingLinkOptions) {
+  constructor(options: ReconnectingLinkOptions) {
     this.#options = options;
-    this.#writer = this.#newWriter();
+    this.#writer = this.#createWriter();
   }
 
   get isUp(): boolean {
@@ -54,26 +54,26 @@ export class LastingLink {
     try {
       link = this.#options.connect();
     } catch (error) {
-      return this.#connectLater(String(error));
+      return this.#scheduleReconnect(String(error));
     }
     this.#link = link;
-    this.#writer = this.#newWriter();
+    this.#writer = this.#createWriter();
     // Some peers never respond, but a Link that stays open shows that the peer is alive.
     this.#options.timers.after(RECONNECT_MAX_MS, () => {
       if (this.#link !== link) return;
       this.#reconnectMs = RECONNECT_MIN_MS;
-      this.#toldWhy = undefined;
+      this.#loggedReason = undefined;
     });
     link.listen({
-      slab: (slab) => {
+      onSlab: (slab) => {
         // The other side is responding, so reset the backoff.
         this.#reconnectMs = RECONNECT_MIN_MS;
-        this.#options.received(slab);
+        this.#options.onSlab(slab);
       },
-      writable: () => undefined,
-      closed: (reason) => this.#closed(link, reason?.message ?? 'closed'),
+      onWritable: () => undefined,
+      closed: (reason) => this.#onClose(link, reason?.message ?? 'closed'),
     });
-    this.#options.connected(this.connections++ === 0);
+    this.#options.onConnect(this.connections++ === 0);
     this.#writer.flush();
   }
 
@@ -93,7 +93,7 @@ export class LastingLink {
    * Reserves space for a payload of the given length, which must be filled immediately. Returns undefined while the
    * Link is down.
    */
-  place(header: RecordHeader, bytes: number): Uint8Array | undefined {
+  reserve(header: RecordHeader, bytes: number): Uint8Array | undefined {
     if (this.#link === undefined) return undefined;
     const at = this.#writer.begin(header, bytes);
     return this.#writer.slab.bytes.subarray(at, at + bytes);
@@ -105,27 +105,27 @@ export class LastingLink {
   }
 
   /** Recycles a slab that has been read, for reuse on either side. */
-  done(slab: Slab): void {
-    if (slab.wasHeld || !this.#writer.recycle(slab)) this.#link?.giveBack(slab);
+  recycle(slab: Slab): void {
+    if (slab.wasHeld || !this.#writer.recycle(slab)) this.#link?.recycle(slab);
   }
 
-  #closed(link: Link, why: string): void {
+  #onClose(link: Link, why: string): void {
     if (this.#link !== link) return;
     this.#link = undefined;
-    this.#options.lost();
-    this.#connectLater(why);
+    this.#options.onDisconnect();
+    this.#scheduleReconnect(why);
   }
 
-  #connectLater(why: string): void {
+  #scheduleReconnect(why: string): void {
     const { to, timers, log } = this.#options;
     if (this.#isStopped) return;
-    if (why !== this.#toldWhy) log.warn(`the link to ${to} is down`, { why });
-    this.#toldWhy = why;
+    if (why !== this.#loggedReason) log.warn(`the link to ${to} is down`, { why });
+    this.#loggedReason = why;
     timers.after(this.#reconnectMs, () => this.connect());
     this.#reconnectMs = Math.min(RECONNECT_MAX_MS, this.#reconnectMs * 2);
   }
 
-  #newWriter(): SlabWriter {
+  #createWriter(): SlabWriter {
     return new SlabWriter(
       (slab) => this.#link?.send(slab),
       (flush) => this.#options.timers.soon(flush),

@@ -7,9 +7,9 @@ import { ParleyError, isReason } from './errors.ts';
 import { invariant } from './invariant.ts';
 
 /** The fields of an error. ParleyError satisfies this type. High-volume rejections use this type to avoid capturing a stack trace. */
-export type Refusal = Pick<ParleyError, 'reason' | 'message' | 'details' | 'retryAfterMs'>;
+export type ErrorFields = Pick<ParleyError, 'reason' | 'message' | 'details' | 'retryAfterMs'>;
 
-export function encodeError(error: Refusal): Uint8Array {
+export function encodeError(error: ErrorFields): Uint8Array {
   const details = Object.entries(error.details);
   const out = new ByteWriter(128).text(error.reason).text(error.message);
   out.u53(error.retryAfterMs ?? 0).u16(details.length);

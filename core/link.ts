@@ -12,10 +12,10 @@ export const LINK_WINDOW_BYTES: number = 16 * 1024 * 1024;
 export const LINK_QUEUE_BYTES_MAX: number = 256 * 1024 * 1024;
 
 export interface LinkEvents {
-  /** Called when a slab arrives. The receiver now owns it and may recycle it. A slab returned through `giveBack` is empty. */
-  readonly slab: (slab: Slab) => void;
+  /** Called when a slab arrives. The receiver now owns it and may recycle it. A slab returned through `recycle` is empty. */
+  readonly onSlab: (slab: Slab) => void;
   /** Called when credits become available again after `isWritable` was false. */
-  readonly writable: () => void;
+  readonly onWritable: () => void;
   /** Called when the Link has closed and nothing more is sent or received. `reason` is undefined for a clean close. */
   readonly closed: (reason: ParleyError | undefined) => void;
 }
@@ -33,7 +33,7 @@ export interface Link {
    * it. Without this, a side that sends more than it receives would keep allocating buffers. An empty slab is dropped
    * instead of being sent back.
    */
-  giveBack(slab: Slab): void;
+  recycle(slab: Slab): void;
   readonly isWritable: boolean;
   /** The number of bytes sent but not yet consumed by the other side. */
   readonly bytesUnderWay: number;

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { findSnippet, parseQuery, searchableTexts } from './message-query.ts';
-import { originalOffsets, spellingsOf } from './message-words.ts';
+import { findSnippet, parseQuery, toSearchableTexts } from './message-query.ts';
+import { mapOriginalOffsets, getSpellings } from './message-words.ts';
 import { SEARCH_CASES, textMessage } from './testing/search-cases.ts';
 import { seededRandom } from './testing/seeded-random.ts';
 
 /** The highlighted parts of the text, or undefined if the query does not match. */
 function found(query: string, text: string): readonly string[] | undefined {
-  const hit = findSnippet(parseQuery(query), searchableTexts(textMessage(text)));
+  const hit = findSnippet(parseQuery(query), toSearchableTexts(textMessage(text)));
   return hit?.highlights.map(({ offset, length }) => hit.snippet.slice(offset, offset + length));
 }
 
@@ -43,7 +43,7 @@ describe('a search query', () => {
     const terms = parseQuery(`"${word}"`).map((forms) =>
       forms.map((form) => ({ ...form, pattern: new CountingPattern(form.pattern) })),
     );
-    assert.ok(findSnippet(terms, searchableTexts(textMessage(`${'a'.repeat(65_000)} ${word}`))));
+    assert.ok(findSnippet(terms, toSearchableTexts(textMessage(`${'a'.repeat(65_000)} ${word}`))));
     assert.ok(attempts > 0 && attempts < 1_000, `${attempts} attempts`);
   });
 
@@ -64,10 +64,10 @@ describe('text normalization', () => {
       const text = String.fromCharCode(...Array.from({ length: 6 }, unit));
       // A surrogate pair selects the slow path.
       const extended = `${text} 🌍`;
-      const spellings = spellingsOf(text).map((spelling) => `${spelling} 🌍`);
-      assert.deepEqual(spellingsOf(extended), spellings, text);
-      const offsets = originalOffsets(text, 0);
-      assert.deepEqual(originalOffsets(extended, 0).slice(0, offsets.length), offsets, text);
+      const spellings = getSpellings(text).map((spelling) => `${spelling} 🌍`);
+      assert.deepEqual(getSpellings(extended), spellings, text);
+      const offsets = mapOriginalOffsets(text, 0);
+      assert.deepEqual(mapOriginalOffsets(extended, 0).slice(0, offsets.length), offsets, text);
     }
   });
 });

@@ -11,15 +11,15 @@ import {
   isUnspaced,
   isWordStart,
   JOINER,
-  leadOf,
-  linkTargets,
-  originalOffsets,
-  piecesOf,
-  searchedText,
-  snippetOf,
-  spellingsOf,
+  getLead,
+  getLinkTargets,
+  mapOriginalOffsets,
+  splitPieces,
+  getSearchText,
+  buildSnippet,
+  getSpellings,
   type Place,
-  type Searched,
+  type SearchableMessage,
   type Snippet,
 } from './message-words.ts';
 
@@ -92,16 +92,16 @@ const UMLAUT_PLURAL = /^(.*[äöü].+?)e[nr]?$/i;
 export function parseQuery(query: string): readonly Term[] {
   // Splitting puts the quoted parts at the odd indexes.
   const terms = query.split(PHRASE).flatMap((part, i) => {
-    if (i % 2 === 1) return [spellingsOf(part).flatMap((phrase) => formOf(phrase, 'phrase'))];
-    return part.split(/[^\S\ufeff]+|[、。，]/).map(formsOfWord);
+    if (i % 2 === 1) return [getSpellings(part).flatMap((phrase) => buildForm(phrase, 'phrase'))];
+    return part.split(/[^\S\ufeff]+|[、。，]/).map(buildWordForms);
   });
   return terms.filter((forms) => forms.length > 0).slice(0, TERMS_MAX);
 }
 
-function formsOfWord(typed: string): Term {
+function buildWordForms(typed: string): Term {
   // Strip wildcards, which users add out of habit, and a trailing hyphen, which appears partway through typing `wi-fi`.
   const word = typed.replace(/^\*(?=[\p{L}\p{N}])|(?<=[\p{L}\p{N}])[*-]$/gu, '');
-  const spellings = spellingsOf(word).map((spelling) => piecesOf(spelling).join(' '));
+  const spellings = getSpellings(word).map((spelling) => splitPieces(spelling).join(' '));
   const spaced = spellings.map((spelling) => spelling.replaceAll(JOINER, ' '));
   const words = spellings
     .map((spelling) => spelling.replaceAll(JOINER, ''))
@@ -110,18 +110,18 @@ function formsOfWord(typed: string): Term {
     INFLECTIONS.flatMap(([rule, result]) => (rule.test(each) ? each.replace(rule, result) : [])),
   );
   const singular = UMLAUT_PLURAL.exec(word)?.[1];
-  if (singular !== undefined) inflected.push(spellingsOf(singular)[0] ?? '');
+  if (singular !== undefined) inflected.push(getSpellings(singular)[0] ?? '');
   const short = words.filter((each) => /^\p{L}{3}$/u.test(each) && !isUnspaced(each));
   return [
-    ...[...new Set([...spellings, ...spaced])].flatMap((each) => formOf(each, 'prefix')),
-    ...short.flatMap((each) => formOf(each, 'suffix')),
-    ...[...new Set(inflected)].flatMap((each) => formOf(each, 'inflection')),
+    ...[...new Set([...spellings, ...spaced])].flatMap((each) => buildForm(each, 'prefix')),
+    ...short.flatMap((each) => buildForm(each, 'suffix')),
+    ...[...new Set(inflected)].flatMap((each) => buildForm(each, 'inflection')),
   ];
 }
 
 /** A `suffix` is a three-letter word at the end of a compound. Longer words match anywhere in a compound. */
-function formOf(spelling: string, role: 'prefix' | 'suffix' | 'inflection' | 'phrase'): Form[] {
-  const pieces = piecesOf(spelling).map((piece) => piece.replaceAll(JOINER, ''));
+function buildForm(spelling: string, role: 'prefix' | 'suffix' | 'inflection' | 'phrase'): Form[] {
+  const pieces = splitPieces(spelling).map((piece) => piece.replaceAll(JOINER, ''));
   const [first, last] = [pieces[0], pieces.at(-1)];
   if (first === undefined || last === undefined) return [];
   const source = pieces.map((piece, i) => {
@@ -147,11 +147,11 @@ function isSelfDelimiting(piece: string): boolean {
 }
 
 /** Returns the message's text, followed by a second version that includes the target URLs of its links. */
-export function searchableTexts(message: Searched): readonly SearchableText[] {
-  const shown = searchedText(message);
-  const hidden = linkTargets(message).filter((url) => !shown.includes(url));
+export function toSearchableTexts(message: SearchableMessage): readonly SearchableText[] {
+  const shown = getSearchText(message);
+  const hidden = getLinkTargets(message).filter((url) => !shown.includes(url));
   const texts = hidden.length === 0 ? [shown] : [shown, [shown, ...hidden].join('\n')];
-  return texts.map((text) => ({ text, spellings: spellingsOf(text) }));
+  return texts.map((text) => ({ text, spellings: getSpellings(text) }));
 }
 
 /** Returns a snippet of the first text that contains all terms, or undefined if there is no such text. */
@@ -160,14 +160,14 @@ export function findSnippet(
   texts: readonly SearchableText[],
 ): Snippet | undefined {
   for (const searchable of texts) {
-    const places = placesOf(terms, searchable);
-    if (places !== undefined) return snippetOf(searchable.text, places);
+    const places = findHighlights(terms, searchable);
+    if (places !== undefined) return buildSnippet(searchable.text, places);
   }
   return undefined;
 }
 
 /** Returns the matching words, in text order and without overlaps, or undefined if a term is missing. */
-function placesOf(
+function findHighlights(
   terms: readonly Term[],
   { text, spellings }: SearchableText,
 ): readonly Place[] | undefined {
@@ -176,11 +176,11 @@ function placesOf(
     const before = found.length;
     for (const [spelling, normalized] of spellings.entries())
       for (const form of forms)
-        for (const [start, end] of matchesOf(form, normalized))
+        for (const [start, end] of findMatches(form, normalized))
           found.push({ spelling, start, end });
     if (found.length === before) return undefined;
   }
-  const offsets = spellings.map((_, spelling) => originalOffsets(text, spelling));
+  const offsets = spellings.map((_, spelling) => mapOriginalOffsets(text, spelling));
   const places = found.map(({ spelling, start, end }) => {
     const original = offsets[spelling] ?? [];
     const offset = original[start] ?? 0;
@@ -200,7 +200,7 @@ function placesOf(
 }
 
 /** The start and end of each match, extended to whole words. */
-function matchesOf(form: Form, text: string): readonly (readonly [number, number])[] {
+function findMatches(form: Form, text: string): readonly (readonly [number, number])[] {
   const { pattern } = form;
   const matches: (readonly [number, number])[] = [];
   let rejectedUnits = 0;
@@ -210,7 +210,7 @@ function matchesOf(form: Form, text: string): readonly (readonly [number, number
     if (match === null) break;
     const [start, end] = [match.index, pattern.lastIndex];
     if (isValidStart(form, text, start) && isValidEnd(form, text, end))
-      matches.push([wordEdge(text, start, -1), wordEdge(text, end - 1, 1) + 1]);
+      matches.push([findWordEdge(text, start, -1), findWordEdge(text, end - 1, 1) + 1]);
     else if (rejectedUnits < REJECTED_LENGTHS_MAX * text.length) {
       rejectedUnits += end - start;
       // A valid match may overlap this one.
@@ -220,7 +220,7 @@ function matchesOf(form: Form, text: string): readonly (readonly [number, number
   return matches;
 }
 
-function wordEdge(text: string, from: number, step: 1 | -1): number {
+function findWordEdge(text: string, from: number, step: 1 | -1): number {
   let at = from;
   while (isLetterAt(text, at) && isLetterAt(text, at + step)) {
     at += step;
@@ -231,7 +231,7 @@ function wordEdge(text: string, from: number, step: 1 | -1): number {
 
 function isValidStart({ leadMin, end }: Form, text: string, at: number): boolean {
   if (end === 'word' && /^[가-힣]{2}/.test(text.slice(Math.max(0, at - 1), at + 1))) return false;
-  return isWordStart(text, at) || leadOf(text, at).length >= leadMin;
+  return isWordStart(text, at) || getLead(text, at).length >= leadMin;
 }
 
 function isValidEnd({ end }: Form, text: string, at: number): boolean {

@@ -14,12 +14,12 @@ export interface Logger {
 }
 
 /** A no-op logger for tests and for components whose owner does not need logs. */
-export const SILENT: Logger = {
+export const NOOP_LOGGER: Logger = {
   debug: () => undefined,
   info: () => undefined,
   warn: () => undefined,
   error: () => undefined,
-  with: () => SILENT,
+  with: () => NOOP_LOGGER,
 };
 
 /**

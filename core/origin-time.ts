@@ -1,6 +1,6 @@
 /** Import commands carry the time at which the event originally happened. */
-import { readU53, viewOf, writeU53 } from './bytes.ts';
-import { COMMAND_AT } from './command.ts';
+import { readU53, toDataView, writeU53 } from './bytes.ts';
+import { COMMAND_OFFSET } from './command.ts';
 
 /**
  * A flag on any command that marks it as imported from another system. Propose it only if all replicas support it
@@ -10,13 +10,13 @@ const IMPORTED = 0x8000;
 
 /** Marks an encoded command as imported, in place, and sets its original time. */
 export function setOriginTime(command: Uint8Array, timeMs: number): void {
-  const view = viewOf(command);
-  view.setUint16(COMMAND_AT.flags, view.getUint16(COMMAND_AT.flags, true) | IMPORTED, true);
-  writeU53(view, COMMAND_AT.ifVersion, timeMs);
+  const view = toDataView(command);
+  view.setUint16(COMMAND_OFFSET.flags, view.getUint16(COMMAND_OFFSET.flags, true) | IMPORTED, true);
+  writeU53(view, COMMAND_OFFSET.ifVersion, timeMs);
 }
 
 /** Returns the original time, or undefined if the command is not imported. */
-export function originTimeOf(command: DataView): number | undefined {
-  const isImported = (command.getUint16(COMMAND_AT.flags, true) & IMPORTED) !== 0;
-  return isImported ? readU53(command, COMMAND_AT.ifVersion) : undefined;
+export function getOriginTime(command: DataView): number | undefined {
+  const isImported = (command.getUint16(COMMAND_OFFSET.flags, true) & IMPORTED) !== 0;
+  return isImported ? readU53(command, COMMAND_OFFSET.ifVersion) : undefined;
 }

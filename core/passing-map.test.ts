@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { describe, it } from 'mocha';
-import { PassingMap } from './passing-map.ts';
+import { TransientMap } from './passing-map.ts';
 
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as (options?: { type: 'minor' }) => void;
 
 describe('a map for short-lived entries', () => {
   it('behaves like a Map, with keys in insertion order and one value per key', () => {
-    const map = new PassingMap<string, number>();
+    const map = new TransientMap<string, number>();
     map.set('a', 1);
     map.set('b', 2);
     map.set('a', 3);
@@ -28,7 +28,7 @@ describe('a map for short-lived entries', () => {
   });
 
   it('skips removed entries and visits added entries during iteration', () => {
-    const map = new PassingMap<number, number>();
+    const map = new TransientMap<number, number>();
     for (let i = 1; i <= 4; i++) map.set(i, i);
     const met: number[] = [];
     for (const value of map.values()) {
@@ -40,7 +40,7 @@ describe('a map for short-lived entries', () => {
   });
 
   it('frees removed entries in the next minor garbage collection, without needing a full one', () => {
-    const map = new PassingMap<number, number[]>();
+    const map = new TransientMap<number, number[]>();
     collectGarbage();
     const before = process.memoryUsage().heapUsed;
     // A plain Map would retain all of these (10 MB).

@@ -8,7 +8,7 @@ const KEY_BYTES = 32;
 /** A scratch buffer for the hash input, used if the input fits. */
 const SCRATCH: Buffer = Buffer.alloc(4096);
 
-export function payloadHash(
+export function hashPayload(
   key: Uint8Array,
   clientMessageId: Uint8Array,
   body: Uint8Array,

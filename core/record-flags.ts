@@ -28,7 +28,7 @@ export const CONVERSATION_FLAG = {
   removed: 1,
 } as const;
 
-export const PEER_ANSWER_FLAG = {
+export const PEER_RESPONSE_FLAG = {
   /** The request completed. Without this flag, it failed or its outcome is unknown, so retry with the current leader. */
   done: 1,
 } as const;

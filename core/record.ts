@@ -79,7 +79,7 @@ export const RECORD = {
    * receiver leads, have delivered everything committed for the user. Answered by `peerAnswer`.
    */
   delivered: 43,
-  /** Store → store, on the Link that carried the request. request; flags = PEER_ANSWER_FLAG. */
+  /** Store → store, on the Link that carried the request. request; flags = PEER_RESPONSE_FLAG. */
   peerAnswer: 44,
   /** Store → store: shard placement and leadership. handle = sender's replica ID; flags = LEADERS_FLAG; shard. */
   leaders: 45,
@@ -95,10 +95,10 @@ export const RECORD = {
   spans: 47,
   /**
    * Gateway → gateway: a client's request for a session on the receiving gateway (gateways/sessions/passed-on.ts).
-   * request; flags = SESSION_ASK. Answered by `sessionAnswer`.
+   * request; flags = SESSION_REQUEST. Answered by `sessionAnswer`.
    */
   sessionAsk: 64,
-  /** Gateway → gateway, on the Link that carried the request. request; flags = SESSION_ANSWER. */
+  /** Gateway → gateway, on the Link that carried the request. request; flags = SESSION_RESPONSE. */
   sessionAnswer: 65,
 } as const;
 
@@ -133,14 +133,14 @@ export class Slab {
   }
 
   /** Clears all records from the slab. */
-  empty(): void {
+  clear(): void {
     this.used = SLAB_START;
     this.words[0] = SLAB_START;
   }
 }
 
 /** Whether these bytes, received from another process, form a slab of complete records. */
-export function isWholeSlab({ words }: Slab, bytes: number): boolean {
+export function isCompleteSlab({ words }: Slab, bytes: number): boolean {
   if (words[0] !== bytes) return false;
   let at = SLAB_START;
   while (at < bytes) {
@@ -152,7 +152,7 @@ export function isWholeSlab({ words }: Slab, bytes: number): boolean {
 }
 
 /** Calls `each` with the byte offset of every record. Offsets are multiples of 8. */
-export function eachRecord(slab: Slab, each: (at: number, slab: Slab) => void): void {
+export function forEachRecord(slab: Slab, each: (at: number, slab: Slab) => void): void {
   const end = slab.words[0] ?? SLAB_START;
   for (let at = SLAB_START; at < end; ) {
     const length = slab.words[at >>> 2] ?? 0;
@@ -184,17 +184,17 @@ export const payloadAt = (slab: Slab, at: number): Uint8Array =>
     at + (slab.words[at >>> 2] ?? 0) - (slab.bytes[at + 7] ?? 0),
   );
 
-const heldParts = new WeakMap<Uint8Array, Slab>();
+const heldPayloads = new WeakMap<Uint8Array, Slab>();
 
 /**
  * Returns the payload for a reader that needs it after the call returns. The slab is not reused until that reader calls
  * `releaseHold`. If it never does, the slab is left to the garbage collector.
  */
-export function heldPayloadAt(slab: Slab, at: number): Uint8Array {
+export function holdPayload(slab: Slab, at: number): Uint8Array {
   const payload = payloadAt(slab, at);
   slab.holds++;
   slab.wasHeld = true;
-  heldParts.set(payload, slab);
+  heldPayloads.set(payload, slab);
   return payload;
 }
 
@@ -203,21 +203,21 @@ export function heldPayloadAt(slab: Slab, at: number): Uint8Array {
  * result, and the original payload must no longer be used. Returns undefined if the payload is not held or there is not
  * enough space.
  */
-export function widenedHold(payload: Uint8Array, before: number): Buffer | undefined {
-  const slab = heldParts.get(payload);
+export function widenHold(payload: Uint8Array, before: number): Buffer | undefined {
+  const slab = heldPayloads.get(payload);
   if (slab === undefined || before > RECORD_HEADER_BYTES) return undefined;
-  heldParts.delete(payload);
+  heldPayloads.delete(payload);
   const { buffer, byteOffset, length } = payload;
   const around = Buffer.from(buffer, byteOffset - before, before + length);
-  heldParts.set(around, slab);
+  heldPayloads.set(around, slab);
   return around;
 }
 
 /** Releases the hold on a payload. Returns the slab if this was its last hold. */
 export function releaseHold(part: Uint8Array): Slab | undefined {
-  const slab = heldParts.get(part);
+  const slab = heldPayloads.get(part);
   if (slab === undefined) return undefined;
-  heldParts.delete(part);
+  heldPayloads.delete(part);
   return --slab.holds === 0 ? slab : undefined;
 }
 
@@ -239,21 +239,21 @@ export interface RecordHeader {
  * side receives more slabs than it sends, the surplus is returned, so steady-state traffic does not allocate.
  */
 export class SlabWriter {
-  readonly #ship: (slab: Slab) => void;
+  readonly #send: (slab: Slab) => void;
   readonly #schedule: (flush: () => void) => void;
   #current: Slab | undefined;
   #free: Slab[] = [];
   #armed = false;
 
   constructor(ship: (slab: Slab) => void, schedule: (flush: () => void) => void) {
-    this.#ship = ship;
+    this.#send = ship;
     this.#schedule = schedule;
   }
 
   /** Writes the header, zeroes the padding and returns the offset of the payload in `slab`. */
   begin(header: RecordHeader, payloadBytes: number): number {
     const length = (RECORD_HEADER_BYTES + payloadBytes + 7) & ~7;
-    const slab = this.#slabFor(length);
+    const slab = this.#ensureSlab(length);
     const at = slab.used;
     slab.used = at + length;
     const word = at >>> 2;
@@ -292,7 +292,7 @@ export class SlabWriter {
     if (slab === undefined || slab.used === SLAB_START) return;
     this.#current = undefined;
     slab.words[0] = slab.used;
-    this.#ship(slab);
+    this.#send(slab);
   }
 
   /** Accepts a fully read slab for reuse. Returns false if there are already enough free slabs. */
@@ -303,7 +303,7 @@ export class SlabWriter {
     return true;
   }
 
-  #slabFor(length: number): Slab {
+  #ensureSlab(length: number): Slab {
     const current = this.#current;
     if (current !== undefined && current.used + length <= current.buffer.byteLength) return current;
     if (current !== undefined) this.flush();

@@ -3,7 +3,7 @@
  * broker never decodes. The body is a protobuf `parley.v1.Content`, even in rows that the broker generates (facts.ts).
  */
 import { invariant } from './invariant.ts';
-import { u16At, u32At, u53At, viewOf, writeU53 } from './bytes.ts';
+import { u16At, u32At, u53At, toDataView, writeU53 } from './bytes.ts';
 
 export const ROW_VERSION = 1;
 /** The fixed part is followed by the mentioned users, 16 bytes each, and then the body. */
@@ -93,14 +93,14 @@ interface RowFields {
 }
 
 /** The sending device of an end-to-end encrypted row is not revealed to members. */
-export function showsDevice(row: RowView): boolean {
+export function revealsDevice(row: RowView): boolean {
   return row.bodyKind !== BODY_KIND.sealed;
 }
 
 /** Returns the row without its body and mentions. The hash is kept so that hash chains remain valid. */
-export function redactedRow(row: Uint8Array): Uint8Array {
+export function redactRow(row: Uint8Array): Uint8Array {
   const redacted = row.slice(0, ROW_FIXED_BYTES);
-  const view = viewOf(redacted);
+  const view = toDataView(redacted);
   view.setUint32(ROW_AT.length, ROW_FIXED_BYTES, true);
   view.setUint16(ROW_AT.flags, view.getUint16(ROW_AT.flags, true) | ROW_FLAG.redacted, true);
   view.setUint16(ROW_AT.mentionCount, 0, true);
@@ -109,7 +109,7 @@ export function redactedRow(row: Uint8Array): Uint8Array {
 
 export function encodeRow(row: RowFields): Uint8Array {
   const bytes = new Uint8Array(ROW_FIXED_BYTES + row.mentions.length + row.body.length);
-  const view = viewOf(bytes);
+  const view = toDataView(bytes);
   view.setUint32(ROW_AT.length, bytes.length, true);
   bytes[ROW_AT.version] = ROW_VERSION;
   bytes[ROW_AT.bodyKind] = row.bodyKind;

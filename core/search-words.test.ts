@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { folded, isFound, nameParts, queryWords } from './search-words.ts';
+import { foldText, matchesName, splitName, splitQuery } from './search-words.ts';
 
 describe('searching for names', () => {
   it('finds users however their names are typed', () => {
@@ -48,7 +48,7 @@ describe('searching for names', () => {
     for (const [name, ...queries] of cases)
       for (const query of queries)
         for (const written of [name, name.normalize('NFD')])
-          assert.ok(isFound(query, written), `${query} does not find ${written}`);
+          assert.ok(matchesName(query, written), `${query} does not find ${written}`);
   });
 
   it('does not find other users', () => {
@@ -61,23 +61,23 @@ describe('searching for names', () => {
       ['jean', ''],
       ['小王', '王小明'],
     ] as const)
-      assert.ok(!isFound(query, name), `${query} finds ${name}`);
-    assert.ok(isFound('मीरा', 'मीरा शर्मा'));
+      assert.ok(!matchesName(query, name), `${query} finds ${name}`);
+    assert.ok(matchesName('मीरा', 'मीरा शर्मा'));
   });
 
   it('matches query words across several names, and finds no terms in a query without words', () => {
-    assert.ok(isFound('ana crew', 'ana_r', 'Night Crew'));
+    assert.ok(matchesName('ana crew', 'ana_r', 'Night Crew'));
     for (const query of ['', '  ', '%', '_', '-', '\u200b'])
-      assert.deepEqual(queryWords(query), []);
-    assert.deepEqual(queryWords('Ruiz, Jean jean'), ['ruiz', 'jean']);
+      assert.deepEqual(splitQuery(query), []);
+    assert.deepEqual(splitQuery('Ruiz, Jean jean'), ['ruiz', 'jean']);
   });
 
   it('splits a name into the parts that a query word can prefix-match', () => {
     assert.deepEqual(
-      new Set(nameParts('Jean-Luc O’Neill')),
+      new Set(splitName('Jean-Luc O’Neill')),
       new Set(['luc', 'jeanluc', 'neill', 'oneill']),
     );
-    assert.deepEqual(nameParts(' ... '), []);
-    assert.equal(folded('Ｃrème  Brûlée’s'), "creme  brulee's");
+    assert.deepEqual(splitName(' ... '), []);
+    assert.equal(foldText('Ｃrème  Brûlée’s'), "creme  brulee's");
   });
 });

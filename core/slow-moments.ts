@@ -1,7 +1,7 @@
 /** Records slow operations on this thread, to help explain later why a message was delayed. */
 import type { Clock } from './clock.ts';
 
-export interface SlowMoment {
+export interface SlowOperation {
   /** A label for the slow operation, chosen by the reporting component. */
   readonly what: string;
   /** Wall clock time. */
@@ -13,25 +13,25 @@ export interface SlowMoment {
 const SLOW_MS = 200;
 const KEPT_MAX = 256;
 
-export class SlowMoments {
+export class SlowLog {
   readonly #clock: Pick<Clock, 'nowMs'>;
   /** Oldest first. */
-  #kept: SlowMoment[] = [];
+  #entries: SlowOperation[] = [];
 
   constructor(clock: Pick<Clock, 'nowMs'>) {
     this.#clock = clock;
   }
 
   /** Records an operation that has just finished. */
-  took(what: string, tookMs: number): void {
+  record(what: string, tookMs: number): void {
     if (tookMs < SLOW_MS) return;
-    if (this.#kept.length >= KEPT_MAX) this.#kept = this.#kept.slice(KEPT_MAX / 2);
-    this.#kept.push({ what, endTimeMs: this.#clock.nowMs(), tookMs });
+    if (this.#entries.length >= KEPT_MAX) this.#entries = this.#entries.slice(KEPT_MAX / 2);
+    this.#entries.push({ what, endTimeMs: this.#clock.nowMs(), tookMs });
   }
 
   /** Returns the slow moments that overlap this time range. */
-  between(fromMs: number, throughMs: number): readonly SlowMoment[] {
-    return this.#kept.filter(
+  findBetween(fromMs: number, throughMs: number): readonly SlowOperation[] {
+    return this.#entries.filter(
       ({ endTimeMs, tookMs }) => endTimeMs >= fromMs && endTimeMs - tookMs <= throughMs,
     );
   }

@@ -9,19 +9,19 @@ export class Tasks {
   readonly #running = new Set<Promise<void>>();
   readonly #max: number;
   readonly #log: Logger;
-  readonly #failed: (name: string, error: unknown) => void;
+  readonly #onError: (name: string, error: unknown) => void;
   #stopping = false;
 
   /** `failed` is called for each failure. By default, the failure is logged and the process continues. */
   constructor(options: {
     readonly max: number;
     readonly log: Logger;
-    readonly failed?: (name: string, error: unknown) => void;
+    readonly onError?: (name: string, error: unknown) => void;
   }) {
     this.#max = options.max;
     this.#log = options.log;
-    this.#failed =
-      options.failed ??
+    this.#onError =
+      options.onError ??
       ((name, error) => this.#log.error('task failed', { task: name, cause: String(error) }));
   }
 
@@ -42,7 +42,7 @@ export class Tasks {
       );
     const task = work().then(
       () => undefined,
-      (error: unknown) => this.#failed(name, error),
+      (error: unknown) => this.#onError(name, error),
     );
     const tracked = task.finally(() => this.#running.delete(tracked));
     this.#running.add(tracked);

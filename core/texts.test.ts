@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { isBlank, onOneLine, truncate, withLineFeeds } from './texts.ts';
+import { isBlank, toSingleLine, truncate, normalizeLineEnds } from './texts.ts';
 
 describe('text normalization', () => {
   it('normalizes line endings from Windows, old Macs and word processors', () => {
-    assert.equal(withLineFeeds('a\r\nb\rc\u000bd\u000ce\nf'), 'a\nb\nc\nd\ne\nf');
-    assert.equal(withLineFeeds('\r\n\r\n\n\r'), '\n\n\n\n');
+    assert.equal(normalizeLineEnds('a\r\nb\rc\u000bd\u000ce\nf'), 'a\nb\nc\nd\ne\nf');
+    assert.equal(normalizeLineEnds('\r\n\r\n\n\r'), '\n\n\n\n');
   });
 
   it('keeps everything else as typed', () => {
@@ -20,16 +20,16 @@ describe('text normalization', () => {
       '👨‍👩‍👧',
       'שלום',
     ])
-      assert.equal(withLineFeeds(text), text);
+      assert.equal(normalizeLineEnds(text), text);
     for (const text of ['', ' Crew  2 ', 'e\u0301', '\0', '👨‍👩‍👧', 'שלום'])
-      assert.equal(onOneLine(text), text);
+      assert.equal(toSingleLine(text), text);
   });
 
   it('reduces a name pasted with a line break to one line', () => {
-    assert.equal(onOneLine('Ana\r\n'), 'Ana');
-    assert.equal(onOneLine('\tAna\n\n\tRuiz\u2029'), 'Ana Ruiz');
-    assert.equal(onOneLine('Ana\u2028Ruiz\u0085Gil'), 'Ana Ruiz Gil');
-    assert.equal(onOneLine('\n\t'), '');
+    assert.equal(toSingleLine('Ana\r\n'), 'Ana');
+    assert.equal(toSingleLine('\tAna\n\n\tRuiz\u2029'), 'Ana Ruiz');
+    assert.equal(toSingleLine('Ana\u2028Ruiz\u0085Gil'), 'Ana Ruiz Gil');
+    assert.equal(toSingleLine('\n\t'), '');
   });
 
   it('treats invisible characters as blank: spaces, zero-width characters, fillers and direction marks', () => {

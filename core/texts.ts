@@ -3,7 +3,7 @@
  * must reject malformed text.
  */
 
-const FOREIGN_LINE_END = /\r\n?|[\v\f]/g;
+const NON_LF_LINE_END = /\r\n?|[\v\f]/g;
 const BREAKS = /[\t\n\v\f\r\u0085\u2028\u2029]+/g;
 /**
  * Matches a visible character. This excludes Unicode whitespace, controls and ignorable code points (zero-width
@@ -14,23 +14,23 @@ const VISIBLE =
   /[^\u{16fe4}\u{1d159}\p{White_Space}\p{Default_Ignorable_Code_Point}\p{Cc}\ufff9-\ufffb\u2800]/u;
 
 /** Normalizes multiline text by replacing CR LF, CR, U+000B and U+000C with line feeds. */
-export function withLineFeeds(text: string): string {
+export function normalizeLineEnds(text: string): string {
   // Every message passes through here, and searching for one character is many times faster than the regex.
   if (!text.includes('\r') && !text.includes('\v') && !text.includes('\f')) return text;
-  return text.replace(FOREIGN_LINE_END, '\n');
+  return text.replace(NON_LF_LINE_END, '\n');
 }
 
 /** A range of a text, in UTF-16 units. */
-interface Stretch {
+interface TextRange {
   readonly offset: number;
   readonly length: number;
 }
 
 /**
- * Returns the positions of these ranges after `withLineFeeds` has been applied. If a range starts or ends inside a CR
+ * Returns the positions of these ranges after `normalizeLineEnds` has been applied. If a range starts or ends inside a CR
  * LF pair, it includes the line feed that replaces the pair.
  */
-export function movedWithLineFeeds<T extends Stretch>(text: string, stretches: readonly T[]): T[] {
+export function remapRanges<T extends TextRange>(text: string, stretches: readonly T[]): T[] {
   // Count the pairs once for all ranges, because there may be thousands of ranges and thousands of pairs.
   const pairsBefore = new Uint32Array(text.length + 1);
   for (let i = 0; i < text.length; i++)
@@ -48,7 +48,7 @@ export function movedWithLineFeeds<T extends Stretch>(text: string, stretches: r
  * Normalizes a name. Each run of line breaks and tabs is replaced with a single space, or removed if it is at the start
  * or end of the name.
  */
-export function onOneLine(text: string): string {
+export function toSingleLine(text: string): string {
   return text.replace(BREAKS, (breaks: string, at: number) => {
     const isAtAnEnd = at === 0 || at + breaks.length === text.length;
     return isAtAnEnd ? '' : ' ';
@@ -64,7 +64,7 @@ export function isBlank(text: string): boolean {
  * Returns the last grapheme cluster boundary at or before `offset`. If the first cluster extends beyond `offset`,
  * returns the last code point boundary instead.
  */
-export function graphemeStart(text: string, offset: number): number {
+export function findGraphemeStart(text: string, offset: number): number {
   if (offset >= text.length) return text.length;
   // A boundary depends on the text before it and on one code point after it.
   const start = new Intl.Segmenter().segment(text.slice(0, offset + 2)).containing(offset)?.index;
@@ -77,6 +77,6 @@ export function truncate(text: string, max: number, ellipsis = ''): string {
   if (text.length <= max) return text;
   const points = Array.from(text.slice(0, 2 * max + 2));
   if (points.length <= max) return text;
-  const end = graphemeStart(text, points.slice(0, max - ellipsis.length).join('').length);
+  const end = findGraphemeStart(text, points.slice(0, max - ellipsis.length).join('').length);
   return ellipsis === '' ? text.slice(0, end) : text.slice(0, end).trimEnd() + ellipsis;
 }

@@ -3,6 +3,6 @@
  * directly, while a package contains the compiled output, so the thread's file uses the same extension as the calling
  * module.
  */
-export function threadFile(name: string, startedBy: string): URL {
+export function resolveThreadFile(name: string, startedBy: string): URL {
   return new URL(`${name}${startedBy.slice(startedBy.lastIndexOf('.'))}`, startedBy);
 }

@@ -15,12 +15,12 @@
  */
 import type { Timers } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
-import { slotOf } from '../core/ids.ts';
+import { getSlot } from '../core/ids.ts';
 import { ARRIVALS_PER_MS, type Arrival } from '../core/link-payload.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { ArrivalsAnswer } from '../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Connection } from './connection.ts';
-import { queryNamed } from './methods.ts';
+import { getQuery } from './methods.ts';
 import type { Stores } from './stores.ts';
 
 interface ArrivalsOptions {
@@ -30,24 +30,24 @@ interface ArrivalsOptions {
   readonly nowMs: () => number;
 }
 
-const { number, input, output } = queryNamed('Link.Arrivals');
+const { number, input, output } = getQuery('Link.Arrivals');
 
 /** The maximum number of connections per request to one shard. */
-const ASKED_MAX = 500;
+const BATCH_MAX = 500;
 const AGAIN_MS = 1000;
 /**
  * If the response arrives within this time, the leader's timestamp is the best estimate of the arrival time. Any
  * additional delay is assumed to be time spent waiting for a leader.
  */
 const ANSWER_MS = 100;
-const NOBODY = new Uint8Array(16);
+const NO_USER = new Uint8Array(16);
 
 export class Arrivals {
   readonly #options: ArrivalsOptions;
   /** Connections that must request or announce their position at the end of this event loop iteration. */
   #waiting = new Set<Connection>();
   /** Connections whose first position request is in flight. */
-  readonly #asked = new WeakSet<Connection>();
+  readonly #inFlight = new WeakSet<Connection>();
   /**
    * Connections that do not have a position yet and whose device has another connection. Some of them close before they
    * are assigned a position.
@@ -60,18 +60,18 @@ export class Arrivals {
   }
 
   /** Called when the connection has been authenticated for a device. */
-  admitted(connection: Connection): void {
+  onAdmitted(connection: Connection): void {
     this.#waiting.add(connection);
     if (this.#isArmed) return;
     this.#isArmed = true;
-    this.#options.timers.soon(() => this.#askAll());
+    this.#options.timers.soon(() => this.#flush());
   }
 
   /** Called after a resync, when notifications from the shard's leader may have been lost. */
-  resynced(shard: number, connections: Iterable<Connection>): void {
+  onResync(shard: number, connections: Iterable<Connection>): void {
     for (const connection of connections)
-      if (connection.protocol.caller !== undefined && this.#shardOf(connection) === shard)
-        this.admitted(connection);
+      if (connection.protocol.caller !== undefined && this.#getShard(connection) === shard)
+        this.onAdmitted(connection);
   }
 
   /**
@@ -85,69 +85,69 @@ export class Arrivals {
       return false;
     }
     const difference = own.index - index || own.count - count;
-    if (difference > 0) this.admitted(connection);
+    if (difference > 0) this.onAdmitted(connection);
     return difference < 0;
   }
 
-  #shardOf({ protocol }: Connection): number {
-    return slotOf(protocol.caller?.user ?? NOBODY) % this.#options.shardCount;
+  #getShard({ protocol }: Connection): number {
+    return getSlot(protocol.caller?.user ?? NO_USER) % this.#options.shardCount;
   }
 
-  #askAll(): void {
+  #flush(): void {
     this.#isArmed = false;
     const byShard = new Map<number, Connection[]>();
     for (const connection of this.#waiting) {
       // The connection's first position request is still pending, and a second request would order it after connections
       // that arrived in the meantime.
-      if (connection.isOver || this.#asked.has(connection)) continue;
-      const shard = this.#shardOf(connection);
+      if (connection.isOver || this.#inFlight.has(connection)) continue;
+      const shard = this.#getShard(connection);
       const known = byShard.get(shard);
       if (known === undefined) byShard.set(shard, [connection]);
       else known.push(connection);
     }
     this.#waiting.clear();
     for (const connections of byShard.values())
-      for (let at = 0; at < connections.length; at += ASKED_MAX)
-        this.#ask(connections.slice(at, at + ASKED_MAX));
+      for (let at = 0; at < connections.length; at += BATCH_MAX)
+        this.#requestPositions(connections.slice(at, at + BATCH_MAX));
   }
 
-  #ask(asked: readonly Connection[]): void {
-    const connections = asked.map((connection) => {
+  #requestPositions(batch: readonly Connection[]): void {
+    const connections = batch.map((connection) => {
       const { protocol, arrival } = connection;
-      if (arrival === undefined) this.#asked.add(connection);
-      const { user = NOBODY, device = NOBODY } = protocol.caller ?? {};
+      if (arrival === undefined) this.#inFlight.add(connection);
+      const { user = NO_USER, device = NO_USER } = protocol.caller ?? {};
       return { user, device, ...arrival };
     });
-    const key = connections[0]?.user ?? NOBODY;
-    const question = { number, key, user: NOBODY, device: NOBODY };
+    const key = connections[0]?.user ?? NO_USER;
+    const question = { number, key, user: NO_USER, device: NO_USER };
     this.#options.stores.query(question, input.encode({ connections }), (outcome) => {
-      if (outcome instanceof ParleyError) this.#failed(asked, outcome);
-      else this.#answered(asked, outcome.bytes);
+      if (outcome instanceof ParleyError) this.#onError(batch, outcome);
+      else this.#onResponse(batch, outcome.bytes);
     });
   }
 
-  #answered(asked: readonly Connection[], bytes: Uint8Array): void {
-    const { places } = output.decodeAnswer(bytes) as unknown as Plain<ArrivalsAnswer>;
-    for (const [i, connection] of asked.entries()) {
+  #onResponse(batch: readonly Connection[], bytes: Uint8Array): void {
+    const { places } = output.decodeResponse(bytes) as unknown as Plain<ArrivalsAnswer>;
+    for (const [i, connection] of batch.entries()) {
       const { index = 0, count = 0, shared = false } = places[i] ?? {};
-      if (!this.#asked.delete(connection)) continue;
+      if (!this.#inFlight.delete(connection)) continue;
       const waitedMs = Math.floor(this.#options.nowMs() - connection.admittedMs) - ANSWER_MS;
       const cameAt = count - Math.max(0, waitedMs) * ARRIVALS_PER_MS;
       connection.arrival = { index, count: Math.max(1, cameAt) };
-      if (this.#contested.delete(connection) || shared) this.admitted(connection);
+      if (this.#contested.delete(connection) || shared) this.onAdmitted(connection);
     }
   }
 
-  #failed(asked: readonly Connection[], { reason }: ParleyError): void {
-    for (const connection of asked) {
-      this.#asked.delete(connection);
+  #onError(batch: readonly Connection[], { reason }: ParleyError): void {
+    for (const connection of batch) {
+      this.#inFlight.delete(connection);
       this.#contested.delete(connection);
     }
     // Either this gateway has stopped, or the leader runs an older version and all positions will be announced to the
     // next leader.
     if (reason === 'DRAINING' || reason === 'PROTOCOL_UNSUPPORTED') return;
     this.#options.timers.after(AGAIN_MS, () => {
-      for (const connection of asked) this.admitted(connection);
+      for (const connection of batch) this.onAdmitted(connection);
     });
   }
 }

@@ -8,9 +8,9 @@ describe('client addresses', () => {
   it('are the peer address for an untrusted peer, regardless of what it claims', () => {
     const nobody = new ClientAddresses([]);
     for (const addresses of [nobody, PROXIES])
-      assert.equal(addresses.of('203.0.113.7', '198.51.100.1'), '203.0.113.7');
-    assert.equal(nobody.of('10.0.0.1', '198.51.100.1'), '10.0.0.1');
-    assert.equal(PROXIES.of('192.0.2.2', '198.51.100.1'), '192.0.2.2');
+      assert.equal(addresses.resolve('203.0.113.7', '198.51.100.1'), '203.0.113.7');
+    assert.equal(nobody.resolve('10.0.0.1', '198.51.100.1'), '10.0.0.1');
+    assert.equal(PROXIES.resolve('192.0.2.2', '198.51.100.1'), '192.0.2.2');
   });
 
   it('are the rightmost untrusted address behind trusted proxies', () => {
@@ -23,7 +23,7 @@ describe('client addresses', () => {
       ['10.0.0.1', '198.51.100.1:50123', '198.51.100.1'],
       ['10.0.0.1', '[2001:db8:1:2:3::4]:50123', '2001:db8:1:2::/64'],
     ] as const)
-      assert.equal(PROXIES.of(peer, forwardedFor), expected, `${peer} ${forwardedFor}`);
+      assert.equal(PROXIES.resolve(peer, forwardedFor), expected, `${peer} ${forwardedFor}`);
   });
 
   it('fall back to the last trusted address when proxies report nothing further or an invalid address', () => {
@@ -34,8 +34,8 @@ describe('client addresses', () => {
       ['198.51.100.1, 10.2.2.2, ', '10.0.0.1'],
       ['198.51.100.1, _hidden, 10.2.2.2', '10.2.2.2'],
     ] as const)
-      assert.equal(PROXIES.of('10.0.0.1', forwardedFor), expected, forwardedFor);
-    assert.equal(PROXIES.of('', '198.51.100.1'), '');
+      assert.equal(PROXIES.resolve('10.0.0.1', forwardedFor), expected, forwardedFor);
+    assert.equal(PROXIES.resolve('', '198.51.100.1'), '');
   });
 
   it('are grouped by /64 for IPv6 and treated as IPv4 when mapped, in any notation', () => {
@@ -52,7 +52,7 @@ describe('client addresses', () => {
       ['0000:0000:0000:0000:0000:ffff:7f00:0001', '127.0.0.1'],
       ['::ffff:127.0.0.1', '127.0.0.1'],
     ] as const)
-      assert.equal(nobody.of(peer, ''), expected, peer);
+      assert.equal(nobody.resolve(peer, ''), expected, peer);
   });
 
   it('accept single addresses and CIDR blocks as ranges, for IPv4 and IPv6', () => {

@@ -17,29 +17,29 @@ export class ClientAddresses {
   /** Takes addresses and CIDR ranges, each of which must pass `isAddressRange`. */
   constructor(trustedProxies: readonly string[]) {
     for (const range of trustedProxies)
-      invariant(add(this.#trusted, range), 'client-addresses.range-known');
+      invariant(addRange(this.#trusted, range), 'client-addresses.range-known');
   }
 
   /**
    * Returns an IPv4 address, the /64 network of an IPv6 address, or '' for a peer without an address. `peer` comes from
    * the socket, and `forwardedFor` contains all `X-Forwarded-For` lines in order.
    */
-  of(peer: string, forwardedFor: string): string {
-    let address = plain(peer);
+  resolve(peer: string, forwardedFor: string): string {
+    let address = normalizeAddress(peer);
     // Each trusted proxy appends the address that connected to it.
-    const told = forwardedFor === '' ? [] : forwardedFor.split(',');
+    const forwarded = forwardedFor === '' ? [] : forwardedFor.split(',');
     while (this.#isTrusted(address)) {
-      const before = plain(told.pop() ?? '');
+      const before = normalizeAddress(forwarded.pop() ?? '');
       if (before === '') break;
       address = before;
     }
-    return isIP(address) === 6 ? networkOf(address) : address;
+    return isIP(address) === 6 ? toNetwork(address) : address;
   }
 
-  ofRequest(request: IncomingMessage): string {
+  resolveRequest(request: IncomingMessage): string {
     // Node joins multiple lines of this header into one string.
     const forwardedFor = String(request.headers['x-forwarded-for'] ?? '');
-    return this.of(request.socket.remoteAddress ?? '', forwardedFor);
+    return this.resolve(request.socket.remoteAddress ?? '', forwardedFor);
   }
 
   #isTrusted(address: string): boolean {
@@ -49,19 +49,19 @@ export class ClientAddresses {
 
 /** Whether the text is an address or a range such as `10.0.0.0/8` or `fd00::/8`. */
 export function isAddressRange(text: string): boolean {
-  return add(new BlockList(), text);
+  return addRange(new BlockList(), text);
 }
 
 /** Returns false if `range` is not a valid address or range. */
-function add(list: BlockList, range: string): boolean {
+function addRange(list: BlockList, range: string): boolean {
   const [, address = range, bits] = /^(.*)\/(\d{1,3})$/.exec(range) ?? [];
   const version = isIP(address);
   // Peers that connect as `::ffff:…` are counted as IPv4, so a range of such addresses would never match.
-  if (version === 0 || isIP(plain(address)) !== version) return false;
+  if (version === 0 || isIP(normalizeAddress(address)) !== version) return false;
   const family = version === 6 ? 'ipv6' : 'ipv4';
   try {
-    if (bits === undefined) list.addAddress(plain(address), family);
-    else list.addSubnet(plain(address), Number(bits), family);
+    if (bits === undefined) list.addAddress(normalizeAddress(address), family);
+    else list.addSubnet(normalizeAddress(address), Number(bits), family);
     return true;
   } catch {
     return false;
@@ -72,7 +72,7 @@ function add(list: BlockList, range: string): boolean {
  * Returns the address in its shortest form, with IPv4 unmapped and without the port that some proxies add. Returns ''
  * if it is not an address.
  */
-function plain(text: string): string {
+function normalizeAddress(text: string): string {
   const given = text.trim();
   const [, inBrackets, beforePort] = /^(?:\[([^\]]*)\]|([^:]*))(?::\d+)?$/.exec(given) ?? [];
   const address = inBrackets ?? beforePort ?? given;
@@ -89,7 +89,7 @@ function plain(text: string): string {
 }
 
 /** Returns the /64 network of an address that is in its shortest form. */
-function networkOf(address: string): string {
+function toNetwork(address: string): string {
   const [front = [], back = []] = address
     .split('::')
     .map((part) => part.split(':').filter(Boolean));

@@ -5,17 +5,17 @@
 import { ParleyError, toParleyError } from '../core/errors.ts';
 import type { Arrival } from '../core/link-payload.ts';
 import { errorFrame } from './protocol/frames-out.ts';
-import { isUse } from './protocol/frame-kind.ts';
+import { isUserActivity } from './protocol/frame-kind.ts';
 import { FRAME_BYTES_MAX, READ_BYTES_PER_SECOND_MIN, SPACE_WAIT_MS } from './api/limits.ts';
 import type { KnownUsers } from './known-users.ts';
-import type { Talker } from './pace.ts';
+import type { ActiveSender } from './pace.ts';
 import type { Caller } from './api/caller.ts';
 import type { ClientProtocol } from './protocol/client-protocol.ts';
-import type { ServerFrame, ShownPresence } from './api/contract.ts';
+import type { ServerFrame, VisiblePresence } from './api/contract.ts';
 import type { Done, Effect } from './protocol/contract.ts';
-import type { ShownPeople } from './presence/shown-people.ts';
+import type { PresenceFilter } from './presence/shown-people.ts';
 import type { Recipient } from './quality/acknowledgements.ts';
-import type { Quality } from './quality/quality.ts';
+import type { QualityMetrics } from './quality/quality.ts';
 import type { ReadsPrivacy } from './reads-privacy.ts';
 import type { RoutineRunner } from './routine-runner.ts';
 import type { Stores } from './stores.ts';
@@ -37,37 +37,37 @@ export interface ConnectionHost {
   readonly runner: RoutineRunner;
   readonly users: KnownUsers;
   readonly readsPrivacy: ReadsPrivacy;
-  readonly shownPeople: Pick<ShownPeople, 'watch'>;
-  readonly quality: Pick<Quality, 'reported' | 'refused'>;
+  readonly shownPeople: Pick<PresenceFilter, 'watch'>;
+  readonly quality: Pick<QualityMetrics, 'reported' | 'recordRejection'>;
   nowMs(): number;
   verify(token: string, address: string, done: (outcome: Caller | ParleyError) => void): void;
   /** Registers the connection as authenticated for this caller. */
   admit(connection: Connection, caller: Caller): void;
   /** Returns the empty batch for the current event loop iteration. */
-  root(format: Socket['format']): Batch;
+  getRootBatch(format: Socket['format']): Batch;
   /** Called when the client sends data. The resulting requests are sent at the end of the event loop iteration. */
-  heard(connection: Connection): void;
+  onActivity(connection: Connection): void;
   /** Marks the connection for flushing at the end of the event loop iteration. */
-  dirty(connection: Connection): void;
+  markDirty(connection: Connection): void;
   /** Called when the connection's next deadline may have changed. */
-  wake(connection: Connection): void;
+  reschedule(connection: Connection): void;
   /** Called when a request hits an internal error in this process. */
-  failed(error: ParleyError): void;
+  onInternalError(error: ParleyError): void;
   /** Called when the connection has ended. `reason` is empty if the client disconnected. */
-  gone(connection: Connection, reason: string): void;
+  onClosed(connection: Connection, reason: string): void;
 }
 
 /** A batch that reaches this size is sent without waiting for the end of the event loop iteration. */
 const BATCH_BYTES_MAX = 128 * 1024;
 
-export class Connection implements SocketEvents, Wakeable, Talker, Recipient {
+export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipient {
   readonly protocol: ClientProtocol;
   readonly socket: Socket;
   readonly #host: ConnectionHost;
   #batch: Batch | undefined;
   /** The call responses in the current batch. */
   #results: Buffer[] | undefined;
-  #isOver = false;
+  #isEnded = false;
   #isPerforming = false;
   #waitingForSpace: ((outcome: ParleyError | undefined) => void)[] = [];
   /** The deadline of the first entry in `#waitingForSpace`. */
@@ -94,10 +94,10 @@ export class Connection implements SocketEvents, Wakeable, Talker, Recipient {
   }
 
   get isOver(): boolean {
-    return this.#isOver;
+    return this.#isEnded;
   }
 
-  /** The next time at which `protocol.tick` and `drained` must be called. */
+  /** The next time at which `protocol.tick` and `onDrain` must be called. */
   get wakeAtMs(): number {
     return Math.min(this.protocol.wakeAtMs, this.#spaceDueMs);
   }
@@ -105,50 +105,50 @@ export class Connection implements SocketEvents, Wakeable, Talker, Recipient {
   // ---- from the socket
 
   message(data: Buffer, isText: boolean): void {
-    if (this.#isOver) return;
+    if (this.#isEnded) return;
     const nowMs = this.#host.nowMs();
     this.heardMs = nowMs;
-    this.#host.heard(this);
+    this.#host.onActivity(this);
     const { format } = this.socket;
     if (data.length > FRAME_BYTES_MAX) {
       const error = new ParleyError('FRAME_TOO_LARGE', 'a frame is larger than 256 KiB');
-      this.protocol.unreadable(error, 0, nowMs);
+      this.protocol.onMalformed(error, 0, nowMs);
     } else if (isText !== (format === 'json')) {
       const error = new ParleyError('MALFORMED', 'the message type does not match the subprotocol');
-      this.protocol.unreadable(error, 0, nowMs);
+      this.protocol.onMalformed(error, 0, nowMs);
     } else {
       // The transport reuses its buffer, but frames may have to wait until the token is verified.
       const own = this.protocol.caller === undefined ? Buffer.from(data) : data;
-      readMessage(format, own, this.#reader(nowMs));
+      readMessage(format, own, this.#createReader(nowMs));
     }
     this.perform();
   }
 
   /** Lets `read` deliver several frames that arrived together. */
-  hear(read: (reader: FrameReader) => void): void {
-    if (this.#isOver) return;
-    this.#host.heard(this);
+  receive(read: (reader: FrameReader) => void): void {
+    if (this.#isEnded) return;
+    this.#host.onActivity(this);
     this.heardMs = this.#host.nowMs();
-    read(this.#reader(this.heardMs));
+    read(this.#createReader(this.heardMs));
     this.perform();
   }
 
   /** Called when users that the client is watching come online, go offline or change their status. */
-  presence(people: readonly ShownPresence[]): void {
-    this.protocol.presence(people);
+  onPresence(people: readonly VisiblePresence[]): void {
+    this.protocol.onPresence(people);
     this.perform();
   }
 
-  drained(): void {
-    if (this.#isOver) return;
-    this.protocol.pressure(this.#bufferedBytes());
+  onDrain(): void {
+    if (this.#isEnded) return;
+    this.protocol.onBackpressure(this.#bufferedBytes());
     this.perform();
-    this.#giveSpace();
+    this.#releaseWaiters();
   }
 
-  closed(): void {
-    if (this.#isOver) return;
-    this.protocol.disconnected();
+  onClose(): void {
+    if (this.#isEnded) return;
+    this.protocol.onDisconnect();
     this.perform();
     this.#end('');
   }
@@ -159,16 +159,16 @@ export class Connection implements SocketEvents, Wakeable, Talker, Recipient {
    * Writes a frame that is shared between connections. Live rows must not overtake catch-up rows, so pending protocol
    * output is written first, including anything pushed by a routine whose step has not been performed yet.
    */
-  pass(chunk: Buffer): void {
+  writeShared(chunk: Buffer): void {
     if (this.protocol.hasEffects) this.perform();
     this.write(chunk);
   }
 
   /** Adds an encoded frame to the batch for the current event loop iteration. */
   write(chunk: Buffer): void {
-    if (this.#isOver) return;
-    if (this.#batch === undefined) this.#host.dirty(this);
-    const batch = (this.#batch ?? this.#host.root(this.socket.format)).append(chunk);
+    if (this.#isEnded) return;
+    if (this.#batch === undefined) this.#host.markDirty(this);
+    const batch = (this.#batch ?? this.#host.getRootBatch(this.socket.format)).append(chunk);
     this.#batch = batch;
     if (batch.size > BATCH_BYTES_MAX) this.flush();
   }
@@ -182,9 +182,9 @@ export class Connection implements SocketEvents, Wakeable, Talker, Recipient {
     this.#results = undefined;
     const untakenBytes = this.socket.bufferedBytes;
     this.socket.send(batch);
-    for (const result of results ?? []) this.#host.stores.spent(result);
-    if (this.#isOver) return;
-    this.protocol.pressure(this.#bufferedBytes(), untakenBytes);
+    for (const result of results ?? []) this.#host.stores.release(result);
+    if (this.#isEnded) return;
+    this.protocol.onBackpressure(this.#bufferedBytes(), untakenBytes);
     this.perform();
   }
 
@@ -194,18 +194,18 @@ export class Connection implements SocketEvents, Wakeable, Talker, Recipient {
    */
   waitForSpace(go: (outcome: ParleyError | undefined) => void): void {
     this.perform();
-    if (this.#isOver) return go(canceled());
+    if (this.#isEnded) return go(canceledError());
     this.#waitingForSpace.push(go);
-    this.#giveSpace();
+    this.#releaseWaiters();
   }
 
   /** Release waiters one at a time, because each may fill the socket again. */
-  #giveSpace(): void {
+  #releaseWaiters(): void {
     while (this.#waitingForSpace.length > 0 && !this.#isFull()) {
       this.#spaceDueMs = Infinity;
       this.#waitingForSpace.shift()?.(undefined);
     }
-    if (this.#waitingForSpace.length > 0) this.#limitWait();
+    if (this.#waitingForSpace.length > 0) this.#enforceWaitLimit();
   }
 
   /**
@@ -213,7 +213,7 @@ export class Connection implements SocketEvents, Wakeable, Talker, Recipient {
    * timeout grows with the amount of data that is already queued. If clients that read large pages slowly were
    * disconnected too soon, they would start over and be disconnected again.
    */
-  #limitWait(): void {
+  #enforceWaitLimit(): void {
     const nowMs = this.#host.nowMs();
     if (this.#spaceDueMs === Infinity) {
       const readingMs = (this.#bufferedBytes() * 1000) / READ_BYTES_PER_SECOND_MIN;
@@ -224,7 +224,7 @@ export class Connection implements SocketEvents, Wakeable, Talker, Recipient {
 
   /** Bytes in the batch also count. They are flushed to the socket, which signals when it has drained. */
   #isFull(): boolean {
-    this.protocol.pressure(this.#bufferedBytes(), 0);
+    this.protocol.onBackpressure(this.#bufferedBytes(), 0);
     if (this.protocol.isCongested) this.flush();
     return this.protocol.isCongested;
   }
@@ -234,49 +234,49 @@ export class Connection implements SocketEvents, Wakeable, Talker, Recipient {
     if (this.#isPerforming) return;
     this.#isPerforming = true;
     for (let effects = this.protocol.takeEffects(); effects.length > 0; ) {
-      for (const effect of effects) this.#attempt(effect);
+      for (const effect of effects) this.#tryEffect(effect);
       effects = this.protocol.takeEffects();
     }
     this.#isPerforming = false;
-    if (!this.#isOver) this.#host.wake(this);
+    if (!this.#isEnded) this.#host.reschedule(this);
   }
 
-  #reader(nowMs: number): FrameReader {
+  #createReader(nowMs: number): FrameReader {
     const { protocol } = this;
     return {
       isOver: () => protocol.isClosed,
       frame: (frame) => {
-        if (isUse(frame)) this.usedMs = nowMs;
+        if (isUserActivity(frame)) this.usedMs = nowMs;
         protocol.frame(frame, nowMs);
         this.perform();
       },
-      unreadable: (error, id) => {
-        protocol.unreadable(error, id, nowMs);
+      onUnreadable: (error, id) => {
+        protocol.onMalformed(error, id, nowMs);
         this.perform();
       },
     };
   }
 
   /** An internal error in a request closes only the connection that sent the request. */
-  #attempt(effect: Effect): void {
+  #tryEffect(effect: Effect): void {
     try {
-      this.#effect(effect);
+      this.#runEffect(effect);
     } catch (error) {
-      this.#host.failed(toParleyError(error));
+      this.#host.onInternalError(toParleyError(error));
       this.protocol.close('INVARIANT');
     }
   }
 
-  #effect(effect: Effect): void {
+  #runEffect(effect: Effect): void {
     const { format } = this.socket;
     const host = this.#host;
     switch (effect.is) {
       case 'frame':
-        return this.#frame(effect.frame);
+        return this.#writeFrame(effect.frame);
       case 'commit':
         return this.#reply(effect.id, encodeCommit(format, effect));
       case 'result':
-        return this.#result(effect);
+        return this.#writeResult(effect);
       case 'close':
         this.flush();
         this.isForGood = effect.reason === '' || effect.reason === 'SESSION_REVOKED';
@@ -287,57 +287,57 @@ export class Connection implements SocketEvents, Wakeable, Talker, Recipient {
           host.shownPeople.watch(this, this.protocol.caller.user, effect.users, effect.isAnew);
         return;
       case 'verify':
-        return host.verify(effect.token, this.socket.address, this.#answering(effect.done));
+        return host.verify(effect.token, this.socket.address, this.#wrapCallback(effect.done));
       case 'admit':
         return host.admit(this, effect.caller);
       case 'run':
-        return host.runner.run(effect.routine, this.#answering(effect.done), {
+        return host.runner.run(effect.routine, this.#wrapCallback(effect.done), {
           address: this.socket.address,
           caller: this.protocol.caller?.userId ?? '',
-          stepped: () => this.perform(),
+          onStep: () => this.perform(),
           waitForSpace: (go) => this.waitForSpace(go),
         });
       case 'send':
-        return host.stores.command(effect.command, this.#answering(effect.done));
+        return host.stores.command(effect.command, this.#wrapCallback(effect.done));
       case 'unknown-users':
-        return host.users.unknown(effect.users, this.#answering(effect.done));
+        return host.users.unknown(effect.users, this.#wrapCallback(effect.done));
       case 'reported':
         if (this.protocol.caller !== undefined)
           host.quality.reported(this, this.protocol.caller, effect.marks);
         return;
       case 'mark':
-        return host.readsPrivacy.mark(effect.command, (mark) => host.stores.tell(mark));
+        return host.readsPrivacy.mark(effect.command, (mark) => host.stores.post(mark));
       case 'typing':
         return host.stores.typing(effect.conversation, effect.user, effect.isTyping);
     }
   }
 
   /** For a JSON client, this is where the store's response is first decoded. If decoding fails, the call is rejected. */
-  #result({ id, method, response }: Extract<Effect, { is: 'result' }>): void {
+  #writeResult({ id, method, response }: Extract<Effect, { is: 'result' }>): void {
     const { format } = this.socket;
     let result: Buffer;
     try {
       result = encodeResult(format, id, method, response);
     } catch (thrown) {
       const error = toParleyError(thrown);
-      this.#host.failed(error);
+      this.#host.onInternalError(error);
       result = encodeFrame(format, errorFrame(id, error));
     }
     // The frame holds a copy of the response, unless it was built around the response in place.
-    if (response instanceof Uint8Array) this.#host.stores.spent(response);
+    if (response instanceof Uint8Array) this.#host.stores.release(response);
     if (this.socket.reply === undefined) {
       (this.#results ??= []).push(result);
       this.write(result);
       return;
     }
     this.#reply(id, result);
-    this.#host.stores.spent(result);
+    this.#host.stores.release(result);
   }
 
-  #frame(frame: ServerFrame): void {
+  #writeFrame(frame: ServerFrame): void {
     const { id = 0, error } = frame;
     if (error !== undefined && !(error instanceof Uint8Array))
-      this.#host.quality.refused(error.reason ?? '');
+      this.#host.quality.recordRejection(error.reason ?? '');
     this.#reply(id, encodeFrame(this.socket.format, frame));
   }
 
@@ -346,11 +346,11 @@ export class Connection implements SocketEvents, Wakeable, Talker, Recipient {
     if (id === 0 || this.socket.reply === undefined) return this.write(frame);
     const untakenBytes = this.socket.bufferedBytes;
     this.socket.reply(id, frame);
-    this.protocol.pressure(this.#bufferedBytes(), untakenBytes);
+    this.protocol.onBackpressure(this.#bufferedBytes(), untakenBytes);
   }
 
   /** Wraps `done` to report an outcome to the protocol and perform the resulting effects. */
-  #answering<T>(done: Done<T>): (outcome: T | ParleyError) => void {
+  #wrapCallback<T>(done: Done<T>): (outcome: T | ParleyError) => void {
     return (outcome) => {
       done(outcome, this.#host.nowMs());
       this.perform();
@@ -358,12 +358,12 @@ export class Connection implements SocketEvents, Wakeable, Talker, Recipient {
   }
 
   #end(reason: string): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isEnded) return;
+    this.#isEnded = true;
     this.#batch = undefined;
     this.#results = undefined;
-    this.#host.gone(this, reason);
-    for (const go of this.#waitingForSpace.splice(0)) go(canceled());
+    this.#host.onClosed(this, reason);
+    for (const go of this.#waitingForSpace.splice(0)) go(canceledError());
   }
 
   #bufferedBytes(): number {
@@ -371,6 +371,6 @@ export class Connection implements SocketEvents, Wakeable, Talker, Recipient {
   }
 }
 
-function canceled(): ParleyError {
+function canceledError(): ParleyError {
   return new ParleyError('CANCELED', 'the connection is closed');
 }

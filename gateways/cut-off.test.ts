@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { VirtualTime } from '../core/testing/virtual-time.ts';
-import { watchCutOff } from './cut-off.ts';
+import { watchIsolation } from './cut-off.ts';
 
 describe('a gateway that cannot reach any leader', () => {
   it('drains briefly after three seconds and rarely after that, and never during a short disconnect', async () => {
     const time = new VirtualTime();
     const said: string[] = [];
     let isCutOff = false;
-    watchCutOff({
+    watchIsolation({
       timers: time,
-      isCutOff: () => isCutOff,
+      isIsolated: () => isCutOff,
       drain: () => said.push('drain'),
       undrain: () => said.push('undrain'),
     });

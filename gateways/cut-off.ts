@@ -5,30 +5,35 @@
  */
 import type { Timer, Timers } from '../core/clock.ts';
 
-interface CutOffParts {
+interface IsolationDependencies {
   readonly timers: Timers;
-  readonly isCutOff: () => boolean;
+  readonly isIsolated: () => boolean;
   readonly drain: (withinMs: number) => void;
   readonly undrain: () => void;
 }
 
-const LOOK_MS = 1000;
+const CHECK_MS = 1000;
 /** By this point, a proxy that polls /readyz every second has stopped routing clients here. */
-const DRAIN_AT_LOOK = 3;
-const UNDRAIN_AT_LOOK = 7;
-const AGAIN_AFTER_LOOKS = 30;
+const DRAIN_AT_CHECK = 3;
+const UNDRAIN_AT_CHECK = 7;
+const CYCLE_CHECKS = 30;
 /** Leaves time for the last notified client to be rejected once. */
-const TOLD_WITHIN_MS = 2000;
+const NOTIFY_WITHIN_MS = 2000;
 
-export function watchCutOff({ timers, isCutOff, drain, undrain }: CutOffParts): Timer {
-  let looks = 0;
+export function watchIsolation({
+  timers,
+  isIsolated,
+  drain,
+  undrain,
+}: IsolationDependencies): Timer {
+  let checks = 0;
   let isDraining = false;
-  return timers.every(LOOK_MS, () => {
-    looks = isCutOff() ? (looks + 1) % AGAIN_AFTER_LOOKS : 0;
-    const shouldDrain = looks >= DRAIN_AT_LOOK && looks < UNDRAIN_AT_LOOK;
+  return timers.every(CHECK_MS, () => {
+    checks = isIsolated() ? (checks + 1) % CYCLE_CHECKS : 0;
+    const shouldDrain = checks >= DRAIN_AT_CHECK && checks < UNDRAIN_AT_CHECK;
     if (shouldDrain === isDraining) return;
     isDraining = shouldDrain;
-    if (isDraining) drain(TOLD_WITHIN_MS);
+    if (isDraining) drain(NOTIFY_WITHIN_MS);
     else undrain();
   });
 }

@@ -27,9 +27,9 @@ import { CONVERSATION_FLAG, ROW_RECORD_FLAG } from '../core/record-flags.ts';
 import { RowView } from '../core/row.ts';
 import type { Connection } from './connection.ts';
 import type { Feed } from './feed.ts';
-import type { Quality } from './quality/quality.ts';
-import { receiptsFrameProto } from './hot-frames.ts';
-import { receiptsFrame } from './receipt-frames.ts';
+import type { QualityMetrics } from './quality/quality.ts';
+import { encodeReceiptsProto } from './hot-frames.ts';
+import { toReceiptsFrame } from './receipt-frames.ts';
 import type { Routes } from './routes.ts';
 import { RowFrames } from './row-frames.ts';
 import { encodeFrame, type Format } from './wire.ts';
@@ -38,12 +38,12 @@ interface FanOutOptions {
   readonly routes: Routes;
   readonly feed: Feed;
   readonly log: Logger;
-  readonly quality: Pick<Quality, 'begins' | 'reached' | 'arrived'>;
+  readonly quality: Pick<QualityMetrics, 'beginFanOut' | 'recordPush' | 'arrived'>;
   readonly nowMs: () => number;
   /** Called when a shard's feed has a gap, so all connections check for missed data. */
   readonly resync: (shard: number) => void;
   /** Reports the position of one of this device's connections, which may be at another gateway. */
-  readonly arrived: (device: Uint8Array, arrival: Arrival) => void;
+  readonly onArrival: (device: Uint8Array, arrival: Arrival) => void;
   readonly revoke: (user: Uint8Array, session: Uint8Array) => void;
 }
 
@@ -57,24 +57,24 @@ export class FanOut {
   }
 
   /** Handles a record that is not a response to a request. Its bytes are valid until this method returns. */
-  record(kind: RecordKind, at: number, slab: Slab): void {
+  handleRecord(kind: RecordKind, at: number, slab: Slab): void {
     switch (kind) {
       case RECORD.row:
-        return this.#row(at, slab);
+        return this.#handleRow(at, slab);
       case RECORD.conversation:
-        return this.#conversation(at, slab);
+        return this.#handleConversation(at, slab);
       case RECORD.receipts:
-        return this.#receipts(at, slab);
+        return this.#handleReceipts(at, slab);
       case RECORD.progress:
-        return this.#options.feed.progress(shardAt(slab, at), positionAt(slab, at));
+        return this.#options.feed.advance(shardAt(slab, at), positionAt(slab, at));
       case RECORD.resync:
         return this.#options.resync(shardAt(slab, at));
       case RECORD.arrival:
-        return this.#arrival(payloadAt(slab, at));
+        return this.#handleArrival(payloadAt(slab, at));
       case RECORD.account:
-        return this.#account(at, slab);
+        return this.#handleAccount(at, slab);
       case RECORD.typingOut:
-        return this.#typing(at, slab);
+        return this.#handleTyping(at, slab);
       default:
         this.#options.log.warn('received a record of a kind that gateways do not support', {
           kind,
@@ -93,9 +93,9 @@ export class FanOut {
     ];
   }
 
-  #row(at: number, slab: Slab): void {
+  #handleRow(at: number, slab: Slab): void {
     const payload = payloadAt(slab, at);
-    const handles = handlesOf(payload);
+    const handles = readHandles(payload);
     const isLargeGroup = (flagsAt(slab, at) & ROW_RECORD_FLAG.largeGroup) !== 0;
     const conversation = idAt(slab, at);
     const row = new RowFrames(new RowView(payload, handles.end), {
@@ -106,11 +106,11 @@ export class FanOut {
     });
     const { feed, routes, quality } = this.#options;
     this.#rows++;
-    feed.saw(conversation, row.timeMs, isLargeGroup);
+    feed.recordPush(conversation, row.timeMs, isLargeGroup);
     const before = this.#deliveries;
-    const isWatched = quality.begins(conversation, row);
+    const isWatched = quality.beginFanOut(conversation, row);
     for (let i = 0; i < handles.count; i++)
-      for (const connection of routes.connectionsOf(handles.view.getUint32(4 + i * 4, true)))
+      for (const connection of routes.getByHandle(handles.view.getUint32(4 + i * 4, true)))
         this.#deliver(connection, row, isWatched);
     quality.arrived(conversation, row, this.#deliveries - before);
   }
@@ -119,64 +119,64 @@ export class FanOut {
     const verdict = connection.protocol.deliver(row);
     if (verdict === 'none') return;
     this.#deliveries++;
-    if (isWatched && verdict === 'full') this.#options.quality.reached(connection);
-    connection.pass(row.chunk(connection.socket.format, verdict));
+    if (isWatched && verdict === 'full') this.#options.quality.recordPush(connection);
+    connection.writeShared(row.getChunk(connection.socket.format, verdict));
   }
 
-  #conversation(at: number, slab: Slab): void {
+  #handleConversation(at: number, slab: Slab): void {
     const conversationId = encodeId('cnv', idAt(slab, at));
     const isRemoved = (flagsAt(slab, at) & CONVERSATION_FLAG.removed) !== 0;
     const bytes = isRemoved ? undefined : payloadAt(slab, at);
-    for (const connection of this.#options.routes.connectionsOf(handleAt(slab, at))) {
+    for (const connection of this.#options.routes.getByHandle(handleAt(slab, at))) {
       connection.protocol.conversation(conversationId, bytes);
       connection.perform();
     }
   }
 
-  #receipts(at: number, slab: Slab): void {
+  #handleReceipts(at: number, slab: Slab): void {
     const payload = payloadAt(slab, at);
-    const handles = handlesOf(payload);
+    const handles = readHandles(payload);
     const conversation = idAt(slab, at);
     const receipts = decodeReceipts(new ByteReader(payload, handles.end));
-    if (receipts.is === 'peer') this.#options.feed.saw(conversation, receipts.timeMs, false);
+    if (receipts.is === 'peer') this.#options.feed.recordPush(conversation, receipts.timeMs, false);
     const encode = (format: Format): Buffer => {
       const conversationId = encodeId('cnv', conversation);
       return format === 'proto' && receipts.is !== 'counts'
-        ? receiptsFrameProto(conversationId, receipts)
-        : encodeFrame(format, receiptsFrame(conversationId, receipts));
+        ? encodeReceiptsProto(conversationId, receipts)
+        : encodeFrame(format, toReceiptsFrame(conversationId, receipts));
     };
     const chunks: Partial<Record<Format, Buffer>> = {};
     for (let i = 0; i < handles.count; i++)
-      for (const connection of this.#options.routes.connectionsOf(
+      for (const connection of this.#options.routes.getByHandle(
         handles.view.getUint32(4 + i * 4, true),
       )) {
-        if (!connection.protocol.takesReceipts()) continue;
+        if (!connection.protocol.acceptsReceipts()) continue;
         const { format } = connection.socket;
-        connection.pass((chunks[format] ??= encode(format)));
+        connection.writeShared((chunks[format] ??= encode(format)));
       }
   }
 
-  #account(at: number, slab: Slab): void {
+  #handleAccount(at: number, slab: Slab): void {
     const event = decodeAccountEvent(payloadAt(slab, at));
-    const [connection] = this.#options.routes.connectionsOf(handleAt(slab, at));
+    const [connection] = this.#options.routes.getByHandle(handleAt(slab, at));
     const user = connection?.protocol.caller?.user;
     if (user !== undefined) this.#options.revoke(user, event.session);
   }
 
-  #arrival(payload: Uint8Array): void {
+  #handleArrival(payload: Uint8Array): void {
     const { device, ...arrival } = decodeArrival(payload);
-    this.#options.arrived(device, arrival);
+    this.#options.onArrival(device, arrival);
   }
 
-  #typing(at: number, slab: Slab): void {
+  #handleTyping(at: number, slab: Slab): void {
     const payload = payloadAt(slab, at);
-    const handles = handlesOf(payload);
+    const handles = readHandles(payload);
     const conversationId = encodeId('cnv', idAt(slab, at));
     const userId = encodeId('usr', payload.subarray(handles.end, handles.end + 16));
     const isTyping = payload[handles.end + 16] === 1;
     const nowMs = this.#options.nowMs();
     for (let i = 0; i < handles.count; i++)
-      for (const connection of this.#options.routes.connectionsOf(
+      for (const connection of this.#options.routes.getByHandle(
         handles.view.getUint32(4 + i * 4, true),
       )) {
         connection.protocol.typing({ conversationId, userId }, isTyping, nowMs);
@@ -192,7 +192,7 @@ interface Handles {
   readonly end: number;
 }
 
-function handlesOf(payload: Uint8Array): Handles {
+function readHandles(payload: Uint8Array): Handles {
   const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
   const count = view.getUint32(0, true);
   return { count, view, end: 4 + count * 4 };

@@ -5,7 +5,7 @@
  */
 
 import { u32At } from '../core/bytes.ts';
-import { idHash } from '../core/id-map.ts';
+import { hashId } from '../core/id-map.ts';
 
 const WAYS = 4;
 const SETS = 32_768;
@@ -29,12 +29,12 @@ export class Feed {
     return this.#positions;
   }
 
-  progress(shard: number, index: number): void {
+  advance(shard: number, index: number): void {
     const before = this.#positions[shard];
     if (before !== undefined && index > before) this.#positions[shard] = index;
   }
 
-  saw(conversation: Uint8Array, timeMs: number, isLarge: boolean): void {
+  recordPush(conversation: Uint8Array, timeMs: number, isLarge: boolean): void {
     const known = this.#find(conversation);
     if (known >= 0) {
       // Store the time of the latest push rather than the highest time seen, which would hide all later pushes after a
@@ -43,7 +43,7 @@ export class Feed {
       if (isLarge) this.#isLarge[known] = 1;
       return;
     }
-    const first = firstPlace(conversation);
+    const first = getSetStart(conversation);
     let place = first;
     for (let at = first + 1; at < first + WAYS; at++)
       if ((this.#timesMs[at] ?? 0) < (this.#timesMs[place] ?? 0)) place = at;
@@ -63,7 +63,7 @@ export class Feed {
 
   /** Returns -1 if the conversation is not cached. */
   #find(conversation: Uint8Array): number {
-    const first = firstPlace(conversation);
+    const first = getSetStart(conversation);
     const ids = this.#ids;
     for (let at = first; at < first + WAYS; at++) {
       const id = at * ID_WORDS;
@@ -79,6 +79,6 @@ export class Feed {
   }
 }
 
-function firstPlace(conversation: Uint8Array): number {
-  return (idHash(conversation) & (SETS - 1)) * WAYS;
+function getSetStart(conversation: Uint8Array): number {
+  return (hashId(conversation) & (SETS - 1)) * WAYS;
 }

@@ -4,12 +4,12 @@ import { ParleyError } from '../core/errors.ts';
 import { newRawId } from '../core/ids.ts';
 import { Feed } from './feed.ts';
 import { KnownUsers } from './known-users.ts';
-import { SILENT } from '../core/observe.ts';
+import { NOOP_LOGGER } from '../core/observe.ts';
 import { Origins } from './origins.ts';
-import { RequestRate } from './request-rate.ts';
+import { RateLimiter } from './request-rate.ts';
 import { REAL_TIMERS } from '../services/system/real-time.ts';
 import { Batch } from './wire.ts';
-import { Wheel } from './wheel.ts';
+import { TimingWheel } from './wheel.ts';
 
 describe('batch', () => {
   it('sockets that get the same frames share one payload and one WebSocket frame', () => {
@@ -53,7 +53,7 @@ describe('batch', () => {
 
 describe('wheel', () => {
   it('fires each entry once, within one slot of its due time', () => {
-    const wheel = new Wheel<{ wheelSlot: number; name: string }>(0);
+    const wheel = new TimingWheel<{ wheelSlot: number; name: string }>(0);
     const woken: string[] = [];
     const item = (name: string): { wheelSlot: number; name: string } => ({ wheelSlot: 0, name });
     const [soon, late, far, never] = [item('soon'), item('late'), item('far'), item('never')];
@@ -76,7 +76,7 @@ describe('wheel', () => {
     assert.deepEqual(advance(10_000_000), ['far'], 'a stall passes every slot once');
   });
   it('lets an entry reschedule itself when it fires', () => {
-    const wheel = new Wheel<{ wheelSlot: number }>(0);
+    const wheel = new TimingWheel<{ wheelSlot: number }>(0);
     const item = { wheelSlot: 0 };
     let count = 0;
     wheel.schedule(item, 100);
@@ -95,7 +95,7 @@ describe('known users', () => {
     const asked: number[] = [];
     const users = new KnownUsers(
       {
-        unknownUsers: (wanted) => {
+        findUnknownUsers: (wanted) => {
           asked.push(wanted.length);
           return Promise.resolve(wanted.filter((user) => user === eve));
         },
@@ -115,7 +115,7 @@ describe('known users', () => {
     let isDown = true;
     const users = new KnownUsers(
       {
-        unknownUsers: () =>
+        findUnknownUsers: () =>
           isDown
             ? Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'away'))
             : Promise.resolve([]),
@@ -137,7 +137,7 @@ describe('origins', () => {
     const origins = new Origins({
       allowed: ['https://App.example'],
       httpPort: () => 8080,
-      log: SILENT,
+      log: NOOP_LOGGER,
     });
     for (const [origin, host, may] of [
       ['', 'h:1', true],
@@ -151,22 +151,22 @@ describe('origins', () => {
       ['http://h:1', '', false],
       ['http://[::1]:8080', '[::1]:9001', true],
     ] as const)
-      assert.equal(origins.mayConnect(origin, host), may, `${origin} at ${host}`);
+      assert.equal(origins.canConnect(origin, host), may, `${origin} at ${host}`);
   });
 
   it('may use the fast port when the server is on port 80 or 443 and the origin has no port', () => {
     const at = (port: number): Origins =>
-      new Origins({ allowed: [], httpPort: () => port, log: SILENT });
-    assert.ok(at(80).mayConnect('http://chat.example', 'chat.example:9001'));
-    assert.ok(at(443).mayConnect('https://chat.example', 'chat.example:9001'));
-    assert.ok(!at(80).mayConnect('https://chat.example', 'chat.example:9001'));
-    assert.ok(!at(8080).mayConnect('http://chat.example', 'chat.example:9001'));
+      new Origins({ allowed: [], httpPort: () => port, log: NOOP_LOGGER });
+    assert.ok(at(80).canConnect('http://chat.example', 'chat.example:9001'));
+    assert.ok(at(443).canConnect('https://chat.example', 'chat.example:9001'));
+    assert.ok(!at(80).canConnect('https://chat.example', 'chat.example:9001'));
+    assert.ok(!at(8080).canConnect('http://chat.example', 'chat.example:9001'));
   });
 });
 
 describe('request rate', () => {
   it('grants one window’s quota and then the next window’s (case 57)', () => {
-    const rate = new RequestRate({ name: '', perMinute: () => 600 });
+    const rate = new RateLimiter({ name: '', perMinute: () => 600 });
     for (let i = 0; i < 600; i++) assert.ok(rate.take('u', 0).isGranted);
     const refused = rate.take('u', 30_000);
     assert.deepEqual([refused.isGranted, refused.resetMs], [false, 30_000]);
@@ -174,7 +174,7 @@ describe('request rate', () => {
     assert.ok(rate.take('u', 60_000).isGranted);
   });
   it('resets only the counts with the oldest windows when there are many other callers', () => {
-    const rate = new RequestRate({ name: '', perMinute: () => 1 });
+    const rate = new RateLimiter({ name: '', perMinute: () => 1 });
     const crowd = (name: string, count: number): void => {
       for (let i = 0; i < count; i++) rate.take(`${name}${i}`, 1);
     };
@@ -187,7 +187,7 @@ describe('request rate', () => {
     assert.ok(!rate.take('second49999', 2).isGranted);
   });
   it('ignores an expired window, whether or not it was evicted', () => {
-    const rate = new RequestRate({ name: '', perMinute: () => 1 });
+    const rate = new RateLimiter({ name: '', perMinute: () => 1 });
     for (const nowMs of [0, 59_999, 60_000, 119_999, 120_000, 300_000]) {
       rate.take('other', nowMs);
       assert.equal(rate.take('u', nowMs).isGranted, nowMs % 60_000 === 0, `${nowMs}`);
@@ -198,19 +198,19 @@ describe('request rate', () => {
 describe('feed', () => {
   it('has increasing positions, and evicts the oldest first and treats them as unseen', () => {
     const feed = new Feed(2);
-    feed.progress(1, 7);
-    feed.progress(1, 5);
-    feed.progress(9, 1);
+    feed.advance(1, 7);
+    feed.advance(1, 5);
+    feed.advance(9, 1);
     assert.deepEqual(feed.positions, [0, 7]);
     const [c, d] = [newRawId(1), newRawId(2)];
-    feed.saw(c, 10, true);
-    feed.saw(c, 9, false);
+    feed.recordPush(c, 10, true);
+    feed.recordPush(c, 9, false);
     assert.deepEqual([feed.lastSeenMs(c), feed.isLargeGroup(c), feed.lastSeenMs(d)], [9, true, 0]);
-    feed.saw(d, 30, true);
+    feed.recordPush(d, 30, true);
     const other = new Uint8Array(16);
     for (let i = 1; i <= 1_000_000; i++) {
       new DataView(other.buffer).setUint32(12, i, true);
-      feed.saw(other, 20, false);
+      feed.recordPush(other, 20, false);
     }
     assert.deepEqual([feed.lastSeenMs(c), feed.isLargeGroup(c)], [0, false]);
     assert.deepEqual([feed.lastSeenMs(d), feed.isLargeGroup(d)], [30, true]);

@@ -5,19 +5,19 @@ import { ParleyError } from '../core/errors.ts';
 import { encodeId } from '../core/ids.ts';
 import { QUERY } from '../core/query.ts';
 import { waitFor } from '../core/testing/wait-for.ts';
-import { codecOf } from '../proto/codec.ts';
+import { getCodec } from '../proto/codec.ts';
 import { ViewsAnswerSchema } from '../proto/gen/parley/broker/v1/link_pb.ts';
 import { ClientFrameSchema } from '../proto/gen/parley/client/v1/session_pb.ts';
 import { encodeSyncToken } from './api/sync-token.ts';
 import { newConversationRaw } from './testing/new-conversation.ts';
 import { runGateway, type RunningGateway } from './testing/running-gateway.ts';
-import type { Person } from './testing/tiny-identity.ts';
+import type { TestUser } from './testing/tiny-identity.ts';
 import type { Socket, SocketEvents } from './websocket/socket.ts';
-import { delimited, type Batch, type Format } from './wire.ts';
+import { addLengthPrefix, type Batch, type Format } from './wire.ts';
 
-const frames = codecOf(ClientFrameSchema);
+const frames = getCodec(ClientFrameSchema);
 /** A page of conversations, one of which is not valid protobuf. */
-const UNREADABLE = codecOf(ViewsAnswerSchema).encode({
+const UNREADABLE = getCodec(ViewsAnswerSchema).encode({
   conversations: [Uint8Array.of(255, 255)],
   answered: 1,
 });
@@ -43,11 +43,11 @@ class MemorySocket implements Socket {
   close(code: number): void {
     this.code = code;
   }
-  tell(frame: object): void {
+  sendFrame(frame: object): void {
     const data =
       this.format === 'json'
         ? Buffer.from(JSON.stringify(frame))
-        : delimited(frames.encode(frames.fromJson(frame)));
+        : addLengthPrefix(frames.encode(frames.fromJson(frame)));
     this.events.message(data, this.format === 'json');
   }
 }
@@ -58,21 +58,21 @@ function turn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-async function connect(person: Person, format: Format = 'json'): Promise<MemorySocket> {
+async function connect(user: TestUser, format: Format = 'json'): Promise<MemorySocket> {
   const socket = new MemorySocket(format);
   socket.events = running.gateway.accept(socket, undefined);
-  socket.tell({ id: 1, hello: { token: person.token } });
+  socket.sendFrame({ id: 1, hello: { token: user.token } });
   await waitFor(() => socket.batches.length > 0);
   return socket;
 }
 
 /** Builds a call for a page of messages that exceeds the socket buffer limit in these tests. */
-async function history(person: Person): Promise<object> {
-  const writer = await connect(person);
+async function history(user: TestUser): Promise<object> {
+  const writer = await connect(user);
   const to = `direct:${running.identity.person('peer').userId}`;
-  for (let i = 0; i < 3; i++) writer.tell(sendTo(to, 'x'.repeat(8000), 5 + i));
+  for (let i = 0; i < 3; i++) writer.sendFrame(sendTo(to, 'x'.repeat(8000), 5 + i));
   await waitFor(() => writer.batches.join('').includes('"id":7,"commit"'));
-  writer.events.closed();
+  writer.events.onClose();
   return { call: { method: 'Messages.List', request: { conversationId: to } } };
 }
 
@@ -81,11 +81,11 @@ function sendTo(to: string, body: string, id = 5): object {
 }
 
 /** Returns whether the store pushes to this user. For other users, the store reports the message as queued. */
-async function isRouted(person: Person): Promise<boolean> {
+async function isRouted(user: TestUser): Promise<boolean> {
   const writer = await connect(running.identity.person('writer'));
-  writer.tell(sendTo(`direct:${person.userId}`, 'are you there?'));
+  writer.sendFrame(sendTo(`direct:${user.userId}`, 'are you there?'));
   await waitFor(() => writer.batches.join('').includes('"commit"'));
-  writer.events.closed();
+  writer.events.onClose();
   return !writer.batches.join('').includes('"queued":1');
 }
 
@@ -95,7 +95,7 @@ describe('gateway', () => {
   it('rejects an unreadable response and keeps the requesting connection open', async () => {
     running = runGateway();
     const ann = await connect(running.identity.person('ann'));
-    ann.tell(sendTo(`direct:${running.identity.person('bob').userId}`, 'hi'));
+    ann.sendFrame(sendTo(`direct:${running.identity.person('bob').userId}`, 'hi'));
     await waitFor(() => ann.batches.join('').includes('"id":5,"commit"'));
     const { stores } = running.gateway;
     const query = stores.query.bind(stores);
@@ -108,11 +108,11 @@ describe('gateway', () => {
             : outcome,
         );
       });
-    ann.tell({ id: 6, call: { method: 'Sync.ListConversations', request: {} } });
+    ann.sendFrame({ id: 6, call: { method: 'Sync.ListConversations', request: {} } });
     await waitFor(() => ann.batches.join('').includes('"id":6'));
     assert.match(ann.batches.join(''), /"id":6,"error":\{[^}]*"reason":"INVARIANT"/);
     stores.query = query;
-    ann.tell({ id: 7, call: { method: 'Sync.ListConversations', request: {} } });
+    ann.sendFrame({ id: 7, call: { method: 'Sync.ListConversations', request: {} } });
     await waitFor(() => ann.batches.join('').includes('"id":7,"result"'));
     assert.equal(ann.code, 0);
   });
@@ -125,7 +125,8 @@ describe('gateway', () => {
       people.map((person, i) => connect(person, i % 2 === 0 ? 'json' : 'proto')),
     );
     const before = sockets.map((socket) => socket.batches.length);
-    for (let i = 0; i < 5; i++) sockets[0]?.tell(sendTo(encodeId('cnv', group), `m${i}`, 5 + i));
+    for (let i = 0; i < 5; i++)
+      sockets[0]?.sendFrame(sendTo(encodeId('cnv', group), `m${i}`, 5 + i));
     await waitFor(() => sockets.every((socket, i) => socket.batches.length > (before[i] ?? 0)));
     await turn();
     const last = sockets.map((socket) => socket.batches.at(-1));
@@ -146,7 +147,7 @@ describe('gateway', () => {
     );
     const socket = new MemorySocket('json');
     socket.events = running.gateway.accept(socket, undefined);
-    socket.tell({ id: 1, hello: { token: ann.token, resume: { syncToken } } });
+    socket.sendFrame({ id: 1, hello: { token: ann.token, resume: { syncToken } } });
     await waitFor(() => String(socket.batches.at(-1)).includes('caughtUp'));
     const pages = socket.batches.filter((batch) => batch.includes('"conversations"'));
     assert.deepEqual(
@@ -165,13 +166,13 @@ describe('gateway', () => {
     const socket = new MemorySocket('json');
     socket.isStalled = true;
     socket.events = running.gateway.accept(socket, undefined);
-    socket.tell({ id: 1, hello: { token: ann.token, resume } });
+    socket.sendFrame({ id: 1, hello: { token: ann.token, resume } });
     let rounds = 0;
     for (; rounds < 50 && !String(socket.batches.at(-1)).includes('caughtUp'); rounds++) {
       for (let turns = 0; turns < 20; turns++) await turn();
       assert.equal(socket.code, 0, 'closed with 4002, the client would begin anew for ever');
       socket.bufferedBytes = 0;
-      socket.events.drained();
+      socket.events.onDrain();
     }
     assert.ok(rounds > 3 && rounds < 50, String(rounds));
     const outcomes: unknown[] = [];
@@ -187,14 +188,14 @@ describe('gateway', () => {
     const stalled = new MemorySocket('json');
     stalled.isStalled = true;
     stalled.events = running.gateway.accept(stalled, undefined);
-    stalled.tell({
+    stalled.sendFrame({
       id: 1,
-      hello: { token: running.identity.deviceOf(ann.user).token, resume },
+      hello: { token: running.identity.addDevice(ann.user).token, resume },
     });
     for (let turns = 0; turns < 40; turns++) await turn();
     assert.equal(running.gateway.runner.runningCount, 0, 'the routine takes a place from others');
     assert.equal(running.gateway.connectionCount, 2);
-    stalled.events.closed();
+    stalled.events.onClose();
     const [outcome] = outcomes;
     assert.ok(outcome instanceof ParleyError, 'it reads on for nobody');
     assert.deepEqual([outcome.reason, runner.runningCount], ['CANCELED', 0]);
@@ -203,14 +204,14 @@ describe('gateway', () => {
   it('adds a route on a user’s first connection and removes it after the last (R056)', async () => {
     running = runGateway();
     const ann = running.identity.person('ann');
-    const other = running.identity.deviceOf(ann.user);
+    const other = running.identity.addDevice(ann.user);
     const [a, b] = [await connect(ann), await connect(other)];
     assert.ok(await isRouted(ann));
-    a.events.closed();
+    a.events.onClose();
     await turn();
     await turn();
     assert.ok(await isRouted(ann));
-    b.events.closed();
+    b.events.onClose();
     assert.ok(!(await isRouted(ann)));
     assert.equal(running.gateway.connectionCount, 0);
   });
@@ -228,9 +229,9 @@ describe('gateway', () => {
   it('disconnects a slow reader at 4 MiB without blocking other clients (case 30)', async () => {
     running = runGateway();
     const people = ['ann', 'bob', 'cid'].map((name) => running.identity.person(name)) as [
-      Person,
-      Person,
-      Person,
+      TestUser,
+      TestUser,
+      TestUser,
     ];
     const group = await running.broker.addGroup(people.map(({ user }) => user));
     const [a, slow, c] = (await Promise.all(people.map((person) => connect(person)))) as [
@@ -241,18 +242,18 @@ describe('gateway', () => {
     slow.isStalled = true;
     const text = 'x'.repeat(7500);
     for (let i = 0; i < 200; i++) {
-      a.tell(sendTo(encodeId('cnv', group), text, 10 + i));
+      a.sendFrame(sendTo(encodeId('cnv', group), text, 10 + i));
       await turn();
     }
     await waitFor(() => c.batches.join('').split('"sequence":').length > 200);
     assert.ok(slow.bufferedBytes < 1024 * 1024 + 200_000, String(slow.bufferedBytes));
     slow.bufferedBytes = 0;
-    slow.events.drained();
+    slow.events.onDrain();
     await turn();
     await turn();
     assert.match(String(slow.batches.at(-1)), /"gap":\{"scope":"conversation"/);
     slow.bufferedBytes = 5 * 1024 * 1024;
-    slow.events.drained();
+    slow.events.onDrain();
     assert.equal(slow.code, 4002);
   });
 
@@ -261,8 +262,8 @@ describe('gateway', () => {
     const ann = running.identity.person('ann');
     const phone = await connect(ann);
     const others = [
-      await connect(running.identity.deviceOf(ann.user)),
-      await connect(running.identity.deviceOf(ann.user)),
+      await connect(running.identity.addDevice(ann.user)),
+      await connect(running.identity.addDevice(ann.user)),
     ];
     const bob = await connect(running.identity.person('bob'));
     phone.bufferedBytes = 5 * 1024 * 1024;
@@ -270,7 +271,7 @@ describe('gateway', () => {
     const spans = Array.from({ length: 100 }, (_, i) => ({ type: 'bold', offset: i, length: 1 }));
     const body = { message: { text: { body: 'x'.repeat(8000), entities: spans } } };
     for (let i = 0; i < 30; i++)
-      bob.tell({
+      bob.sendFrame({
         id: 5 + i,
         send: { to: `direct:${ann.userId}`, clientMessageId: randomUUID(), body },
       });
@@ -292,11 +293,11 @@ describe('gateway', () => {
     gateway.runner.run = () => {
       throw new TypeError('a fault');
     };
-    ann.tell({ id: 7, call: { method: 'Sync.ListConversations', request: {} } });
+    ann.sendFrame({ id: 7, call: { method: 'Sync.ListConversations', request: {} } });
     gateway.runner.run = run;
     assert.equal(ann.code, 4000);
     assert.equal(gateway.connectionCount, 1);
-    bob.tell({ id: 9, ping: {} });
+    bob.sendFrame({ id: 9, ping: {} });
     await waitFor(() => String(bob.batches.at(-1)).includes('pong'));
   });
 
@@ -304,12 +305,13 @@ describe('gateway', () => {
     running = runGateway({ requestRate: 10 });
     const socket = await connect(running.identity.person('ann'));
     const request = { username: 'ann', password: 'a guess at it' };
-    for (let id = 10; id < 22; id++) socket.tell({ id, call: { method: 'Auth.LogIn', request } });
+    for (let id = 10; id < 22; id++)
+      socket.sendFrame({ id, call: { method: 'Auth.LogIn', request } });
     await waitFor(() => socket.batches.join('').includes('"id":21'));
     const told = socket.batches.join('');
     assert.equal(told.split('RATE_LIMITED').length - 1, 2);
     assert.match(told, /"retryAfterMs":[1-9]/);
-    socket.tell({ id: 30, call: { method: 'Sync.ListConversations', request: {} } });
+    socket.sendFrame({ id: 30, call: { method: 'Sync.ListConversations', request: {} } });
     await waitFor(() => socket.batches.join('').includes('"id":30,"result"'));
   });
 
@@ -346,16 +348,16 @@ describe('gateway', () => {
     const list = await history(ann);
     // Each device queues as many pages as it is allowed to. The total exceeds the per-user limit on in-flight calls.
     for (let device = 0; device < 5; device++) {
-      const stalled = await connect(running.identity.deviceOf(ann.user));
+      const stalled = await connect(running.identity.addDevice(ann.user));
       stalled.isStalled = true;
-      for (let id = 10; id < 40; id++) stalled.tell({ id, ...list });
+      for (let id = 10; id < 40; id++) stalled.sendFrame({ id, ...list });
     }
     await waitFor(() => running.gateway.runner.runningCount === 0);
-    const other = await connect(running.identity.deviceOf(ann.user));
+    const other = await connect(running.identity.addDevice(ann.user));
     const told = other.batches.length;
-    for (let id = 10; id < 50; id++) other.tell({ id, ...list });
+    for (let id = 10; id < 50; id++) other.sendFrame({ id, ...list });
     await waitFor(() => running.gateway.runner.runningCount === 0);
-    other.events.drained();
+    other.events.onDrain();
     await waitFor(() => other.batches.slice(told).join('').includes('"id":49,"result"'));
   });
 
@@ -374,24 +376,24 @@ describe('gateway', () => {
       begun.push(routine);
       run(routine, done, context);
     };
-    const [slow, stalled] = [await connect(ann), await connect(identity.deviceOf(ann.user))];
+    const [slow, stalled] = [await connect(ann), await connect(identity.addDevice(ann.user))];
     for (const socket of [slow, stalled]) {
       socket.isStalled = true;
-      for (let id = 10; id < 40; id++) socket.tell({ id, ...list });
+      for (let id = 10; id < 40; id++) socket.sendFrame({ id, ...list });
     }
     await waitFor(() => begun.length > 16 && gateway.runner.runningCount === 0);
     // The gateway reports its delay on each tick of the timer wheel.
     let turns = 0;
-    gateway.quality.delayed = () => void turns++;
+    gateway.quality.recordLoopDelay = () => void turns++;
     const passing = async (ms: number): Promise<void> => {
       monotonicMs += ms;
       turns = 0;
       await waitFor(() => turns >= 2);
-      stalled.tell({ ping: {} });
+      stalled.sendFrame({ ping: {} });
     };
     await passing(29_000);
     slow.bufferedBytes = soft / 2;
-    slow.events.drained();
+    slow.events.onDrain();
     await passing(100);
     assert.equal(stalled.code, 0);
     const begunBefore = begun.length;
@@ -401,7 +403,7 @@ describe('gateway', () => {
     assert.equal(begun.length, begunBefore, 'pages are read for nobody');
     slow.isStalled = false;
     slow.bufferedBytes = 0;
-    slow.events.drained();
+    slow.events.onDrain();
     await waitFor(() => slow.batches.join('').includes('"id":39,"result"'));
   });
 
@@ -435,7 +437,7 @@ describe('gateway', () => {
     ];
     const originals = valid.map((frame) => ({
       json: Buffer.from(JSON.stringify(frame)),
-      proto: delimited(
+      proto: addLengthPrefix(
         frames.encode(
           frames.fromJson({
             ...frame,
@@ -447,7 +449,7 @@ describe('gateway', () => {
     for (let i = 0, sockets: MemorySocket[] = []; i < 100_000; i++) {
       const format: Format = random(2) === 0 ? 'json' : 'proto';
       if (i % 2500 === 0) {
-        for (const socket of sockets) socket.events.closed();
+        for (const socket of sockets) socket.events.onClose();
         sockets = await Promise.all(
           people.map((person, p) => connect(person, p % 2 === 0 ? 'json' : 'proto')),
         );
@@ -465,13 +467,13 @@ describe('gateway', () => {
         socket.format === 'json',
       );
       if (i % 500 === 0) await turn();
-      if (i % 2500 === 2499) for (const one of sockets) one.events.closed();
+      if (i % 2500 === 2499) for (const one of sockets) one.events.onClose();
     }
     await turn();
     await waitFor(() => running.gateway.runner.runningCount === 0);
     assert.equal(running.gateway.connectionCount, 0);
     const calm = await connect(running.identity.person('calm'));
-    calm.tell({ id: 9, ping: {} });
+    calm.sendFrame({ id: 9, ping: {} });
     await waitFor(() => String(calm.batches.at(-1)).includes('pong'));
     const valueOf = (wanted: string): number | undefined =>
       running.gateway.metrics().find(({ name }) => name === wanted)?.value;

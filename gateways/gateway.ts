@@ -12,40 +12,40 @@ import { ParleyError, toParleyError, type Reason } from '../core/errors.ts';
 import { newRawId, parseId } from '../core/ids.ts';
 import type { Link } from '../core/link.ts';
 import { counter, gauge, type Logger, type Metered, type MetricSample } from '../core/observe.ts';
-import { payloadHash } from '../core/payload-hash.ts';
+import { hashPayload } from '../core/payload-hash.ts';
 import { Arrivals } from './arrivals.ts';
 import { Connection, type ConnectionHost } from './connection.ts';
 import { FanOut } from './fan-out.ts';
 import { Feed } from './feed.ts';
-import { newConnectionId, type GatewayPlace } from './gateway-place.ts';
+import { createConnectionId, type GatewayLocation } from './gateway-place.ts';
 import { KnownUsers } from './known-users.ts';
 import { LastSeen } from './last-seen.ts';
-import { spreadMoves } from './leaving.ts';
+import { staggerReconnects } from './leaving.ts';
 import type { Origins } from './origins.ts';
 import type {
   IdentityPort,
   MediaPort,
-  MessageJudge,
-  PeopleNews,
+  MessageModerator,
+  UserEvents,
   SearchPort,
   SharedCounts,
   SharedPresence,
   TokenVerifier,
 } from './ports.ts';
 import { RateLimits } from './rate-limits.ts';
-import { contentBytes, readRequest } from './request-codecs.ts';
-import { Pace, type Loop } from './pace.ts';
-import { Quality } from './quality/quality.ts';
+import { encodeContent, readRequest } from './request-codecs.ts';
+import { LoopThrottle, type EventLoop } from './pace.ts';
+import { QualityMetrics } from './quality/quality.ts';
 import { RoutineRunner } from './routine-runner.ts';
 import { Presence } from './presence/presence.ts';
-import { ShownPeople } from './presence/shown-people.ts';
+import { PresenceFilter } from './presence/shown-people.ts';
 import { ReadsPrivacy } from './reads-privacy.ts';
 import { Routes } from './routes.ts';
 import type { Caller } from './api/caller.ts';
 import { isGuest } from './api/guests.ts';
 import type { ConnectionLimits } from './api/limits.ts';
 import { ClientProtocol } from './protocol/client-protocol.ts';
-import type { Surroundings } from './api/contract.ts';
+import type { GatewayContext } from './api/contract.ts';
 import { Stores } from './stores.ts';
 import {
   type Handshake,
@@ -54,7 +54,7 @@ import {
   type SocketAcceptor,
 } from './websocket/socket.ts';
 import { Batch, SUBPROTOCOLS, type Format } from './wire.ts';
-import { Wheel } from './wheel.ts';
+import { TimingWheel } from './wheel.ts';
 
 interface GatewayOptions {
   /** One function per store that creates a Link to it. If it throws, it is retried later. */
@@ -67,7 +67,7 @@ interface GatewayOptions {
   /** Absent if there is no message search index. */
   readonly search?: SearchPort | undefined;
   /** Absent if messages are not checked before they are sent. */
-  readonly judge?: MessageJudge | undefined;
+  readonly judge?: MessageModerator | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -81,13 +81,13 @@ interface GatewayOptions {
   readonly features: readonly string[];
   readonly origins: Origins;
   /** The location encoded in this gateway's connection IDs. Absent if there is no other gateway. */
-  readonly place?: GatewayPlace;
+  readonly place?: GatewayLocation;
   /** If absent, user and address limits are enforced by this node alone. */
   readonly counts?: SharedCounts | undefined;
   /** If absent, presence is not shared with any other program. */
   readonly sharedPresence?: SharedPresence | undefined;
   /** If absent, event loop iterations are not paced. */
-  readonly loop?: Loop;
+  readonly loop?: EventLoop;
 }
 
 interface LiveConnection {
@@ -100,27 +100,27 @@ interface LiveConnection {
 }
 
 const VERIFICATIONS_MAX = 10_000;
-const ALONE: GatewayPlace = { node: 0, gateway: 0 };
+const ALONE: GatewayLocation = { node: 0, gateway: 0 };
 
 export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
-  readonly surroundings: Surroundings;
+  readonly surroundings: GatewayContext;
   readonly media: MediaPort | undefined;
   readonly stores: Stores;
   readonly runner: RoutineRunner;
   readonly users: KnownUsers;
   readonly readsPrivacy: ReadsPrivacy;
   readonly presence: Presence;
-  readonly shownPeople: ShownPeople;
+  readonly shownPeople: PresenceFilter;
   readonly seen: LastSeen;
   readonly rates: RateLimits;
-  readonly quality: Quality;
+  readonly quality: QualityMetrics;
   readonly #options: GatewayOptions;
   readonly #routes = new Routes();
   readonly #feed: Feed;
   readonly #connections = new Set<Connection>();
   readonly #fanOut: FanOut;
   readonly #arrivals: Arrivals;
-  readonly #wheel: Wheel<Connection>;
+  readonly #wheel: TimingWheel<Connection>;
   #dirty: Connection[] = [];
   #roots: Partial<Record<Format, Batch>> = {};
   #isFlushArmed = false;
@@ -129,17 +129,17 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   #verifying = 0;
   #isDraining = false;
   readonly #closes = new Map<string, number>();
-  readonly #pace: Pace | undefined;
+  readonly #throttle: LoopThrottle | undefined;
 
   constructor(options: GatewayOptions) {
     this.#options = options;
     this.media = options.media;
-    this.#pace = options.loop && new Pace(options.clock, options.loop);
+    this.#throttle = options.loop && new LoopThrottle(options.clock, options.loop);
     this.rates = new RateLimits(options.limits, options.clock, options.counts);
-    this.quality = new Quality(options.clock);
+    this.quality = new QualityMetrics(options.clock);
     this.#feed = new Feed(options.shardCount);
     this.#advancedMs = options.clock.monotonicMs();
-    this.#wheel = new Wheel(this.#advancedMs);
+    this.#wheel = new TimingWheel(this.#advancedMs);
     this.users = new KnownUsers(options.identity, options.timers);
     this.seen = new LastSeen(options);
     this.#fanOut = new FanOut({
@@ -150,12 +150,12 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       nowMs: () => this.nowMs(),
       resync: (shard) => {
         this.#resync();
-        this.#arrivals.resynced(shard, this.#connections);
+        this.#arrivals.onResync(shard, this.#connections);
       },
-      arrived: (device, arrival) => {
-        const connection = this.#routes.connectionOfDevice(device);
+      onArrival: (device, arrival) => {
+        const connection = this.#routes.getByDevice(device);
         if (connection !== undefined && this.#arrivals.isOlder(connection, arrival))
-          replace(connection);
+          closeReplaced(connection);
       },
       revoke: (user, session) => this.revoke(user, session),
     });
@@ -167,9 +167,9 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       clock: options.clock,
       timers: options.timers,
       log: options.log,
-      pushed: (kind, at, slab) => this.#fanOut.record(kind, at, slab),
-      slabDone: () => this.#armFlush(),
-      connected: (store) => this.#connected(store),
+      onPush: (kind, at, slab) => this.#fanOut.handleRecord(kind, at, slab),
+      onSlabDone: () => this.#armFlush(),
+      onConnected: (store) => this.#onStoreConnected(store),
     });
     this.#arrivals = new Arrivals({ ...options, stores: this.stores, nowMs: () => this.nowMs() });
     this.readsPrivacy = new ReadsPrivacy(options);
@@ -177,7 +177,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     const server = `${node}.${gateway}`;
     const isOn = options.features.includes('presence');
     this.presence = new Presence({ ...options, stores: this.stores, server, isOn });
-    this.shownPeople = new ShownPeople({ ...options, presence: this.presence });
+    this.shownPeople = new PresenceFilter({ ...options, presence: this.presence });
     this.runner = new RoutineRunner({
       ...options,
       stores: this.stores,
@@ -187,14 +187,14 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       shownPeople: this.shownPeople,
       rates: this.rates,
     });
-    this.surroundings = this.#surroundings();
+    this.surroundings = this.#createContext();
   }
 
   start(): void {
     this.stores.start();
     this.presence.start();
     this.#advancedMs = this.nowMs();
-    this.#wheelTimer ??= this.#options.timers.every(Wheel.periodMs, () => this.#advance());
+    this.#wheelTimer ??= this.#options.timers.every(TimingWheel.periodMs, () => this.#advance());
   }
 
   /**
@@ -204,7 +204,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   drain(withinMs: number = Infinity): number {
     this.#isDraining = true;
     const nowMs = this.nowMs();
-    return spreadMoves([...this.#connections], withinMs, (connection, afterMs) => {
+    return staggerReconnects([...this.#connections], withinMs, (connection, afterMs) => {
       connection.protocol.drain(afterMs, nowMs);
       connection.perform();
     });
@@ -213,7 +213,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   /** Accepts connections again. Connections that were already asked to move still do so. */
   undrain(): void {
     this.#isDraining = false;
-    for (const connection of this.#connections) connection.protocol.undrain();
+    for (const connection of this.#connections) connection.protocol.cancelDrain();
   }
 
   /** Closes the remaining connections. Idempotent. */
@@ -227,17 +227,17 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     this.#wheelTimer = undefined;
     this.presence.stop();
     this.stores.stop();
-    await this.seen.settled();
+    await this.seen.flush();
   }
 
   /**
    * Returns the given users' devices that are connected to this gateway, with the time since each device last sent data
    * and since it was last used.
    */
-  liveDevices(users: readonly Uint8Array[]): readonly LiveConnection[] {
+  getLiveDevices(users: readonly Uint8Array[]): readonly LiveConnection[] {
     const nowMs = this.nowMs();
     return users.flatMap((user) =>
-      this.#routes.connectionsOfUser(user).flatMap(({ protocol, heardMs, usedMs }) => {
+      this.#routes.getByUser(user).flatMap(({ protocol, heardMs, usedMs }) => {
         const { device } = protocol.caller ?? {};
         if (device === undefined) return [];
         return [{ user, device, heardMs: nowMs - heardMs, usedMs: nowMs - usedMs }];
@@ -265,7 +265,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   /** Closes the connections of a session that was signed out or ended for another reason. */
   revoke(user: Uint8Array, session: Uint8Array, reason: Reason = 'SESSION_REVOKED'): void {
     const key = hex(session);
-    for (const connection of this.#routes.connectionsOfUser(user)) {
+    for (const connection of this.#routes.getByUser(user)) {
       const { caller } = connection.protocol;
       if (caller === undefined || hex(caller.session) !== key) continue;
       connection.protocol.close(reason);
@@ -274,24 +274,24 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   }
 
   /** Handles contact and profile changes made on any node. */
-  learn({ contacts, profiles }: PeopleNews): void {
+  applyUserChanges({ contacts, profiles }: UserEvents): void {
     for (const { ownerId, ...contact } of contacts) {
       const owner = parseId('usr', ownerId, 'ownerId');
-      for (const connection of this.#routes.connectionsOfUser(owner)) {
+      for (const connection of this.#routes.getByUser(owner)) {
         // A connection that is still starting reads all contacts anyway.
         if (connection.protocol.isLive)
           connection.protocol.push({ contacts: { items: [contact] } });
         connection.perform();
       }
-      this.shownPeople.changed(owner, parseId('usr', contact.userId, 'userId'));
+      this.shownPeople.onContactChange(owner, parseId('usr', contact.userId, 'userId'));
     }
     for (const { userId, updateTimeMs } of profiles)
-      this.presence.renamed(parseId('usr', userId, 'userId'), updateTimeMs);
+      this.presence.onProfileChange(parseId('usr', userId, 'userId'), updateTimeMs);
   }
 
   // ---- sockets (SocketAcceptor)
 
-  judge(handshake: Handshake): HandshakeVerdict {
+  checkHandshake(handshake: Handshake): HandshakeVerdict {
     const [first] = handshake.protocols;
     const protocol = handshake.protocols.find((name) => Object.hasOwn(SUBPROTOCOLS, name));
     const format = SUBPROTOCOLS[protocol ?? ''] ?? 'json';
@@ -299,8 +299,8 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     // an error.
     const isUnknown = protocol === undefined && first !== undefined;
     const { origins } = this.#options;
-    const isForeign = !origins.mayConnect(handshake.origin, handshake.host);
-    if (isForeign) origins.denied({ ...handshake, fetchSite: '' });
+    const isForeign = !origins.canConnect(handshake.origin, handshake.host);
+    if (isForeign) origins.createDeniedError({ ...handshake, fetchSite: '' });
     return {
       format,
       protocol: protocol ?? first ?? '',
@@ -308,19 +308,19 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     };
   }
 
-  accept(socket: Socket, refusal: Reason | undefined): Connection {
+  accept(socket: Socket, rejection: Reason | undefined): Connection {
     const nowMs = this.nowMs();
     const { clock, random, place = ALONE } = this.#options;
     const protocol = new ClientProtocol({
       surroundings: this.surroundings,
-      connectionId: newConnectionId(clock.nowMs(), random, place),
+      connectionId: createConnectionId(clock.nowMs(), random, place),
       nowMs,
     });
     const connection = new Connection(protocol, socket, this);
     const isFull = this.#connections.size >= this.#options.limits.connectionsMax;
     this.#connections.add(connection);
     const reason =
-      refusal ?? (this.#isDraining ? 'DRAINING' : isFull ? 'TOO_MANY_CONNECTIONS' : undefined);
+      rejection ?? (this.#isDraining ? 'DRAINING' : isFull ? 'TOO_MANY_CONNECTIONS' : undefined);
     if (reason !== undefined) protocol.close(reason);
     connection.perform();
     return connection;
@@ -332,29 +332,29 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     return this.#options.clock.monotonicMs();
   }
 
-  root(format: Format): Batch {
+  getRootBatch(format: Format): Batch {
     return (this.#roots[format] ??= Batch.root(format));
   }
 
-  heard(connection: Connection): void {
-    this.#pace?.heard(connection);
+  onActivity(connection: Connection): void {
+    this.#throttle?.recordSender(connection);
     this.#armFlush();
   }
 
-  dirty(connection: Connection): void {
+  markDirty(connection: Connection): void {
     this.#dirty.push(connection);
     this.#armFlush();
   }
 
-  wake(connection: Connection): void {
+  reschedule(connection: Connection): void {
     this.#wheel.schedule(connection, connection.wakeAtMs);
   }
 
-  failed(error: ParleyError): void {
+  onInternalError(error: ParleyError): void {
     this.#options.log.error('a request failed', { cause: String(error.cause) });
   }
 
-  gone(connection: Connection, reason: string): void {
+  onClosed(connection: Connection, reason: string): void {
     this.#connections.delete(connection);
     const why = reason === '' ? 'left' : reason;
     this.#closes.set(why, (this.#closes.get(why) ?? 0) + 1);
@@ -366,7 +366,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     this.shownPeople.watch(connection, caller.user, []);
     this.presence.left(caller.user, this.nowMs() - connection.heardMs, connection.isForGood);
     const handle = this.#routes.remove(caller, connection);
-    if (handle > 0) this.stores.unroutes([handle]);
+    if (handle > 0) this.stores.removeRoutes([handle]);
   }
 
   verify(token: string, address: string, done: (outcome: Caller | ParleyError) => void): void {
@@ -388,13 +388,13 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   admit(connection: Connection, caller: Caller): void {
     const { route, isNew, replaced } = this.#routes.add(caller, connection);
     if (!isGuest(caller)) this.users.add(caller.user);
-    this.seen.saw(caller);
-    this.presence.arrived(caller.user);
-    if (isNew) this.stores.routes([route]);
-    if (replaced !== undefined) replace(replaced);
+    this.seen.touch(caller);
+    this.presence.onUserConnect(caller.user);
+    if (isNew) this.stores.addRoutes([route]);
+    if (replaced !== undefined) closeReplaced(replaced);
     connection.admittedMs = this.nowMs();
-    this.quality.joined(connection.admittedMs);
-    this.#arrivals.admitted(connection);
+    this.quality.recordConnect(connection.admittedMs);
+    this.#arrivals.onAdmitted(connection);
   }
 
   metrics(): readonly MetricSample[] {
@@ -415,7 +415,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     ];
   }
 
-  #surroundings(): Surroundings {
+  #createContext(): GatewayContext {
     const { clock, random, epoch, hashKey, limits } = this.#options;
     const { featureLevel, features, shardCount, judge } = this.#options;
     return {
@@ -427,13 +427,13 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       epoch: () => epoch,
       wallMs: () => clock.nowMs(),
       feedPositions: () => this.#feed.positions,
-      contentBytes: (content) => contentBytes(content),
-      payloadHash: (clientMessageId, body) => payloadHash(hashKey, clientMessageId, body),
+      encodeContent: (content) => encodeContent(content),
+      hashPayload: (clientMessageId, body) => hashPayload(hashKey, clientMessageId, body),
       newUuid: () => newRawId(clock.nowMs(), (count) => random.bytes(count)),
       readRequest: (method, request) => readRequest(method, request),
       takeRequest: (limit, userId) => this.rates[limit].take(userId, this.nowMs()),
       isLargeGroup: (conversation) => this.#feed.isLargeGroup(conversation),
-      statusChanged: (user) => this.presence.changed(user),
+      onStatusChange: (user) => this.presence.onStatusChange(user),
       lastSeenMs: (conversation) => this.#feed.lastSeenMs(conversation),
       quality: this.quality,
     };
@@ -441,9 +441,9 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
 
   // ---- the Link
 
-  #connected(store: number): void {
-    this.stores.allRoutes(store, this.#routes.all());
-    this.presence.connected(store);
+  #onStoreConnected(store: number): void {
+    this.stores.syncRoutes(store, this.#routes.all());
+    this.presence.onStoreConnect(store);
     // Sync tokens must not cover anything that the store sends before it has read the routes.
     this.#resync();
   }
@@ -466,29 +466,29 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
 
   #flush(): void {
     this.#isFlushArmed = false;
-    this.quality.turned();
+    this.quality.endLoopIteration();
     const dirty = this.#dirty;
     this.#dirty = [];
     this.#roots = {};
     for (const connection of dirty) connection.flush();
     this.stores.flush();
-    this.#pace?.turned();
+    this.#throttle?.endIteration();
   }
 
   #advance(): void {
     const nowMs = this.nowMs();
-    this.quality.delayed(nowMs - this.#advancedMs - Wheel.periodMs);
+    this.quality.recordLoopDelay(nowMs - this.#advancedMs - TimingWheel.periodMs);
     this.#advancedMs = nowMs;
     this.#wheel.advance(nowMs, (connection) => {
       connection.protocol.tick(nowMs);
       // A socket might never drain or close, so check its deadline here.
-      connection.drained();
+      connection.onDrain();
     });
   }
 }
 
 /** Closes a connection because its device has opened a newer one. */
-function replace(connection: Connection): void {
+function closeReplaced(connection: Connection): void {
   connection.protocol.close('REPLACED');
   connection.perform();
 }

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';
-import { receiptsFrame } from './receipt-frames.ts';
+import { toReceiptsFrame } from './receipt-frames.ts';
 import { encodeId, newRawId } from '../core/ids.ts';
-import { RECORD, SlabWriter, eachRecord, heldPayloadAt } from '../core/record.ts';
-import { codecOf } from '../proto/codec.ts';
+import { RECORD, SlabWriter, forEachRecord, holdPayload } from '../core/record.ts';
+import { getCodec } from '../proto/codec.ts';
 import { ServerFrameSchema } from '../proto/gen/parley/client/v1/session_pb.ts';
 import { ContentSchema } from '../proto/gen/parley/v1/content_pb.ts';
 import * as hot from './hot-frames.ts';
-import { delimited } from './wire.ts';
+import { addLengthPrefix } from './wire.ts';
 
-const frames = codecOf(ServerFrameSchema);
-const contents = codecOf(ContentSchema);
+const frames = getCodec(ServerFrameSchema);
+const contents = getCodec(ContentSchema);
 
 const TEXTS = [
   'hi',
@@ -25,7 +25,7 @@ const TEXTS = [
 function keptAnswer(response: Uint8Array): Uint8Array {
   let answer: Uint8Array | undefined;
   const writer = new SlabWriter(
-    (slab) => eachRecord(slab, (at) => (answer = heldPayloadAt(slab, at))),
+    (slab) => forEachRecord(slab, (at) => (answer = holdPayload(slab, at))),
     () => undefined,
   );
   if (response.length < 1000) writer.write({ kind: RECORD.result }, new Uint8Array(13).fill(9));
@@ -43,7 +43,7 @@ describe('hot frames', () => {
         Buffer.from(bytes),
         Buffer.from(contents.encode({ message: { text: { body } } })),
       );
-      assert.equal(hot.textOfContent(bytes), body);
+      assert.equal(hot.decodeTextContent(bytes), body);
     }
   });
   it('fall back to the codec for malformed bytes or content with more than text', () => {
@@ -54,10 +54,10 @@ describe('hot frames', () => {
       { reaction: { target: { sequence: 1 }, emoji: 'x' } },
     ];
     for (const content of more)
-      assert.equal(hot.textOfContent(contents.encode(content)), undefined);
-    assert.equal(hot.textOfContent(Buffer.from([0x0a, 3, 0x0a, 1, 0xff])), undefined);
-    assert.equal(hot.textOfContent(Buffer.from([0x0a, 5, 0x0a, 3, 0x0a, 1, 0xff])), undefined);
-    assert.equal(hot.textOfContent(new Uint8Array(0)), undefined);
+      assert.equal(hot.decodeTextContent(contents.encode(content)), undefined);
+    assert.equal(hot.decodeTextContent(Buffer.from([0x0a, 3, 0x0a, 1, 0xff])), undefined);
+    assert.equal(hot.decodeTextContent(Buffer.from([0x0a, 5, 0x0a, 3, 0x0a, 1, 0xff])), undefined);
+    assert.equal(hot.decodeTextContent(new Uint8Array(0)), undefined);
   });
   it('match the codec’s bytes and JSON for rows, with and without bodies and numbers', () => {
     const conversationId = encodeId('cnv', newRawId(1));
@@ -81,10 +81,10 @@ describe('hot frames', () => {
             },
           };
           const parts = { conversationId, epoch: 1_700_000_000, head: sequence, ...row };
-          assert.deepEqual(hot.rowFrameProto(parts), delimited(frames.encode(frame)));
+          assert.deepEqual(hot.encodeRowProto(parts), addLengthPrefix(frames.encode(frame)));
           const json = isBare ? undefined : JSON.stringify({ message: { text: { body: text } } });
           assert.equal(
-            hot.rowFrameJson(parts, json).toString(),
+            hot.encodeRowJson(parts, json).toString(),
             JSON.stringify(frames.toJson(frame)),
           );
         }
@@ -105,20 +105,20 @@ describe('hot frames', () => {
           replayed,
         };
         assert.deepEqual(
-          hot.commitFrameProto({ id, ...commit }),
-          delimited(frames.encode({ id, commit })),
+          hot.encodeCommitProto({ id, ...commit }),
+          addLengthPrefix(frames.encode({ id, commit })),
         );
         const json = JSON.stringify(frames.toJson({ id, commit }));
-        assert.equal(hot.commitFrameJson({ id, ...commit }).toString(), json);
+        assert.equal(hot.encodeCommitJson({ id, ...commit }).toString(), json);
       }
   });
   it('match the codec’s bytes for call replies', () => {
     for (const id of [0, 1, 300, 2 ** 31])
       for (const length of [0, 1, 127, 128, 70_000]) {
         const response = new Uint8Array(length).fill(7);
-        const theirs = delimited(frames.encode({ id, result: { response } }));
-        assert.deepEqual(hot.resultFrameProto(id, response), theirs);
-        const around = hot.resultFrameProto(id, keptAnswer(response));
+        const theirs = addLengthPrefix(frames.encode({ id, result: { response } }));
+        assert.deepEqual(hot.encodeResultProto(id, response), theirs);
+        const around = hot.encodeResultProto(id, keptAnswer(response));
         assert.deepEqual(around, theirs);
       }
   });
@@ -150,8 +150,8 @@ describe('hot frames', () => {
     } as const;
     for (const receipts of [peer, me, nothing])
       assert.deepEqual(
-        hot.receiptsFrameProto(conversationId, receipts),
-        delimited(frames.encode(receiptsFrame(conversationId, receipts))),
+        hot.encodeReceiptsProto(conversationId, receipts),
+        addLengthPrefix(frames.encode(toReceiptsFrame(conversationId, receipts))),
       );
   });
 });

@@ -6,10 +6,10 @@
 import { isUtf8 } from 'node:buffer';
 import { encodeId } from '../core/ids.ts';
 import type { ReceiptsPayload } from '../core/link-payload.ts';
-import { widenedHold } from '../core/record.ts';
+import { widenHold } from '../core/record.ts';
 
 /** The fields of a row frame that both encodings need. */
-interface RowFrameParts {
+interface RowFrameFields {
   readonly conversationId: string;
   readonly epoch: number;
   readonly head: number;
@@ -24,7 +24,7 @@ interface RowFrameParts {
   readonly body: Uint8Array | undefined;
 }
 
-interface CommitParts {
+interface CommitFields {
   readonly id: number;
   readonly conversationId: string;
   readonly sequence: number;
@@ -55,7 +55,7 @@ export function encodeTextContent(text: string): Uint8Array {
 }
 
 /** Returns the text of a Content that contains only text, or undefined if it contains anything else. */
-export function textOfContent(body: Uint8Array): string | undefined {
+export function decodeTextContent(body: Uint8Array): string | undefined {
   const bytes = Buffer.from(body.buffer, body.byteOffset, body.length);
   let at = 0;
   for (let depth = 0; depth < 3; depth++) {
@@ -76,24 +76,26 @@ export function textOfContent(body: Uint8Array): string | undefined {
 }
 
 /** Encodes `{"rows":{"items":[…]}}` with one row. `bodyJson` is undefined if the row has no body. */
-export function rowFrameJson(parts: RowFrameParts, bodyJson: string | undefined): Buffer {
+export function encodeRowJson(parts: RowFrameFields, bodyJson: string | undefined): Buffer {
   const { conversationId, epoch, head, sequence, timeMs, clientSeq } = parts;
   const row =
-    number('sequence', sequence) +
-    number('timeMs', timeMs) +
-    plain('senderUserId', parts.senderUserId) +
-    plain('senderDeviceId', parts.senderDeviceId) +
-    plain('outboxId', parts.outboxId) +
-    number('clientSeq', clientSeq) +
-    plain('clientMessageId', parts.clientMessageId) +
+    numberField('sequence', sequence) +
+    numberField('timeMs', timeMs) +
+    stringField('senderUserId', parts.senderUserId) +
+    stringField('senderDeviceId', parts.senderDeviceId) +
+    stringField('outboxId', parts.outboxId) +
+    numberField('clientSeq', clientSeq) +
+    stringField('clientMessageId', parts.clientMessageId) +
     (bodyJson === undefined ? '' : `,"body":${bodyJson}`);
   const item =
-    plain('conversationId', conversationId) + number('epoch', epoch) + number('head', head);
+    stringField('conversationId', conversationId) +
+    numberField('epoch', epoch) +
+    numberField('head', head);
   return Buffer.from(`{"rows":{"items":[{${item.slice(1)},"rows":[{${row.slice(1)}}]}]}}`, 'utf8');
 }
 
 /** Encodes the same frame as a varint-delimited ServerFrame. */
-export function rowFrameProto(parts: RowFrameParts): Buffer {
+export function encodeRowProto(parts: RowFrameFields): Buffer {
   const { body } = parts;
   const row = SCRATCH;
   let rowLength = writeNumber(row, 0, 1, parts.sequence);
@@ -126,19 +128,19 @@ export function rowFrameProto(parts: RowFrameParts): Buffer {
   return out;
 }
 
-export function commitFrameJson(parts: CommitParts): Buffer {
+export function encodeCommitJson(parts: CommitFields): Buffer {
   const { id, conversationId, sequence, messageId, timeMs, queued, replayed } = parts;
   const commit =
-    plain('conversationId', conversationId) +
-    number('sequence', sequence) +
-    plain('messageId', messageId) +
-    number('timeMs', timeMs) +
-    number('queued', queued) +
+    stringField('conversationId', conversationId) +
+    numberField('sequence', sequence) +
+    stringField('messageId', messageId) +
+    numberField('timeMs', timeMs) +
+    numberField('queued', queued) +
     (replayed ? ',"replayed":true' : '');
   return Buffer.from(`{"id":${id},"commit":{${commit.slice(1)}}}`, 'latin1');
 }
 
-export function commitFrameProto(parts: CommitParts): Buffer {
+export function encodeCommitProto(parts: CommitFields): Buffer {
   const commit = SCRATCH;
   let length = writeAscii(commit, 0, 1, parts.conversationId);
   length = writeNumber(commit, length, 2, parts.sequence);
@@ -160,14 +162,14 @@ export function commitFrameProto(parts: CommitParts): Buffer {
  * Encodes the reply to a call. A response may be a whole page of history, so if there is free space before it in its
  * buffer, the frame is built in place without copying.
  */
-export function resultFrameProto(id: number, response: Uint8Array): Buffer {
+export function encodeResultProto(id: number, response: Uint8Array): Buffer {
   const { length } = response;
   // An empty response is omitted, like any default value.
   const inResult = length === 0 ? 0 : 1 + varintBytes(length) + length;
   const idLength = id === 0 ? 0 : 1 + varintBytes(id);
   const inFrame = idLength + 1 + varintBytes(inResult) + inResult;
   const size = varintBytes(inFrame) + inFrame;
-  const around = widenedHold(response, size - length);
+  const around = widenHold(response, size - length);
   const out = around ?? Buffer.allocUnsafe(size);
   let at = writeVarint(out, 0, inFrame);
   at = writeNumber(out, at, 1, id);
@@ -179,7 +181,7 @@ export function resultFrameProto(id: number, response: Uint8Array): Buffer {
 }
 
 /** Encodes a `receipts` frame with the peer's markers or the user's own. Group counts use the codec. */
-export function receiptsFrameProto(
+export function encodeReceiptsProto(
   conversationId: string,
   receipts: Exclude<ReceiptsPayload, { is: 'counts' }>,
 ): Buffer {
@@ -244,11 +246,11 @@ function writeAscii(bytes: Buffer, at: number, field: number, text: string): num
   return start + bytes.write(text, start, 'latin1');
 }
 
-function number(name: string, value: number): string {
+function numberField(name: string, value: number): string {
   return value === 0 ? '' : `,"${name}":${value}`;
 }
 
 /** IDs and UUIDs never need JSON escaping. */
-function plain(name: string, value: string): string {
+function stringField(name: string, value: string): string {
   return value === '' ? '' : `,"${name}":"${value}"`;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { jsonFault } from './json-fault.ts';
+import { describeJsonError } from './json-fault.ts';
 
 describe('locating JSON syntax errors', () => {
   it('reports the position of an extra comma', () => {
@@ -9,7 +9,7 @@ describe('locating JSON syntax errors', () => {
       ['{\n  "a": [1, 2,\r\n  ],\n  "b": 1\n}', 'line 2, column 13'],
       ['[1,2,]', 'line 1, column 5'],
     ] as const)
-      assert.equal(jsonFault(text), `${place}: trailing comma`);
+      assert.equal(describeJsonError(text), `${place}: trailing comma`);
   });
 
   it('reports the position of any other unexpected token', () => {
@@ -28,12 +28,12 @@ describe('locating JSON syntax errors', () => {
       ['{"a":tru}', 'line 1, column 6'],
       ['{}{}', 'line 1, column 3'],
     ] as const)
-      assert.equal(jsonFault(text), `${place}: unexpected token`, text);
+      assert.equal(describeJsonError(text), `${place}: unexpected token`, text);
   });
 
   it('reports an unexpected end for truncated text', () => {
     for (const text of ['', ' ', '{', '{"a":', '[1,', '{"a":1', '{"a":"b'])
-      assert.match(jsonFault(text), /: unexpected end of input$/, text);
+      assert.match(describeJsonError(text), /: unexpected end of input$/, text);
   });
 
   it('finds an error exactly where JSON.parse does', () => {
@@ -45,7 +45,7 @@ describe('locating JSON syntax errors', () => {
     };
     for (let i = 0; i < 20_000; i++) {
       const text = Array.from({ length: 1 + next(7) }, () => parts[next(parts.length)]).join('');
-      assert.equal(jsonFault(text) === '', isJson(text), text);
+      assert.equal(describeJsonError(text) === '', isJson(text), text);
     }
   });
 });

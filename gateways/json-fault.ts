@@ -9,12 +9,12 @@ const WORD = /[\w.+-]/;
 const VALUE = /^(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
 
 /** The expected next token: a value, a key, a value terminator or, after `[` and `{`, also the closing bracket. */
-type Wanted = 'value' | 'value or ]' | 'key' | 'key or }' | ':' | 'end';
+type ExpectedToken = 'value' | 'value or ]' | 'key' | 'key or }' | ':' | 'end';
 
 /** Returns a description such as `line 3, column 7: trailing comma`, or '' if the text is valid JSON. */
-export function jsonFault(text: string): string {
+export function describeJsonError(text: string): string {
   const open: string[] = [];
-  let wanted: Wanted = 'value';
+  let wanted: ExpectedToken = 'value';
   let commaAt = -1;
   for (let at = 0; at < text.length; ) {
     const char = text[at] ?? '';
@@ -23,23 +23,23 @@ export function jsonFault(text: string): string {
       continue;
     }
     const isAfterComma = commaAt >= 0;
-    const end = endOfToken(text, at);
-    const next: Wanted | undefined =
-      end < 0 ? undefined : nextWanted(wanted, text.slice(at, end), open);
+    const end = findTokenEnd(text, at);
+    const next: ExpectedToken | undefined =
+      end < 0 ? undefined : getNextExpected(wanted, text.slice(at, end), open);
     if (next === undefined) {
       if (isAfterComma && (char === ']' || char === '}'))
-        return placed(text, commaAt, 'trailing comma');
-      return placed(text, end < 0 ? -end - 1 : at);
+        return formatWithPosition(text, commaAt, 'trailing comma');
+      return formatWithPosition(text, end < 0 ? -end - 1 : at);
     }
     commaAt = char === ',' ? at : -1;
     wanted = next;
     at = end;
   }
-  return wanted === 'end' && open.length === 0 ? '' : placed(text, text.length);
+  return wanted === 'end' && open.length === 0 ? '' : formatWithPosition(text, text.length);
 }
 
 /** Returns the end offset of the token that starts at `at`. If the token is invalid, returns -1 minus the offset of the error. */
-function endOfToken(text: string, at: number): number {
+function findTokenEnd(text: string, at: number): number {
   let end = at + 1;
   if (text[at] !== '"') {
     if (WORD.test(text[at] ?? '')) while (WORD.test(text[end] ?? '')) end++;
@@ -56,14 +56,18 @@ function endOfToken(text: string, at: number): number {
 }
 
 /** Returns undefined if the token is not allowed here. */
-function nextWanted(wanted: Wanted, token: string, open: string[]): Wanted | undefined {
+function getNextExpected(
+  wanted: ExpectedToken,
+  token: string,
+  open: string[],
+): ExpectedToken | undefined {
   const inside = open.at(-1);
   if (wanted === ':') return token === ':' ? 'value' : undefined;
   if (wanted === 'end') {
     if (token === ',' && inside !== undefined) return inside === '[' ? 'value' : 'key';
-    return closes(token, inside) ? (open.pop(), 'end') : undefined;
+    return isClosingBracket(token, inside) ? (open.pop(), 'end') : undefined;
   }
-  if (wanted.endsWith(token) && closes(token, inside)) return (open.pop(), 'end');
+  if (wanted.endsWith(token) && isClosingBracket(token, inside)) return (open.pop(), 'end');
   if (wanted.startsWith('key')) return token.startsWith('"') ? ':' : undefined;
   if (token === '[' || token === '{') {
     open.push(token);
@@ -72,11 +76,11 @@ function nextWanted(wanted: Wanted, token: string, open: string[]): Wanted | und
   return token.startsWith('"') || VALUE.test(token) ? 'end' : undefined;
 }
 
-function closes(token: string, inside: string | undefined): boolean {
+function isClosingBracket(token: string, inside: string | undefined): boolean {
   return (token === ']' && inside === '[') || (token === '}' && inside === '{');
 }
 
-function placed(text: string, at: number, what?: string): string {
+function formatWithPosition(text: string, at: number, what?: string): string {
   const atPlace = at < text.length ? 'unexpected token' : 'unexpected end of input';
   const lines = text.slice(0, at).split(/\r\n?|\n/);
   return `line ${lines.length}, column ${(lines.at(-1)?.length ?? 0) + 1}: ${what ?? atPlace}`;

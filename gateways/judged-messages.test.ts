@@ -1,33 +1,33 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { afterEach, describe, it } from 'mocha';
-import type { ShownMessage, Verdict } from './api/routine.ts';
-import { runGatewayOf, type RunningGateway } from './testing/running-gateway.ts';
-import { TinyIdentity, type Person } from './testing/tiny-identity.ts';
-import { Calls } from './rest/calls.ts';
+import type { ModeratedMessage, Verdict } from './api/routine.ts';
+import { runGatewayNode, type RunningGateway } from './testing/running-gateway.ts';
+import { FakeIdentity, type TestUser } from './testing/tiny-identity.ts';
+import { JsonCalls } from './rest/calls.ts';
 
 describe('custom message rules', () => {
   let running: RunningGateway;
-  let shown: ShownMessage[];
-  let verdict: (message: ShownMessage) => Verdict;
+  let shown: ModeratedMessage[];
+  let verdict: (message: ModeratedMessage) => Verdict;
   afterEach(() => running.gateway.stop());
 
-  function open(): { ann: Person; bob: Person; bot: Person } {
+  function open(): { ann: TestUser; bob: TestUser; bot: TestUser } {
     shown = [];
-    const identity = new TinyIdentity();
+    const identity = new FakeIdentity();
     const judge = {
-      judgeMessage: async (message: ShownMessage): Promise<Verdict> => {
+      moderateMessage: async (message: ModeratedMessage): Promise<Verdict> => {
         shown.push(message);
         return verdict(message);
       },
     };
-    running = runGatewayOf(1, identity, { judge });
-    const person = (name: string): Person => identity.person(name);
+    running = runGatewayNode(1, identity, { judge });
+    const person = (name: string): TestUser => identity.person(name);
     return { ann: person('ann'), bob: person('bob'), bot: identity.bot('helper') };
   }
 
-  async function say(from: Person, to: Person, body: string): Promise<Record<string, unknown>> {
-    const calls = new Calls(running.gateway.runner, running.gateway.surroundings);
+  async function say(from: TestUser, to: TestUser, body: string): Promise<Record<string, unknown>> {
+    const calls = new JsonCalls(running.gateway.runner, running.gateway.surroundings);
     const fields = {
       to: `direct:${to.userId}`,
       clientMessageId: randomUUID(),
@@ -59,7 +59,7 @@ describe('custom message rules', () => {
     verdict = () => ({ is: 'allow' });
     const card = { url: 'https://a.example/', title: 'No text', description: 'but words' };
     const entities = [{ type: 'link', offset: 0, length: 4, url: 'https://b.example/' }];
-    const calls = new Calls(running.gateway.runner, running.gateway.surroundings);
+    const calls = new JsonCalls(running.gateway.runner, running.gateway.surroundings);
     for (const caller of [ann, { ...bot, scopes: ['hook', 'bot'] }]) {
       const message = { text: { body: 'here', entities }, fallback: 'old clients', card };
       const fields = { to: `direct:${bob.userId}`, body: { message } };

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
-import { HttpHouse, type Reply } from './testing/http-house.ts';
-import type { Person } from './testing/tiny-identity.ts';
+import { HttpFixture, type Reply } from './testing/http-house.ts';
+import type { TestUser } from './testing/tiny-identity.ts';
 
-const house = new HttpHouse();
-const claim = (who: Person, userIds: readonly string[]): Promise<Reply> =>
-  house.ask('POST /v1/keys:claim', { token: who.token, body: { userIds } });
+const fixture = new HttpFixture();
+const claim = (who: TestUser, userIds: readonly string[]): Promise<Reply> =>
+  fixture.request('POST /v1/keys:claim', { token: who.token, body: { userIds } });
 
 describe('encryption keys', () => {
-  afterEach(() => house.end());
+  afterEach(() => fixture.end());
 
   it('throttle only a caller who claims key packages for many users', async () => {
-    const people = await house.people(62);
-    const [ann, bob, ...others] = people as [Person, Person, ...Person[]];
+    const people = await fixture.createUsers(62);
+    const [ann, bob, ...others] = people as [TestUser, TestUser, ...TestUser[]];
     const ids = others.map(({ userId }) => userId);
     const wrong = await claim(ann, [...ids, 'usr_nobody']);
     assert.equal(wrong.json['reason'], 'BAD_ID');
@@ -26,8 +26,8 @@ describe('encryption keys', () => {
   });
 
   it('are not available to guests or write-only bots', async () => {
-    await house.people(0);
-    const { identity } = house.running;
+    await fixture.createUsers(0);
+    const { identity } = fixture.running;
     const calls = [
       'POST /v1/keys',
       'GET /v1/keys',
@@ -38,7 +38,7 @@ describe('encryption keys', () => {
     for (const who of [identity.guest('Gus', 'x'), identity.bot('helper', 'send')])
       for (const line of calls) {
         const body = line.startsWith('GET') ? {} : { body: {} };
-        const { json } = await house.ask(line, { token: who.token, ...body });
+        const { json } = await fixture.request(line, { token: who.token, ...body });
         assert.equal(json['reason'], 'SCOPE_REQUIRED', line);
       }
   });

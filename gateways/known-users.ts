@@ -8,25 +8,25 @@ import type { Timers } from '../core/clock.ts';
 import { ParleyError, toParleyError } from '../core/errors.ts';
 import type { IdentityPort } from './ports.ts';
 
-type Done = (outcome: readonly Uint8Array[] | ParleyError) => void;
+type LookupCallback = (outcome: readonly Uint8Array[] | ParleyError) => void;
 
-interface Question {
+interface Lookup {
   readonly users: readonly Uint8Array[];
-  readonly done: Done;
+  readonly done: LookupCallback;
 }
 
 const REMEMBERED_MAX = 200_000;
-const ASKED_MAX = 500;
+const BATCH_MAX = 500;
 const QUESTIONS_MAX = 10_000;
 
 export class KnownUsers {
-  readonly #identity: Pick<IdentityPort, 'unknownUsers'>;
+  readonly #identity: Pick<IdentityPort, 'findUnknownUsers'>;
   readonly #timers: Timers;
   readonly #known = new Set<string>();
-  #questions: Question[] = [];
-  #isAsking = false;
+  #pending: Lookup[] = [];
+  #inFlight = false;
 
-  constructor(identity: Pick<IdentityPort, 'unknownUsers'>, timers: Timers) {
+  constructor(identity: Pick<IdentityPort, 'findUnknownUsers'>, timers: Timers) {
     this.#identity = identity;
     this.#timers = timers;
   }
@@ -41,10 +41,10 @@ export class KnownUsers {
   }
 
   /** Calls back with the users that do not exist. Calls back synchronously if all of them are cached. */
-  unknown(users: readonly Uint8Array[], done: Done): void {
+  unknown(users: readonly Uint8Array[], done: LookupCallback): void {
     const open = users.filter((user) => !this.#known.has(hex(user)));
     if (open.length === 0) return done([]);
-    if (this.#questions.length >= QUESTIONS_MAX)
+    if (this.#pending.length >= QUESTIONS_MAX)
       return done(
         new ParleyError(
           'OVERLOADED',
@@ -53,52 +53,52 @@ export class KnownUsers {
           { retryAfterMs: 1000 },
         ),
       );
-    this.#questions.push({ users: open, done });
-    if (this.#isAsking) return;
-    this.#isAsking = true;
-    this.#timers.soon(() => this.#ask());
+    this.#pending.push({ users: open, done });
+    if (this.#inFlight) return;
+    this.#inFlight = true;
+    this.#timers.soon(() => this.#runBatch());
   }
 
   /** Runs one lookup at a time. Requests that arrive in the meantime are batched into the next lookup. */
-  #ask(): void {
-    const asked: Question[] = [];
+  #runBatch(): void {
+    const batch: Lookup[] = [];
     const users = new Map<string, Uint8Array>();
-    while (this.#questions.length > 0 && users.size < ASKED_MAX) {
-      const question = this.#questions.shift();
+    while (this.#pending.length > 0 && users.size < BATCH_MAX) {
+      const question = this.#pending.shift();
       if (question === undefined) break;
-      asked.push(question);
+      batch.push(question);
       for (const user of question.users) users.set(hex(user), user);
     }
     this.#lookUp([...users.values()]).then(
-      (unknown) => this.#answer(asked, [...users.values()], unknown),
+      (unknown) => this.#completeBatch(batch, [...users.values()], unknown),
       (error: unknown) => {
-        for (const { done } of asked) done(toParleyError(error));
-        this.#next();
+        for (const { done } of batch) done(toParleyError(error));
+        this.#scheduleNext();
       },
     );
   }
 
   async #lookUp(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
     const unknown: Uint8Array[] = [];
-    for (let at = 0; at < users.length; at += ASKED_MAX)
-      unknown.push(...(await this.#identity.unknownUsers(users.slice(at, at + ASKED_MAX))));
+    for (let at = 0; at < users.length; at += BATCH_MAX)
+      unknown.push(...(await this.#identity.findUnknownUsers(users.slice(at, at + BATCH_MAX))));
     return unknown;
   }
 
-  #answer(
-    asked: readonly Question[],
+  #completeBatch(
+    batch: readonly Lookup[],
     users: readonly Uint8Array[],
     unknown: readonly Uint8Array[],
   ): void {
     const missing = new Set(unknown.map(hex));
     for (const user of users) if (!missing.has(hex(user))) this.add(user);
-    for (const { users: wanted, done } of asked)
+    for (const { users: wanted, done } of batch)
       done(wanted.filter((user) => missing.has(hex(user))));
-    this.#next();
+    this.#scheduleNext();
   }
 
-  #next(): void {
-    if (this.#questions.length === 0) this.#isAsking = false;
-    else this.#timers.soon(() => this.#ask());
+  #scheduleNext(): void {
+    if (this.#pending.length === 0) this.#inFlight = false;
+    else this.#timers.soon(() => this.#runBatch());
   }
 }

@@ -4,11 +4,11 @@
  * disconnects. Updates that cannot be sent are dropped, and nothing waits for them.
  *
  * LIMIT: a process that is killed does not report that its connections ended. A process that shuts down cleanly reports
- * this in `settled`.
+ * this in `flush`.
  */
 import type { Clock, Timers } from '../core/clock.ts';
 import type { Logger } from '../core/observe.ts';
-import type { IdentityPort, Sighting } from './ports.ts';
+import type { IdentityPort, LastSeenUpdate } from './ports.ts';
 import type { Caller } from './api/caller.ts';
 
 export const SEEN_BATCH_MS = 1000;
@@ -26,39 +26,39 @@ interface LastSeenOptions {
 export class LastSeen {
   readonly #options: LastSeenOptions;
   /** Keyed by device. */
-  readonly #waiting = new Map<string, Sighting>();
-  readonly #toldMs = new Map<string, number>();
-  #isArmed = false;
+  readonly #pending = new Map<string, LastSeenUpdate>();
+  readonly #reportedMs = new Map<string, number>();
+  #isScheduled = false;
 
   constructor(options: LastSeenOptions) {
     this.#options = options;
   }
 
-  saw(caller: Caller): void {
-    const toldMs = this.#toldMs.get(caller.deviceId) ?? -Infinity;
-    if (this.#options.clock.monotonicMs() - toldMs >= SEEN_AGAIN_MS) this.#note(caller);
+  touch(caller: Caller): void {
+    const reportedMs = this.#reportedMs.get(caller.deviceId) ?? -Infinity;
+    if (this.#options.clock.monotonicMs() - reportedMs >= SEEN_AGAIN_MS) this.#enqueue(caller);
   }
 
   left(caller: Caller): void {
-    this.#note(caller);
+    this.#enqueue(caller);
   }
 
-  #note({ userId, deviceId }: Caller): void {
+  #enqueue({ userId, deviceId }: Caller): void {
     const { clock, timers } = this.#options;
-    if (this.#waiting.size >= WAITING_MAX && !this.#waiting.has(deviceId)) return;
-    this.#waiting.set(deviceId, { userId, deviceId, timeMs: clock.nowMs() });
-    if (this.#toldMs.size >= REMEMBERED_MAX) this.#toldMs.clear();
-    this.#toldMs.set(deviceId, clock.monotonicMs());
-    if (this.#isArmed) return;
-    this.#isArmed = true;
-    timers.after(SEEN_BATCH_MS, () => void this.settled());
+    if (this.#pending.size >= WAITING_MAX && !this.#pending.has(deviceId)) return;
+    this.#pending.set(deviceId, { userId, deviceId, timeMs: clock.nowMs() });
+    if (this.#reportedMs.size >= REMEMBERED_MAX) this.#reportedMs.clear();
+    this.#reportedMs.set(deviceId, clock.monotonicMs());
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    timers.after(SEEN_BATCH_MS, () => void this.flush());
   }
 
   /** Reports all pending updates immediately. Never rejects. */
-  async settled(): Promise<void> {
-    this.#isArmed = false;
-    const seen = [...this.#waiting.values()];
-    this.#waiting.clear();
+  async flush(): Promise<void> {
+    this.#isScheduled = false;
+    const seen = [...this.#pending.values()];
+    this.#pending.clear();
     if (seen.length === 0) return;
     await this.#options.identity.recordSeen(seen).catch((cause: unknown) => {
       this.#options.log.debug('failed to record last-seen times', { cause: String(cause) });

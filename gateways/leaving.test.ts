@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { spreadMoves } from './leaving.ts';
+import { staggerReconnects } from './leaving.ts';
 import { ScriptedProtocol } from './testing/scripted-protocol.ts';
 
 describe('connections on a draining gateway', () => {
   /** Returns the number of clients that have been asked to reconnect after each second. */
   function told(count: number, withinMs: number): readonly number[] {
-    const all = Array.from({ length: count }, () => new ScriptedProtocol().live());
-    const lastMs = spreadMoves(all, withinMs, (one, afterMs) =>
-      one.do((protocol) => protocol.drain(afterMs, one.nowMs)),
+    const all = Array.from({ length: count }, () => new ScriptedProtocol().connect());
+    const lastMs = staggerReconnects(all, withinMs, (one, afterMs) =>
+      one.run((protocol) => protocol.drain(afterMs, one.nowMs)),
     );
     assert.ok(lastMs <= withinMs);
     return Array.from({ length: 4 }, () => {
-      for (const one of all) one.pass(999);
+      for (const one of all) one.advance(999);
       return all.filter(({ kinds }) => kinds.includes('drain')).length;
     });
   }
@@ -28,11 +28,11 @@ describe('connections on a draining gateway', () => {
 
   it('move immediately when there are few of them', () => {
     assert.equal(
-      spreadMoves([1, 2, 3, 4, 5], Infinity, () => undefined),
+      staggerReconnects([1, 2, 3, 4, 5], Infinity, () => undefined),
       10,
     );
     assert.equal(
-      spreadMoves([], 0, () => undefined),
+      staggerReconnects([], 0, () => undefined),
       0,
     );
   });

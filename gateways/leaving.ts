@@ -7,12 +7,12 @@
 const MOVES_PER_SECOND = 500;
 
 /** Assigns each connection a delay within the available time. Returns the last delay. */
-export function spreadMoves<T>(
+export function staggerReconnects<T>(
   connections: readonly T[],
   withinMs: number,
-  tell: (connection: T, afterMs: number) => void,
+  notify: (connection: T, afterMs: number) => void,
 ): number {
   const stepMs = Math.min(1000 / MOVES_PER_SECOND, withinMs / Math.max(1, connections.length));
-  for (const [i, connection] of connections.entries()) tell(connection, Math.floor(i * stepMs));
+  for (const [i, connection] of connections.entries()) notify(connection, Math.floor(i * stepMs));
   return connections.length * stepMs;
 }

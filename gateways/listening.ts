@@ -16,7 +16,7 @@ interface ListenFailure {
 const PRIVILEGED_PORTS_BELOW = 1024;
 
 /** Formats a host and port as one string, with an IPv6 address in brackets. */
-export function addressOf(host: string, port: number): string {
+export function formatAddress(host: string, port: number): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
@@ -25,7 +25,7 @@ export function listenOn(server: Server, where: Omit<ListenFailure, 'code'>): Pr
   const { host, port } = where;
   return new Promise((done, fail) => {
     const refused = (error: NodeJS.ErrnoException): void =>
-      fail(cannotListen({ ...where, code: error.code ?? error.message }));
+      fail(listenError({ ...where, code: error.code ?? error.message }));
     server.once('error', refused);
     server.listen(port, host, () => {
       server.off('error', refused);
@@ -35,16 +35,16 @@ export function listenOn(server: Server, where: Omit<ListenFailure, 'code'>): Pr
   });
 }
 
-export function cannotListen(failure: ListenFailure): ParleyError {
+export function listenError(failure: ListenFailure): ParleyError {
   const { what, host, port } = failure;
   return new ParleyError(
     'BACKEND_UNAVAILABLE',
-    `${what} cannot listen on ${addressOf(host, port)}: ${advice(failure)}`,
+    `${what} cannot listen on ${formatAddress(host, port)}: ${suggestFix(failure)}`,
     { port },
   );
 }
 
-function advice({ port, hostSetting, portSetting, code }: ListenFailure): string {
+function suggestFix({ port, hostSetting, portSetting, code }: ListenFailure): string {
   switch (code) {
     case undefined:
       return `the port is probably in use; stop the other program, or choose another ${portSetting} (0 = any free port); otherwise check ${hostSetting}`;

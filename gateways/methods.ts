@@ -3,7 +3,7 @@ import { getOption, hasOption, type DescMethod, type Message } from '@bufbuild/p
 import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
 import { invariant } from '../core/invariant.ts';
 import { QUERY, type QueryMethod } from '../core/query.ts';
-import { codecOf, type Codec } from '../proto/codec.ts';
+import { getCodec, type Codec } from '../proto/codec.ts';
 import { DecodeError } from '../proto/decode-error.ts';
 import * as link from '../proto/gen/parley/broker/v1/link_pb.ts';
 import { BotsService } from '../proto/gen/parley/client/v1/bots_pb.ts';
@@ -26,7 +26,7 @@ import { http } from '../proto/gen/parley/v1/options_pb.ts';
 import { ParleyError } from '../core/errors.ts';
 import { METHODS, type MethodName } from './api/method-names.ts';
 
-interface HttpForm {
+interface HttpBinding {
   readonly verb: string;
   readonly path: string;
   readonly status: number;
@@ -39,10 +39,10 @@ interface Method {
   readonly output: Codec<Message>;
   /** The descriptor that the two codecs were built from. */
   readonly descriptor: DescMethod;
-  readonly http: HttpForm;
+  readonly http: HttpBinding;
 }
 
-interface QueryForm {
+interface QueryDescriptor {
   readonly number: number;
   readonly input: Codec<Message>;
   readonly output: Codec<Message>;
@@ -65,17 +65,17 @@ const SERVICES = [
   KeysService,
 ];
 
-export const METHOD_TABLE: ReadonlyMap<MethodName, Method> = methodTable();
+export const METHOD_TABLE: ReadonlyMap<MethodName, Method> = buildMethodTable();
 
-export function methodNamed(name: MethodName): Method {
+export function getMethod(name: MethodName): Method {
   const method = METHOD_TABLE.get(name);
   invariant(method !== undefined, 'gateway.method-known', { name });
   return method;
 }
 
-type Pair = readonly [GenMessage<Message>, GenMessage<Message>];
+type SchemaPair = readonly [GenMessage<Message>, GenMessage<Message>];
 
-const LINK_QUERIES: Partial<Record<QueryMethod, Pair>> = {
+const LINK_QUERIES: Partial<Record<QueryMethod, SchemaPair>> = {
   'Link.Directory': [link.DirectoryQuerySchema, link.DirectoryAnswerSchema],
   'Link.Changed': [link.ChangedQuerySchema, link.ChangedAnswerSchema],
   'Link.Views': [link.ViewsQuerySchema, link.ViewsAnswerSchema],
@@ -94,16 +94,16 @@ const LINK_QUERIES: Partial<Record<QueryMethod, Pair>> = {
   'Link.Held': [link.HeldQuerySchema, link.HeldAnswerSchema],
 };
 
-const QUERY_TABLE: ReadonlyMap<QueryMethod, QueryForm> = queryTable();
+const QUERY_TABLE: ReadonlyMap<QueryMethod, QueryDescriptor> = buildQueryTable();
 
-export function queryNamed(name: QueryMethod): QueryForm {
+export function getQuery(name: QueryMethod): QueryDescriptor {
   const form = QUERY_TABLE.get(name);
   invariant(form !== undefined, 'gateway.query-known', { name });
   return form;
 }
 
 /** Returns the error for an input that could not be decoded. */
-export function refusalOf(error: unknown): ParleyError {
+export function toDecodeError(error: unknown): ParleyError {
   if (error instanceof ParleyError) return error;
   if (!(error instanceof DecodeError))
     return new ParleyError('MALFORMED', 'the input cannot be decoded', {}, { cause: error });
@@ -128,7 +128,7 @@ export function refusalOf(error: unknown): ParleyError {
   }
 }
 
-function methodTable(): Map<MethodName, Method> {
+function buildMethodTable(): Map<MethodName, Method> {
   const table = new Map<MethodName, Method>();
   for (const service of SERVICES) {
     const short = service.name.replace(/Service$/, '');
@@ -137,10 +137,10 @@ function methodTable(): Map<MethodName, Method> {
       if (name === undefined) continue;
       table.set(name, {
         name,
-        input: codecOf(method.input as GenMessage<Message>),
-        output: codecOf(method.output as GenMessage<Message>),
+        input: getCodec(method.input as GenMessage<Message>),
+        output: getCodec(method.output as GenMessage<Message>),
         descriptor: method,
-        http: httpForm(method),
+        http: getHttpBinding(method),
       });
     }
   }
@@ -148,24 +148,24 @@ function methodTable(): Map<MethodName, Method> {
   return table;
 }
 
-function httpForm(method: DescMethod): HttpForm {
+function getHttpBinding(method: DescMethod): HttpBinding {
   invariant(hasOption(method, http), 'gateway.method-has-http', { name: method.name });
   const rule = getOption(method, http);
   return { verb: rule.method, path: rule.path, status: rule.status === 0 ? 200 : rule.status };
 }
 
-function queryTable(): Map<QueryMethod, QueryForm> {
-  const table = new Map<QueryMethod, QueryForm>();
+function buildQueryTable(): Map<QueryMethod, QueryDescriptor> {
+  const table = new Map<QueryMethod, QueryDescriptor>();
   for (const name of Object.keys(QUERY) as QueryMethod[]) {
     const number = QUERY[name];
     const own = LINK_QUERIES[name];
     if (own !== undefined) {
-      table.set(name, { number, input: codecOf(own[0]), output: codecOf(own[1]) });
+      table.set(name, { number, input: getCodec(own[0]), output: getCodec(own[1]) });
       continue;
     }
     const method = METHODS.find((known) => known === name);
     invariant(method !== undefined, 'gateway.query-is-a-method', { name });
-    const { input, output } = methodNamed(method);
+    const { input, output } = getMethod(method);
     table.set(name, { number, input, output });
   }
   return table;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { formOf } from './mls-forms.ts';
+import { classifyMlsMessage } from './mls-forms.ts';
 
 /** The common prefix of every PublicMessage here: version, wire format, group, epoch, sender and data. */
 const PUBLIC = `0001 0001 00 ${'00'.repeat(8)} 01 00000000 00`;
@@ -8,7 +8,7 @@ const TAGS = '00 00 00';
 const LEAF = '00 00 0001 00 00 00 00 00 00 03 00 00 00';
 
 const formsOf = (...messages: readonly string[]): string[] =>
-  messages.map((digits) => formOf(Buffer.from(digits.replaceAll(' ', ''), 'hex')));
+  messages.map((digits) => classifyMlsMessage(Buffer.from(digits.replaceAll(' ', ''), 'hex')));
 
 describe('MLS messages that may change keys', () => {
   it('include Welcomes and commits with a path, which produce a new secret', () => {

@@ -2,7 +2,7 @@
 import { decodeMlsMessage } from 'ts-mls/message.js';
 import type { MlsForm } from './api/routine.ts';
 
-export function formOf(bytes: Uint8Array): MlsForm {
+export function classifyMlsMessage(bytes: Uint8Array): MlsForm {
   let decoded: ReturnType<typeof decodeMlsMessage>;
   try {
     decoded = decodeMlsMessage(bytes, 0);

@@ -14,14 +14,14 @@ interface OriginsOptions {
 }
 
 /** The Origin, Host and Sec-Fetch-Site headers of a calling browser page. A missing header is ''. */
-interface CallingPage {
+interface OriginHeaders {
   readonly origin: string;
   readonly host: string;
   readonly fetchSite: string;
 }
 
 /** Clients can claim any origin, so only this many are logged. */
-const TOLD_MAX = 20;
+const LOGGED_MAX = 20;
 /** The format in which browsers send an origin. Any other header value is not echoed. */
 const ORIGIN = /^[a-z][a-z\d+.-]{0,30}:\/\/[\w.:[\]-]{1,260}$/i;
 
@@ -29,7 +29,7 @@ export class Origins {
   readonly #allowed: ReadonlySet<string>;
   readonly #httpPort: () => number;
   readonly #log: Logger;
-  readonly #told = new Set<string>();
+  readonly #logged = new Set<string>();
 
   constructor(options: OriginsOptions) {
     this.#allowed = new Set(options.allowed.map((origin) => origin.toLowerCase()));
@@ -38,8 +38,8 @@ export class Origins {
   }
 
   /** Only browsers send an Origin header, and only they need this protection. */
-  mayConnect(origin: string, host: string): boolean {
-    return origin === '' || this.isOwn(origin, host) || this.isListed(origin);
+  canConnect(origin: string, host: string): boolean {
+    return origin === '' || this.isSameOrigin(origin, host) || this.isListed(origin);
   }
 
   isListed(origin: string): boolean {
@@ -47,26 +47,26 @@ export class Origins {
   }
 
   /** True if the page was loaded from the address that it is calling, or from this host's HTTP port. */
-  isOwn(origin: string, host: string): boolean {
-    const page = parsed(origin);
-    const called = parsed(`http://${host}`);
+  isSameOrigin(origin: string, host: string): boolean {
+    const page = parseUrl(origin);
+    const called = parseUrl(`http://${host}`);
     if (page === undefined || called === undefined || page.hostname !== called.hostname)
       return false;
-    return page.host === called.host || portOf(page) === this.#httpPort();
+    return page.host === called.host || getPort(page) === this.#httpPort();
   }
 
   /** Returns the error for a page that may not connect. Each origin is logged once. */
-  denied(page: CallingPage): ParleyError {
+  createDeniedError(page: OriginHeaders): ParleyError {
     const origin = ORIGIN.test(page.origin) ? page.origin : 'null';
-    const mend = mendOf(page.fetchSite, origin);
-    if (this.#told.size < TOLD_MAX && !this.#told.has(origin)) {
-      this.#told.add(origin);
-      this.#log.warn(`rejected a request from another origin: ${mend}`, {
+    const fix = suggestFix(page.fetchSite, origin);
+    if (this.#logged.size < LOGGED_MAX && !this.#logged.has(origin)) {
+      this.#logged.add(origin);
+      this.#log.warn(`rejected a request from another origin: ${fix}`, {
         origin,
         host: page.host,
       });
     }
-    return new ParleyError('ORIGIN_DENIED', 'this origin is not allowed to connect', { mend });
+    return new ParleyError('ORIGIN_DENIED', 'this origin is not allowed to connect', { mend: fix });
   }
 }
 
@@ -74,7 +74,7 @@ export class Origins {
  * Browsers indicate in Sec-Fetch-Site whether a page is calling its own server. If such a page is still rejected, a
  * proxy is hiding the server's hostname.
  */
-function mendOf(fetchSite: string, origin: string): string {
+function suggestFix(fetchSite: string, origin: string): string {
   const asOwn = `set PARLEY_PUBLIC_URL=${origin}`;
   const asOther = `set PARLEY_ALLOWED_ORIGINS=${origin}`;
   if (fetchSite === 'same-origin')
@@ -83,11 +83,11 @@ function mendOf(fetchSite: string, origin: string): string {
   return `${asOwn} if that is the address of this server, or ${asOther} to allow another site to connect`;
 }
 
-function parsed(url: string): URL | undefined {
+function parseUrl(url: string): URL | undefined {
   return URL.canParse(url) ? new URL(url) : undefined;
 }
 
 /** A URL omits the default port of its scheme. */
-function portOf({ port, protocol }: URL): number {
+function getPort({ port, protocol }: URL): number {
   return port === '' ? (protocol === 'https:' ? 443 : 80) : Number(port);
 }

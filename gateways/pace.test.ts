@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { Pace, type Talker } from './pace.ts';
+import { LoopThrottle, type ActiveSender } from './pace.ts';
 
 /** A simulated event loop that does `workMs` of work per message, with messages arriving `apartMs` apart. */
 class World {
@@ -8,7 +8,7 @@ class World {
   #idleMs = 0;
   pausedMs = 0;
   pauses = 0;
-  readonly pace: Pace = new Pace(
+  readonly pace: LoopThrottle = new LoopThrottle(
     { monotonicMs: () => this.nowMs, nowMs: () => this.nowMs },
     {
       idleMs: () => this.#idleMs,
@@ -24,7 +24,10 @@ class World {
    * A message arrives every `apartMs`, from each sender in turn. Messages that arrive during a pause are handled in the
    * same loop iteration.
    */
-  talk(talkers: readonly Talker[], load: { apartMs: number; workMs: number; ms: number }): number {
+  talk(
+    talkers: readonly ActiveSender[],
+    load: { apartMs: number; workMs: number; ms: number },
+  ): number {
     const endMs = this.nowMs + load.ms;
     let turns = 0;
     let dueMs = this.nowMs;
@@ -34,16 +37,17 @@ class World {
         this.nowMs = dueMs;
       }
       for (; dueMs <= this.nowMs; dueMs += load.apartMs) {
-        this.pace.heard(talkers[i++ % talkers.length] as Talker);
+        this.pace.recordSender(talkers[i++ % talkers.length] as ActiveSender);
         this.nowMs += load.workMs;
       }
-      this.pace.turned();
+      this.pace.endIteration();
     }
     return turns;
   }
 }
 
-const people = (count: number): Talker[] => Array.from({ length: count }, () => ({ heardIn: 0 }));
+const people = (count: number): ActiveSender[] =>
+  Array.from({ length: count }, () => ({ heardIn: 0 }));
 
 describe('Pace', () => {
   it('batches writes from many users into one turn every 2 ms, however they arrive', () => {

@@ -7,7 +7,7 @@
 import type { Clock } from '../core/clock.ts';
 
 /** The event loop that a gateway runs in. */
-export interface Loop {
+export interface EventLoop {
   /** Returns the loop's total idle time since it started. */
   idleMs(): number;
   /** Blocks the loop's thread for this long. */
@@ -15,7 +15,7 @@ export interface Loop {
 }
 
 /** A user or connection that can send. */
-export interface Talker {
+export interface ActiveSender {
   /** The number of the interval in which this sender was last active. */
   heardIn: number;
 }
@@ -30,50 +30,50 @@ const TALKERS_MIN = 12;
 /** The loop is not paced if its share of idle time is below this value, because enough messages already accumulate while it is busy. */
 const RESTED_SHARE_MIN = 0.5;
 
-export class Pace {
+export class LoopThrottle {
   readonly #clock: Clock;
-  readonly #loop: Loop;
-  #stretch = 1;
-  #stretchMs = 0;
-  #talkers = 0;
+  readonly #loop: EventLoop;
+  #interval = 1;
+  #intervalStartMs = 0;
+  #senders = 0;
   #pausedMs = 0;
   /** The paused and idle time before the current interval. */
-  #restedMs = 0;
-  #isGathering = false;
-  #turnMs = 0;
+  #inactiveMs = 0;
+  #isThrottling = false;
+  #iterationStartMs = 0;
 
-  constructor(clock: Clock, loop: Loop) {
+  constructor(clock: Clock, loop: EventLoop) {
     this.#clock = clock;
     this.#loop = loop;
   }
 
-  heard(talker: Talker): void {
-    if (talker.heardIn === this.#stretch) return;
-    talker.heardIn = this.#stretch;
-    this.#talkers++;
+  recordSender(talker: ActiveSender): void {
+    if (talker.heardIn === this.#interval) return;
+    talker.heardIn = this.#interval;
+    this.#senders++;
   }
 
   /** Called when a loop iteration has dispatched everything. Blocks until the next iteration may start. */
-  turned(): void {
+  endIteration(): void {
     const nowMs = this.#clock.monotonicMs();
-    if (nowMs - this.#stretchMs >= STRETCH_MS) this.#judge(nowMs);
-    const leftMs = this.#turnMs + TURN_MS - nowMs;
-    this.#turnMs = nowMs;
-    if (!this.#isGathering || leftMs < PAUSE_MIN_MS) return;
+    if (nowMs - this.#intervalStartMs >= STRETCH_MS) this.#evaluateInterval(nowMs);
+    const leftMs = this.#iterationStartMs + TURN_MS - nowMs;
+    this.#iterationStartMs = nowMs;
+    if (!this.#isThrottling || leftMs < PAUSE_MIN_MS) return;
     this.#loop.pause(leftMs);
-    this.#turnMs = this.#clock.monotonicMs();
-    this.#pausedMs += this.#turnMs - nowMs;
+    this.#iterationStartMs = this.#clock.monotonicMs();
+    this.#pausedMs += this.#iterationStartMs - nowMs;
   }
 
   /** Decides whether to pace the next loop iterations, based on the interval that just ended. */
-  #judge(nowMs: number): void {
-    const tookMs = nowMs - this.#stretchMs;
+  #evaluateInterval(nowMs: number): void {
+    const tookMs = nowMs - this.#intervalStartMs;
     const restedMs = this.#pausedMs + this.#loop.idleMs();
-    const isMany = this.#talkers * STRETCH_MS >= TALKERS_MIN * tookMs;
-    this.#isGathering = isMany && restedMs - this.#restedMs >= tookMs * RESTED_SHARE_MIN;
-    this.#restedMs = restedMs;
-    this.#stretchMs = nowMs;
-    this.#stretch++;
-    this.#talkers = 0;
+    const isMany = this.#senders * STRETCH_MS >= TALKERS_MIN * tookMs;
+    this.#isThrottling = isMany && restedMs - this.#inactiveMs >= tookMs * RESTED_SHARE_MIN;
+    this.#inactiveMs = restedMs;
+    this.#intervalStartMs = nowMs;
+    this.#interval++;
+    this.#senders = 0;
   }
 }

@@ -6,8 +6,8 @@ import type { Fields } from '../proto/codec.ts';
 import type { PresenceReport } from '../proto/gen/parley/broker/v1/link_pb.ts';
 import type { IdentityMethod } from './api/method-names.ts';
 import type { Caller } from './api/caller.ts';
-import type { SearchPart, WantedParts } from './api/search-parts.ts';
-import type { ReportedMatter, ShownMessage, Verdict } from './api/routine.ts';
+import type { SearchPart, IndexQuery } from './api/search-parts.ts';
+import type { ReportSubject, ModeratedMessage, Verdict } from './api/routine.ts';
 
 /**
  * Validates access tokens. Rejects with TOKEN_INVALID, TOKEN_EXPIRED, SESSION_REVOKED, DEVICE_UNKNOWN or
@@ -43,12 +43,12 @@ export interface OperatorCall {
 
 /** Admin calls are handled by the server itself. */
 export interface OperatorPort {
-  answerOperator(call: OperatorCall): Promise<Uint8Array>;
+  handleOperatorCall(call: OperatorCall): Promise<Uint8Array>;
 }
 
 /** Applies the operator's rules to messages. It returns within a deadline, even if the rules do not respond. */
-export interface MessageJudge {
-  judgeMessage(message: ShownMessage): Promise<Verdict>;
+export interface MessageModerator {
+  moderateMessage(message: ModeratedMessage): Promise<Verdict>;
 }
 
 export interface IdentityContext {
@@ -90,7 +90,7 @@ export interface SharedCounts {
 
 /** Publishes presence for other programs to read. */
 export interface SharedPresence {
-  tell(server: string, reports: readonly Fields<PresenceReport>[], nowMs: number): void;
+  publish(server: string, reports: readonly Fields<PresenceReport>[], nowMs: number): void;
 }
 
 /** The status that a user has set. */
@@ -103,7 +103,7 @@ export interface UserStatus {
 }
 
 /** A user's presence visibility settings and last-seen time. */
-export interface ChosenPresence {
+export interface PresenceSettings {
   readonly user: Uint8Array;
   /** `hidden` means that no presence information is shown to other users. */
   readonly status: 'online' | 'away' | 'busy' | 'invisible' | 'hidden';
@@ -116,7 +116,7 @@ export interface ChosenPresence {
 }
 
 /** The relationship between a viewer and this user, according to their contact lists. */
-export interface Acquaintance {
+export interface Relationship {
   readonly user: Uint8Array;
   /** True if either user has blocked the other, in which case they cannot see each other's presence. */
   readonly isBlocked: boolean;
@@ -125,7 +125,7 @@ export interface Acquaintance {
 }
 
 /** Contact list and profile changes made on any node. */
-export interface PeopleNews {
+export interface UserEvents {
   readonly contacts: readonly {
     readonly ownerId: string;
     readonly userId: string;
@@ -136,21 +136,21 @@ export interface PeopleNews {
 }
 
 /** A device and the time at which it was seen. */
-export interface Sighting {
+export interface LastSeenUpdate {
   readonly userId: string;
   readonly deviceId: string;
   readonly timeMs: number;
 }
 
 /** The information that a sign-up page needs before anyone has signed in. */
-export interface SignupTerms {
+export interface SignupPolicy {
   readonly mode: 'open' | 'invite' | 'closed';
   /** True if the server has no accounts yet. */
   readonly isFirst: boolean;
 }
 
 /** The sign-in methods that this server offers. */
-export interface SignInWays {
+export interface SignInMethods {
   readonly passwords: boolean;
   readonly provider?: { readonly name: string };
   /** True if the server can send email. */
@@ -160,7 +160,7 @@ export interface SignInWays {
 }
 
 /** A message that is about to reference files. */
-export interface MediaNaming {
+export interface MediaReferences {
   readonly mediaIds: readonly string[];
   readonly conversation: Uint8Array;
   readonly clientMessageId: Uint8Array;
@@ -170,7 +170,7 @@ export interface MediaNaming {
   readonly readable: readonly string[];
 }
 
-export interface MediaTrouble {
+export interface MediaProblem {
   readonly mediaId: string;
   /** `foreign` means that another user uploaded the file and there is no evidence that the caller may read it. */
   readonly trouble: 'unknown' | 'not-ready' | 'foreign';
@@ -194,12 +194,12 @@ export interface MediaPort {
   showMedia(mediaId: string): Promise<object>;
   isMediaOf(owner: string, mediaId: string): Promise<boolean>;
   placesOfMedia(mediaId: string): Promise<readonly object[]>;
-  nameMedia(owner: string, naming: MediaNaming): Promise<readonly MediaTrouble[]>;
+  nameMedia(owner: string, naming: MediaReferences): Promise<readonly MediaProblem[]>;
   mediaChanged(place: never): Promise<void>;
   deleteMedia(owner: string, mediaId: string): Promise<void>;
-  pictureLink(mediaId: string): Promise<string>;
-  takeMediaPart(owner: string, mediaId: string, number: number, bytes: Uint8Array): Promise<void>;
-  fitMedia(owner: string, mediaId: string, sizeBytes: number): Promise<void>;
+  getImageUrl(mediaId: string): Promise<string>;
+  putMediaPart(owner: string, mediaId: string, number: number, bytes: Uint8Array): Promise<void>;
+  setMediaSize(owner: string, mediaId: string, sizeBytes: number): Promise<void>;
   listMedia(owner: string, limit: number): Promise<readonly ListedMedia[]>;
   makeLinkCard(owner: string, url: string): Promise<object>;
 }
@@ -210,33 +210,36 @@ export interface MediaPort {
  */
 export interface SearchPort {
   /** Returns the parts sorted by their last message, most recent first. */
-  findParts(wanted: WantedParts): Promise<readonly SearchPart[]>;
+  findParts(wanted: IndexQuery): Promise<readonly SearchPart[]>;
 }
 
 export interface IdentityPort {
   /** Calls a unary method of Auth, Users or Devices, with request and response as plain objects. */
   call(method: IdentityMethod, request: object, context: IdentityContext): Promise<object>;
   /** Returns the given users that do not exist. Accepts at most 500 users. */
-  unknownUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
+  findUnknownUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
   /**
    * Returns the given users who hide their read receipts (`privacy.reads` is none). Accepts at most 500 users. Messages
    * that they have read are shown only as delivered, and they cannot see other users' read receipts. There is no
    * notification when the setting changes, so cache the result for only a few seconds. Nonexistent users are not
    * included.
    */
-  hidingReads(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
+  findHidingReads(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
   /** Returns the given users that are disabled or erased. */
-  disabledUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
+  findDisabledUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
   /** Ends all sessions of any guests among the given users, because they have left their only group. */
-  endGuests(users: readonly Uint8Array[]): Promise<void>;
+  revokeGuests(users: readonly Uint8Array[]): Promise<void>;
   /** Accepts at most 500 users. Unknown users are omitted. */
-  presences(users: readonly Uint8Array[]): Promise<readonly ChosenPresence[]>;
+  getPresenceSettings(users: readonly Uint8Array[]): Promise<readonly PresenceSettings[]>;
   /** Returns the given users for whom the viewer has different presence visibility than a stranger would. Accepts at most 500 users. */
-  acquaintances(viewer: Uint8Array, users: readonly Uint8Array[]): Promise<readonly Acquaintance[]>;
+  getRelationships(
+    viewer: Uint8Array,
+    users: readonly Uint8Array[],
+  ): Promise<readonly Relationship[]>;
   /** Returns a CreateReportResponse. Rejects with RATE_LIMITED, BAD_TEXT or USER_UNKNOWN. */
-  report(caller: Caller, matter: ReportedMatter): Promise<object>;
-  signupTerms(): Promise<SignupTerms>;
-  signInWays(): Promise<SignInWays>;
+  report(caller: Caller, matter: ReportSubject): Promise<object>;
+  getSignupPolicy(): Promise<SignupPolicy>;
+  getSignInMethods(): Promise<SignInMethods>;
   /** Returns the key that browsers use to subscribe to push notifications. */
   webPushKey(): Promise<string>;
   /** Changes only the given fields. */
@@ -244,5 +247,5 @@ export interface IdentityPort {
   /** Rejects with USER_UNKNOWN if the user does not exist. */
   getStatus(caller: Caller, userId: string): Promise<UserStatus>;
   /** Advances the last-seen times of users and devices. They never move backward. */
-  recordSeen(seen: readonly Sighting[]): Promise<void>;
+  recordSeen(seen: readonly LastSeenUpdate[]): Promise<void>;
 }

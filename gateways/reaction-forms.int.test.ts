@@ -5,19 +5,19 @@ import { Metadata } from '@grpc/grpc-js';
 import { afterEach, describe, it } from 'mocha';
 import { NO_ID } from '../core/command.ts';
 import { parseId } from '../core/ids.ts';
-import { codecOf } from '../proto/codec.ts';
+import { getCodec } from '../proto/codec.ts';
 import { PublishRequestSchema } from '../proto/gen/parley/broker/v1/broker_pb.ts';
 import { SendRequestSchema } from '../proto/gen/parley/client/v1/messages_pb.ts';
 import { publish } from './grpc/publish.ts';
 import { prepareSend } from './api/send.ts';
-import { ListeningHouse } from './testing/listening-house.ts';
+import { ListeningFixture } from './testing/listening-house.ts';
 import { TestClient } from './testing/test-client.ts';
-import type { Person } from './testing/tiny-identity.ts';
+import type { TestUser } from './testing/tiny-identity.ts';
 
 const [THUMB, VARIANT] = ['👍', '👍\ufe0f'];
-const house = new ListeningHouse();
+const fixture = new ListeningFixture();
 
-type React = (person: Person, to: string, emoji: string, op: 'add' | 'remove') => Promise<void>;
+type React = (user: TestUser, to: string, emoji: string, op: 'add' | 'remove') => Promise<void>;
 
 function sendOf(to: string, emoji: string, op: string): object {
   return { to, body: { reaction: { target: { sequence: 1 }, emoji, op } } };
@@ -25,24 +25,24 @@ function sendOf(to: string, emoji: string, op: string): object {
 
 const overRest: React = async (person, to, emoji, op) => {
   const path = `/v1/conversations/${to}/messages/1/reactions/${encodeURIComponent(emoji)}`;
-  const { status } = await house.ask(`${op === 'add' ? 'PUT' : 'DELETE'} ${path}`, person);
+  const { status } = await fixture.request(`${op === 'add' ? 'PUT' : 'DELETE'} ${path}`, person);
   assert.equal(status, 200);
 };
 
 const overWebSocket: React = async ({ token }, to, emoji, op) => {
   const client = new TestClient({
-    url: `${house.url.replace('http', 'ws')}/v1/ws`,
+    url: `${fixture.url.replace('http', 'ws')}/v1/ws`,
     format: 'json',
   });
   await client.hello(token);
-  const { commit } = await client.ask({ send: sendOf(to, emoji, op) });
+  const { commit } = await client.request({ send: sendOf(to, emoji, op) });
   client.close();
   assert.ok(commit !== undefined);
 };
 
 const overPublish: React = async ({ userId }, to, emoji, op) => {
-  const { stores, users, surroundings } = house.running.gateway;
-  const request = codecOf(PublishRequestSchema).fromJson({
+  const { stores, users, surroundings } = fixture.running.gateway;
+  const request = getCodec(PublishRequestSchema).fromJson({
     as: userId,
     send: sendOf(to, emoji, op),
   });
@@ -54,30 +54,30 @@ const overPublish: React = async ({ userId }, to, emoji, op) => {
       resume: ignore,
       write,
     });
-    const parts: Parameters<typeof publish>[1] = {
-      ...{ stores, users, surroundings, mustKnowImports: () => Promise.resolve() },
+    const deps: Parameters<typeof publish>[1] = {
+      ...{ stores, users, surroundings, requireImportSupport: () => Promise.resolve() },
       senders: { isDisabled: (_user, done) => done(false) },
     };
-    publish(stream as unknown as Parameters<typeof publish>[0], parts, ['broker', 'act_as']);
+    publish(stream as unknown as Parameters<typeof publish>[0], deps, ['broker', 'act_as']);
     stream.emit('data', request);
   });
   assert.ok('commit' in answer, JSON.stringify(answer));
 };
 
 /** Proposes the reaction exactly as it was sent, as an older gateway version does. */
-async function addAsSent({ userId }: Person, to: string, emoji: string): Promise<void> {
-  const { stores, surroundings } = house.running.gateway;
+async function addAsSent({ userId }: TestUser, to: string, emoji: string): Promise<void> {
+  const { stores, surroundings } = fixture.running.gateway;
   const caller = {
     ...{ userId, user: parseId('usr', userId, 'userId'), deviceId: '', device: NO_ID },
     ...{ sessionId: '', session: NO_ID, scopes: [], expiresAtMs: Infinity },
   };
-  const request = codecOf(SendRequestSchema).fromJson(sendOf(to, emoji, 'add'));
+  const request = getCodec(SendRequestSchema).fromJson(sendOf(to, emoji, 'add'));
   const command = prepareSend(request, caller, surroundings).command(undefined, request.body);
   await new Promise((done) => stores.command(command, done));
 }
 
-async function countsIn(to: string, reader: Person): Promise<readonly string[]> {
-  const { json } = await house.ask(`GET /v1/conversations/${to}/messages/1`, reader);
+async function countsIn(to: string, reader: TestUser): Promise<readonly string[]> {
+  const { json } = await fixture.request(`GET /v1/conversations/${to}/messages/1`, reader);
   const [message] = json['messages'] as { reactions?: { emoji: string; count: number }[] }[];
   const reactions = message?.reactions ?? [];
   return reactions.map(({ emoji, count }) => `${emoji} ${count}`);
@@ -89,16 +89,16 @@ for (const [name, react] of Object.entries({
   Publish: overPublish,
 }))
   describe(`reactions over ${name}`, () => {
-    afterEach(() => house.end());
+    afterEach(() => fixture.end());
 
     it('treat an emoji with and without U+FE0F as the same reaction, and a skin tone variant as different', async () => {
-      const [ann, bob] = (await house.people(2)) as [Person, Person];
-      const to = await house.direct(ann, bob, 'hi');
+      const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
+      const to = await fixture.sendDirect(ann, bob, 'hi');
       for (const emoji of [VARIANT, THUMB, '👍🏽']) await react(ann, to, emoji, 'add');
       await react(bob, to, VARIANT, 'add');
       assert.deepEqual(await countsIn(to, ann), [`${THUMB} 2`, '👍🏽 1']);
       const list = `/v1/conversations/${to}/messages/1/reactions?emoji=${encodeURIComponent(VARIANT)}`;
-      const { json } = await house.ask(`GET ${list}`, ann);
+      const { json } = await fixture.request(`GET ${list}`, ann);
       assert.equal((json['reactors'] as unknown[]).length, 2);
       await react(ann, to, VARIANT, 'remove');
       await react(bob, to, THUMB, 'remove');
@@ -106,8 +106,8 @@ for (const [name, react] of Object.entries({
     });
 
     it('can be added to and removed from a variant that an earlier version stored', async () => {
-      const [ann, bob] = (await house.people(2)) as [Person, Person];
-      const to = await house.direct(ann, bob, 'hi');
+      const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
+      const to = await fixture.sendDirect(ann, bob, 'hi');
       for (const emoji of [THUMB, VARIANT]) await addAsSent(ann, to, emoji);
       await react(bob, to, VARIANT, 'add');
       assert.deepEqual(await countsIn(to, ann), [`${THUMB} 1`, `${VARIANT} 2`]);

@@ -9,7 +9,7 @@ import { REAL_TIMERS } from '../services/system/real-time.ts';
 const [ann, bob] = [newRawId(1), newRawId(2)];
 
 /** A fixture that passes users' markers through a gateway whose account lookups complete on demand. */
-class House {
+class Fixture {
   nowMs = 0;
   readonly hiding = new Set<string>();
   readonly asked: number[] = [];
@@ -22,7 +22,7 @@ class House {
       clock: { nowMs: () => this.nowMs, monotonicMs: () => this.nowMs },
       timers: REAL_TIMERS,
       identity: {
-        hidingReads: async (users) => {
+        findHidingReads: async (users) => {
           this.asked.push(users.length);
           if (this.isAway) throw new Error('away');
           return users.filter((user) => this.hiding.has(encodeId('usr', user)));
@@ -42,45 +42,45 @@ class House {
   }
 
   changed(user: Uint8Array, hides: boolean): void {
-    this.#privacy.learn(user, hides);
+    this.#privacy.update(user, hides);
   }
 }
 
 describe('markers of a user who hides read receipts', () => {
   it('are flagged as hidden from the first marker, and immediately after a settings change', async () => {
-    const house = new House();
-    house.hiding.add(encodeId('usr', ann));
-    const first = await Promise.all([house.reads(ann), house.reads(bob), house.reads(ann)]);
+    const fixture = new Fixture();
+    fixture.hiding.add(encodeId('usr', ann));
+    const first = await Promise.all([fixture.reads(ann), fixture.reads(bob), fixture.reads(ann)]);
     assert.deepEqual(first, [true, false, true]);
-    assert.deepEqual(house.asked, [2], 'one question for all');
-    house.changed(ann, false);
-    house.changed(bob, true);
-    assert.deepEqual([await house.reads(ann), await house.reads(bob)], [false, true]);
-    assert.deepEqual(house.asked, [2]);
+    assert.deepEqual(fixture.asked, [2], 'one question for all');
+    fixture.changed(ann, false);
+    fixture.changed(bob, true);
+    assert.deepEqual([await fixture.reads(ann), await fixture.reads(bob)], [false, true]);
+    assert.deepEqual(fixture.asked, [2]);
   });
 
   it('reflect a change made through another gateway within a few seconds', async () => {
-    const house = new House();
-    assert.equal(await house.reads(ann), false);
-    house.hiding.add(encodeId('usr', ann));
-    house.nowMs = 10_000;
-    assert.equal(await house.reads(ann), false, 'nobody waits for what is known');
+    const fixture = new Fixture();
+    assert.equal(await fixture.reads(ann), false);
+    fixture.hiding.add(encodeId('usr', ann));
+    fixture.nowMs = 10_000;
+    assert.equal(await fixture.reads(ann), false, 'nobody waits for what is known');
     await new Promise<void>((done) => REAL_TIMERS.soon(done));
-    assert.equal(await house.reads(ann), true);
+    assert.equal(await fixture.reads(ann), true);
   });
 
   it('hide readers who may have opted out while the account service is unavailable', async () => {
-    const house = new House();
-    assert.equal(await house.reads(bob), false);
-    house.isAway = true;
-    assert.deepEqual([await house.reads(ann), await house.reads(bob)], [true, false]);
-    house.isAway = false;
-    assert.equal(await house.reads(ann), false);
+    const fixture = new Fixture();
+    assert.equal(await fixture.reads(bob), false);
+    fixture.isAway = true;
+    assert.deepEqual([await fixture.reads(ann), await fixture.reads(bob)], [true, false]);
+    fixture.isAway = false;
+    assert.equal(await fixture.reads(ann), false);
   });
 
   it('show no readers and query no accounts when receipts are disabled', async () => {
-    const house = new House([]);
-    assert.deepEqual([await house.reads(ann), await house.reads(bob)], [true, true]);
-    assert.deepEqual(house.asked, []);
+    const fixture = new Fixture([]);
+    assert.deepEqual([await fixture.reads(ann), await fixture.reads(bob)], [true, true]);
+    assert.deepEqual(fixture.asked, []);
   });
 });

@@ -10,18 +10,18 @@ import { commandCaller, hideReads } from '../core/command.ts';
 import { IdMap } from '../core/id-map.ts';
 import type { IdentityPort } from './ports.ts';
 
-interface Known {
+interface CacheEntry {
   hides: boolean;
   sinceMs: number;
 }
 
-interface Waiting {
+interface PendingMarker {
   readonly mark: Uint8Array;
-  readonly go: (mark: Uint8Array) => void;
+  readonly forward: (mark: Uint8Array) => void;
 }
 
 interface ReadsPrivacyOptions {
-  readonly identity: Pick<IdentityPort, 'hidingReads'>;
+  readonly identity: Pick<IdentityPort, 'findHidingReads'>;
   readonly clock: Clock;
   readonly timers: Timers;
   /** If `receipts` is not included, read receipts are hidden for all users. */
@@ -30,76 +30,76 @@ interface ReadsPrivacyOptions {
 
 const FRESH_MS = 10_000;
 const REMEMBERED_MAX = 200_000;
-const ASKED_MAX = 500;
+const LOOKUP_BATCH_MAX = 500;
 const WAITING_MAX = 10_000;
 
 export class ReadsPrivacy {
   readonly #options: ReadsPrivacyOptions;
-  #known = new IdMap<Known>();
-  readonly #asked = new Map<string, Uint8Array>();
-  #waiting: Waiting[] = [];
-  #isAsking = false;
+  #cache = new IdMap<CacheEntry>();
+  readonly #pendingLookups = new Map<string, Uint8Array>();
+  #waiting: PendingMarker[] = [];
+  #isLookingUp = false;
 
   constructor(options: ReadsPrivacyOptions) {
     this.#options = options;
   }
 
   /** Forwards the marker update once its user's setting is known, which is usually immediately. */
-  mark(mark: Uint8Array, go: (mark: Uint8Array) => void): void {
+  mark(mark: Uint8Array, forward: (mark: Uint8Array) => void): void {
     if (!this.#options.features.includes('receipts')) {
       hideReads(mark);
-      return go(mark);
+      return forward(mark);
     }
     const user = commandCaller(mark);
-    const known = this.#known.get(user);
-    if (known === undefined) return this.#wait(user, { mark, go });
+    const known = this.#cache.get(user);
+    if (known === undefined) return this.#enqueue(user, { mark, forward });
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - known.sinceMs >= FRESH_MS) {
       known.sinceMs = nowMs;
-      this.#ask(user);
+      this.#scheduleLookup(user);
     }
     if (known.hides) hideReads(mark);
-    go(mark);
+    forward(mark);
   }
 
   /** Called when the user has just changed the setting. */
-  learn(user: Uint8Array, hides: boolean): void {
-    if (this.#known.size >= REMEMBERED_MAX) this.#known = new IdMap();
-    this.#known.set(user, { hides, sinceMs: this.#options.clock.monotonicMs() });
-    this.#asked.delete(hex(user));
+  update(user: Uint8Array, hides: boolean): void {
+    if (this.#cache.size >= REMEMBERED_MAX) this.#cache = new IdMap();
+    this.#cache.set(user, { hides, sinceMs: this.#options.clock.monotonicMs() });
+    this.#pendingLookups.delete(hex(user));
   }
 
-  #wait(user: Uint8Array, waiting: Waiting): void {
+  #enqueue(user: Uint8Array, waiting: PendingMarker): void {
     if (this.#waiting.length >= WAITING_MAX) {
       hideReads(waiting.mark);
-      return waiting.go(waiting.mark);
+      return waiting.forward(waiting.mark);
     }
     this.#waiting.push(waiting);
-    this.#ask(user);
+    this.#scheduleLookup(user);
   }
 
-  #ask(user: Uint8Array): void {
-    this.#asked.set(hex(user), user.slice());
-    if (this.#isAsking) return;
-    this.#isAsking = true;
+  #scheduleLookup(user: Uint8Array): void {
+    this.#pendingLookups.set(hex(user), user.slice());
+    if (this.#isLookingUp) return;
+    this.#isLookingUp = true;
     this.#options.timers.soon(() => void this.#lookUp());
   }
 
   /** Runs one lookup at a time. Users added in the meantime are batched into the next lookup. */
   async #lookUp(): Promise<void> {
-    const users = [...this.#asked.values()].slice(0, ASKED_MAX);
-    const hiding = await this.#options.identity.hidingReads(users).then(
+    const users = [...this.#pendingLookups.values()].slice(0, LOOKUP_BATCH_MAX);
+    const hiding = await this.#options.identity.findHidingReads(users).then(
       (hidden) => new Set(hidden.map(hex)),
       () => undefined,
     );
-    // A user who is no longer in `#asked` has changed the setting in the meantime.
+    // A user who is no longer in `#pendingLookups` has changed the setting in the meantime.
     for (const user of users)
-      if (this.#asked.has(hex(user)) && hiding !== undefined)
-        this.learn(user, hiding.has(hex(user)));
-      else this.#asked.delete(hex(user));
+      if (this.#pendingLookups.has(hex(user)) && hiding !== undefined)
+        this.update(user, hiding.has(hex(user)));
+      else this.#pendingLookups.delete(hex(user));
     this.#release();
-    this.#isAsking = this.#asked.size > 0;
-    if (this.#isAsking) this.#options.timers.soon(() => void this.#lookUp());
+    this.#isLookingUp = this.#pendingLookups.size > 0;
+    if (this.#isLookingUp) this.#options.timers.soon(() => void this.#lookUp());
   }
 
   /** Forwards the marker updates whose users have been looked up. */
@@ -108,10 +108,10 @@ export class ReadsPrivacy {
     this.#waiting = [];
     for (const each of waiting) {
       const user = commandCaller(each.mark);
-      if (this.#asked.has(hex(user))) this.#waiting.push(each);
+      if (this.#pendingLookups.has(hex(user))) this.#waiting.push(each);
       else {
-        if (this.#known.get(user)?.hides !== false) hideReads(each.mark);
-        each.go(each.mark);
+        if (this.#cache.get(user)?.hides !== false) hideReads(each.mark);
+        each.forward(each.mark);
       }
     }
   }

@@ -3,7 +3,7 @@ import { encodeId } from '../core/ids.ts';
 import type { ReceiptsPayload } from '../core/link-payload.ts';
 import type { ServerFrame } from './api/contract.ts';
 
-export function receiptsFrame(conversationId: string, receipts: ReceiptsPayload): ServerFrame {
+export function toReceiptsFrame(conversationId: string, receipts: ReceiptsPayload): ServerFrame {
   switch (receipts.is) {
     case 'peer': {
       const { deliveredThrough, readThrough, timeMs } = receipts;

@@ -1,15 +1,15 @@
 /** Decodes requests and encodes content for the client protocol, which has no knowledge of encodings. */
-import { codecOf } from '../proto/codec.ts';
+import { getCodec } from '../proto/codec.ts';
 import { ContentSchema } from '../proto/gen/parley/v1/content_pb.ts';
 import { encodeTextContent } from './hot-frames.ts';
-import { methodNamed, refusalOf } from './methods.ts';
+import { getMethod, toDecodeError } from './methods.ts';
 import type { MethodName } from './api/method-names.ts';
 import type { Content } from './api/contract.ts';
 
-const contents = codecOf(ContentSchema);
+const contentCodec = getCodec(ContentSchema);
 
 /** Encodes content. Most messages are plain text, which hot-frames.ts encodes faster. */
-export function contentBytes(content: Content): Uint8Array {
+export function encodeContent(content: Content): Uint8Array {
   const { message } = content;
   const isText =
     message?.text !== undefined &&
@@ -28,7 +28,7 @@ export function contentBytes(content: Content): Uint8Array {
   // Content with more than one kind is rejected later, during validation.
   return isText && message.text !== undefined && isOnlyMessage(content)
     ? encodeTextContent(message.text.body)
-    : contents.encode(content);
+    : contentCodec.encode(content);
 }
 
 function isOnlyMessage(content: Content): boolean {
@@ -39,12 +39,12 @@ function isOnlyMessage(content: Content): boolean {
 
 /** Decodes a call's request, which is bytes in protobuf frames and a JSON value in JSON frames. */
 export function readRequest(method: MethodName, request: unknown): unknown {
-  const { input } = methodNamed(method);
+  const { input } = getMethod(method);
   try {
     // Copy the bytes, because the transport reuses its buffer before the response arrives.
     if (request instanceof Uint8Array) return input.decode(request.slice());
     return input.fromJson(request ?? {});
   } catch (error) {
-    throw refusalOf(error);
+    throw toDecodeError(error);
   }
 }

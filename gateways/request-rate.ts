@@ -3,9 +3,9 @@
  * its first request. With shared counts, one limit applies across all nodes without delaying requests: each node counts
  * locally, and reports to the other nodes each time a caller uses up a fixed fraction of the limit.
  */
-import type { CountedWindow, Telling } from './telling.ts';
+import type { CountedWindow, SharedCountSync } from './telling.ts';
 
-export interface Granted {
+export interface RateDecision {
   readonly isGranted: boolean;
   readonly remaining: number;
   /** The time until the window ends. */
@@ -18,7 +18,7 @@ interface RateOptions {
   /** Called on every request. Infinity disables counting and limiting. */
   readonly perMinute: () => number;
   /** If absent, the limit applies to this node only. */
-  readonly telling?: Telling | undefined;
+  readonly telling?: SharedCountSync | undefined;
 }
 
 export const WINDOW_MS = 60_000;
@@ -32,12 +32,12 @@ const CALLERS_MAX = 50_000;
  * touch the shared counts. Each node can exceed the limit by at most 1/20.
  */
 const PARTS = 20;
-const UNLIMITED: Granted = { isGranted: true, remaining: Infinity, resetMs: 0 };
+const UNLIMITED: RateDecision = { isGranted: true, remaining: Infinity, resetMs: 0 };
 
-export class RequestRate {
+export class RateLimiter {
   readonly #perMinute: () => number;
   readonly #name: string;
-  readonly #telling: Telling | undefined;
+  readonly #countSync: SharedCountSync | undefined;
   /**
    * The windows are split into two generations by age, so that the oldest can be dropped all at once. Repeatedly
    * removing the first entry of a single Map would scan all previously removed entries (measured at 90 µs per caller).
@@ -46,10 +46,10 @@ export class RequestRate {
   #youngSinceMs = -Infinity;
   #old: ReadonlyMap<string, CountedWindow> = new Map();
 
-  constructor({ name, perMinute, telling }: RateOptions) {
+  constructor({ name, perMinute, telling: countSync }: RateOptions) {
     this.#perMinute = perMinute;
     this.#name = name;
-    this.#telling = telling;
+    this.#countSync = countSync;
   }
 
   get quota(): number {
@@ -57,15 +57,15 @@ export class RequestRate {
   }
 
   /** A batch is granted as long as the limit has not been reached, even if the batch exceeds it. */
-  take(caller: string, nowMs: number, count: number = 1): Granted {
+  take(caller: string, nowMs: number, count: number = 1): RateDecision {
     const { quota } = this;
     if (quota === Infinity) return UNLIMITED;
-    const window = this.#windowOf(caller, nowMs);
+    const window = this.#getWindow(caller, nowMs);
     const isGranted = window.count < quota;
     if (isGranted) {
       window.count += count;
       window.untold += count;
-      if (window.untold >= Math.ceil(quota / PARTS)) this.#telling?.due(window);
+      if (window.untold >= Math.ceil(quota / PARTS)) this.#countSync?.enqueue(window);
     }
     return {
       isGranted,
@@ -76,10 +76,10 @@ export class RequestRate {
     };
   }
 
-  #windowOf(caller: string, nowMs: number): CountedWindow {
+  #getWindow(caller: string, nowMs: number): CountedWindow {
     const known = this.#young.get(caller) ?? this.#old.get(caller);
     if (known !== undefined && nowMs < known.endsMs) return known;
-    this.#age(nowMs);
+    this.#rotate(nowMs);
     const name = `${this.#name} ${caller}`;
     const window = { name, endsMs: nowMs + WINDOW_MS, count: 0, untold: 0 };
     this.#young.set(caller, window);
@@ -87,7 +87,7 @@ export class RequestRate {
   }
 
   /** Drops the old generation once all its windows have expired, or when the young generation is full. */
-  #age(nowMs: number): void {
+  #rotate(nowMs: number): void {
     if (this.#young.size < CALLERS_MAX && nowMs - this.#youngSinceMs < WINDOW_MS) return;
     this.#old = this.#young;
     this.#young = new Map();

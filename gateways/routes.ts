@@ -65,15 +65,15 @@ export class Routes {
     return route.handle;
   }
 
-  connectionOfDevice(device: Uint8Array): Connection | undefined {
+  getByDevice(device: Uint8Array): Connection | undefined {
     return this.#byDevice.get(hex(device));
   }
 
-  connectionsOf(handle: number): readonly Connection[] {
+  getByHandle(handle: number): readonly Connection[] {
     return this.#byHandle.get(handle)?.connections ?? NO_CONNECTIONS;
   }
 
-  connectionsOfUser(user: Uint8Array): readonly Connection[] {
+  getByUser(user: Uint8Array): readonly Connection[] {
     return this.#byUser.get(hex(user))?.connections ?? NO_CONNECTIONS;
   }
 

@@ -7,20 +7,20 @@ import { BoundedQueue } from '../core/bounded-queue.ts';
 import { sameBytes } from '../core/bytes.ts';
 import { COMMAND_KIND, commandKind } from '../core/command.ts';
 import { ParleyError, toParleyError } from '../core/errors.ts';
-import { PassingMap } from '../core/passing-map.ts';
+import { TransientMap } from '../core/passing-map.ts';
 import type { Clock, Timers } from '../core/clock.ts';
 import type { Logger } from '../core/observe.ts';
 import type { Codec } from '../proto/codec.ts';
-import { askEachLeader, type SpreadAsk } from './each-leader.ts';
+import { scatterGather, type ScatterRequest } from './each-leader.ts';
 import type { KnownUsers } from './known-users.ts';
-import { queryNamed } from './methods.ts';
-import type { IdentityPort, MediaPort, MessageJudge, SearchPort } from './ports.ts';
+import { getQuery } from './methods.ts';
+import type { IdentityPort, MediaPort, MessageModerator, SearchPort } from './ports.ts';
 import type { Presence } from './presence/presence.ts';
 import type { RateLimits } from './rate-limits.ts';
-import type { ShownPeople } from './presence/shown-people.ts';
+import type { PresenceFilter } from './presence/shown-people.ts';
 import type { ReadsPrivacy } from './reads-privacy.ts';
 import type { IdentityMethod } from './api/method-names.ts';
-import type { AnswerRead, Ask, Routine } from './api/routine.ts';
+import type { DecodeMode, RoutineRequest, Routine } from './api/routine.ts';
 import type { Stores } from './stores.ts';
 
 interface RoutineRunnerOptions {
@@ -28,31 +28,31 @@ interface RoutineRunnerOptions {
   readonly users: KnownUsers;
   readonly readsPrivacy: ReadsPrivacy;
   readonly identity: IdentityPort;
-  readonly presence: Pick<Presence, 'changed'>;
-  readonly shownPeople: Pick<ShownPeople, 'read'>;
+  readonly presence: Pick<Presence, 'onStatusChange'>;
+  readonly shownPeople: Pick<PresenceFilter, 'read'>;
   readonly rates: Pick<RateLimits, 'looks' | 'claims'>;
   /** Absent if this server does not accept files. */
   readonly media?: MediaPort | undefined;
   /** Absent if this server has no message index. */
   readonly search?: SearchPort | undefined;
   /** Absent if messages are sent without an external check. */
-  readonly judge?: MessageJudge | undefined;
+  readonly judge?: MessageModerator | undefined;
   readonly log: Logger;
   readonly clock: Clock;
   readonly timers: Timers;
 }
 
-type Outcome = (outcome: unknown) => void;
+type OutcomeCallback = (outcome: unknown) => void;
 
 /** One user's running routines, and the routines queued behind them. */
 interface CallerLane {
   running: number;
-  readonly waiting: BoundedQueue<Started>;
+  readonly waiting: BoundedQueue<RoutineTask>;
 }
 
-interface Started {
+interface RoutineTask {
   readonly routine: Routine<unknown>;
-  readonly done: Outcome;
+  readonly done: OutcomeCallback;
   readonly context: RunContext;
 }
 
@@ -64,12 +64,12 @@ interface RunContext {
   /** Set if the caller is a service. */
   readonly serviceToken?: string | undefined;
   /** Called when the routine starts waiting for responses, so that the frames it has pushed so far can be sent. */
-  readonly stepped?: () => void;
+  readonly onStep?: () => void;
   /**
    * Calls back once most of the routine's pushes have been sent, or with an error if the client has disconnected.
    * Absent if nothing is pushed.
    */
-  readonly waitForSpace?: (go: Outcome) => void;
+  readonly waitForSpace?: (go: OutcomeCallback) => void;
 }
 
 const NO_CONTEXT: RunContext = { address: '', caller: '' };
@@ -83,8 +83,8 @@ const ACQUAINTANCES_AT_ONCE = 200;
 
 export class RoutineRunner {
   readonly #options: RoutineRunnerOptions;
-  readonly #waiting = new BoundedQueue<Started>(WAITING_MAX);
-  readonly #lanes = new PassingMap<string, CallerLane>();
+  readonly #waiting = new BoundedQueue<RoutineTask>(WAITING_MAX);
+  readonly #lanes = new TransientMap<string, CallerLane>();
   #running = 0;
 
   constructor(options: RoutineRunnerOptions) {
@@ -92,18 +92,18 @@ export class RoutineRunner {
   }
 
   /** Calls `done` exactly once, with the routine's result or a ParleyError. */
-  run(routine: Routine<unknown>, done: Outcome, context: RunContext = NO_CONTEXT): void {
+  run(routine: Routine<unknown>, done: OutcomeCallback, context: RunContext = NO_CONTEXT): void {
     const started = { routine, done, context };
     const lane = this.#lanes.get(context.caller);
     if (lane !== undefined && lane.running >= RUNNING_PER_CALLER_MAX) {
-      if (!lane.waiting.push(started)) done(tooMuch());
+      if (!lane.waiting.push(started)) done(overloadedError());
       return;
     }
-    this.#enter(context.caller);
-    if (this.#running < RUNNING_MAX) this.#begin(started);
+    this.#enterLane(context.caller);
+    if (this.#running < RUNNING_MAX) this.#start(started);
     else if (!this.#waiting.push(started)) {
-      this.#leave(context.caller)?.done(tooMuch());
-      done(tooMuch());
+      this.#leaveLane(context.caller)?.done(overloadedError());
+      done(overloadedError());
     }
   }
 
@@ -111,7 +111,7 @@ export class RoutineRunner {
     return this.#running;
   }
 
-  #enter(caller: string): void {
+  #enterLane(caller: string): void {
     if (caller === '') return;
     const lane = this.#lanes.get(caller);
     if (lane === undefined)
@@ -123,7 +123,7 @@ export class RoutineRunner {
   }
 
   /** Returns the caller's next queued routine, if it may start. */
-  #leave(caller: string): Started | undefined {
+  #leaveLane(caller: string): RoutineTask | undefined {
     const lane = this.#lanes.get(caller);
     if (lane === undefined) return undefined;
     lane.running--;
@@ -132,50 +132,50 @@ export class RoutineRunner {
     return next;
   }
 
-  #begin(started: Started): void {
+  #start(started: RoutineTask): void {
     this.#running++;
     this.#step(started, (routine) => routine.next([]));
   }
 
   #step(
-    started: Started,
-    move: (routine: Routine<unknown>) => IteratorResult<readonly Ask[], unknown>,
+    started: RoutineTask,
+    move: (routine: Routine<unknown>) => IteratorResult<readonly RoutineRequest[], unknown>,
   ): void {
-    let next: IteratorResult<readonly Ask[], unknown>;
+    let next: IteratorResult<readonly RoutineRequest[], unknown>;
     try {
       next = move(started.routine);
     } catch (error) {
-      return this.#finish(started, this.#failure(error));
+      return this.#finish(started, this.#toError(error));
     }
     if (next.done === true) return this.#finish(started, next.value);
-    this.#perform(next.value, started);
-    started.context.stepped?.();
+    this.#executeAll(next.value, started);
+    started.context.onStep?.();
   }
 
-  #finish(started: Started, outcome: unknown): void {
+  #finish(started: RoutineTask, outcome: unknown): void {
     this.#running--;
-    const following = this.#leave(started.context.caller);
+    const following = this.#leaveLane(started.context.caller);
     started.done(outcome);
     this.#refill(following);
   }
 
   /** Fills a free slot. The longest-waiting routine has priority, followed by the caller's own next routine. */
-  #refill(following: Started | undefined): void {
+  #refill(following: RoutineTask | undefined): void {
     const next = this.#running < RUNNING_MAX ? this.#waiting.shift() : undefined;
-    if (next !== undefined) this.#begin(next);
+    if (next !== undefined) this.#start(next);
     if (following !== undefined) this.run(following.routine, following.done, following.context);
   }
 
-  #failure(error: unknown): ParleyError {
+  #toError(error: unknown): ParleyError {
     const known = toParleyError(error);
     if (known.reason === 'INVARIANT')
       this.#options.log.error('a request failed', { cause: String(known.cause) });
     return known;
   }
 
-  #perform(asks: readonly Ask[], started: Started): void {
-    const answers: unknown[] = Array.from({ length: asks.length });
-    let left = asks.length;
+  #executeAll(requests: readonly RoutineRequest[], started: RoutineTask): void {
+    const answers: unknown[] = Array.from({ length: requests.length });
+    let left = requests.length;
     let failed: ParleyError | undefined;
     const settle = (i: number, outcome: unknown): void => {
       answers[i] = outcome;
@@ -186,106 +186,110 @@ export class RoutineRunner {
         error === undefined ? routine.next(answers) : routine.throw(error),
       );
     };
-    if (asks.length === 0) this.#step(started, (routine) => routine.next([]));
-    for (const [i, ask] of asks.entries())
-      this.#ask(ask, started.context, (outcome) => settle(i, outcome));
+    if (requests.length === 0) this.#step(started, (routine) => routine.next([]));
+    for (const [i, request] of requests.entries())
+      this.#execute(request, started.context, (outcome) => settle(i, outcome));
   }
 
-  #ask(ask: Ask, context: RunContext, done: Outcome): void {
+  #execute(request: RoutineRequest, context: RunContext, done: OutcomeCallback): void {
     const { address, serviceToken } = context;
     const { users, identity, readsPrivacy, presence } = this.#options;
-    switch (ask.ask) {
+    switch (request.ask) {
       case 'query':
-        return this.#query(ask, done);
+        return this.#query(request, done);
       case 'command':
-        return this.#command(ask.bytes, done);
+        return this.#sendCommand(request.bytes, done);
       case 'space':
         return this.#waitForSpace(context, done);
       case 'unknown-users':
-        return users.unknown(ask.users, done);
+        return users.unknown(request.users, done);
       case 'look':
       case 'claim':
-        return this.#count(ask, address, done);
+        return this.#applyRateLimit(request, address, done);
       case 'end-guests':
-        return this.#settle(identity.endGuests(ask.users), done);
+        return this.#settle(identity.revokeGuests(request.users), done);
       case 'identity': {
-        const { caller } = ask;
+        const { caller } = request;
         // The method name comes from the method table.
-        const method = ask.method as IdentityMethod;
-        identity.call(method, ask.request, { caller, address, serviceToken }).then(
+        const method = request.method as IdentityMethod;
+        identity.call(method, request.request, { caller, address, serviceToken }).then(
           (answer) => {
             if (method === 'Users.UpdateMe' && caller !== undefined) {
-              readsPrivacy.learn(caller.user, hidesReads(answer));
-              presence.changed(caller.user);
+              readsPrivacy.update(caller.user, hidesReadReceipts(answer));
+              presence.onStatusChange(caller.user);
             }
             done(answer);
           },
-          (error: unknown) => done(this.#failure(error)),
+          (error: unknown) => done(this.#toError(error)),
         );
         return;
       }
       case 'presence':
-        return this.#presence(ask, done);
+        return this.#getPresence(request, done);
       case 'media':
-        return this.#media(ask, done);
+        return this.#callMedia(request, done);
       case 'search':
-        return this.#search(ask, done);
+        return this.#search(request, done);
       case 'mls-forms':
-        return this.#mlsForms(ask, done);
+        return this.#parseMlsForms(request, done);
       case 'judge':
-        return this.#judge(ask, done);
+        return this.#checkMessage(request, done);
       case 'set-status': {
-        const { status, caller } = ask;
+        const { status, caller } = request;
         identity.setStatus(caller, { status }).then(
           ({ userId, status: set }) => {
-            presence.changed(caller.user);
+            presence.onStatusChange(caller.user);
             done({ userId, status: set });
           },
-          (error: unknown) => done(this.#failure(error)),
+          (error: unknown) => done(this.#toError(error)),
         );
         return;
       }
       case 'friends':
-        identity.acquaintances(ask.caller.user, ask.users).then(
+        identity.getRelationships(request.caller.user, request.users).then(
           (known) => done(known.filter(({ isFriend }) => isFriend).map(({ user }) => user)),
-          (error: unknown) => done(this.#failure(error)),
+          (error: unknown) => done(this.#toError(error)),
         );
         return;
       case 'disabled-users':
-        return this.#settle(identity.disabledUsers(ask.users), done);
+        return this.#settle(identity.findDisabledUsers(request.users), done);
       case 'blocked':
-        return this.#settle(this.#blocked(ask), done);
+        return this.#settle(this.#findBlocked(request), done);
       case 'report':
-        return this.#settle(identity.report(ask.caller, ask.matter), done);
+        return this.#settle(identity.report(request.caller, request.matter), done);
     }
   }
 
-  #settle(answer: Promise<unknown>, done: Outcome): void {
-    answer.then(done, (error: unknown) => done(this.#failure(error)));
+  #settle(answer: Promise<unknown>, done: OutcomeCallback): void {
+    answer.then(done, (error: unknown) => done(this.#toError(error)));
   }
 
-  async #blocked({
+  async #findBlocked({
     caller,
     users,
-  }: Extract<Ask, { ask: 'blocked' }>): Promise<readonly Uint8Array[]> {
+  }: Extract<RoutineRequest, { ask: 'blocked' }>): Promise<readonly Uint8Array[]> {
     const blocked: Uint8Array[] = [];
     for (let at = 0; at < users.length; at += ACQUAINTANCES_AT_ONCE) {
       const some = users.slice(at, at + ACQUAINTANCES_AT_ONCE);
-      const known = await this.#options.identity.acquaintances(caller.user, some);
+      const known = await this.#options.identity.getRelationships(caller.user, some);
       for (const { user, isBlocked } of known) if (isBlocked) blocked.push(user);
     }
     return blocked;
   }
 
   /** Applies a per-minute rate limit. */
-  #count(ask: Extract<Ask, { ask: 'look' | 'claim' }>, address: string, done: Outcome): void {
+  #applyRateLimit(
+    request: Extract<RoutineRequest, { ask: 'look' | 'claim' }>,
+    address: string,
+    done: OutcomeCallback,
+  ): void {
     const { rates, clock } = this.#options;
     const nowMs = clock.monotonicMs();
     const { isGranted, resetMs } =
-      ask.ask === 'look'
+      request.ask === 'look'
         ? rates.looks.take(`@${address}`, nowMs)
-        : rates.claims.take(ask.caller.userId, nowMs, ask.count);
-    const what = ask.ask === 'look' ? 'invitation lookups' : 'key requests';
+        : rates.claims.take(request.caller.userId, nowMs, request.count);
+    const what = request.ask === 'look' ? 'invitation lookups' : 'key requests';
     const retryAfterMs = Math.ceil(resetMs);
     done(
       isGranted
@@ -294,37 +298,49 @@ export class RoutineRunner {
     );
   }
 
-  #search({ wanted }: Extract<Ask, { ask: 'search' }>, done: Outcome): void {
+  #search({ wanted }: Extract<RoutineRequest, { ask: 'search' }>, done: OutcomeCallback): void {
     const { search } = this.#options;
     if (search === undefined)
       return done(new ParleyError('FEATURE_DISABLED', 'search is disabled on this server'));
-    search.findParts(wanted).then(done, (error: unknown) => done(this.#failure(error)));
+    search.findParts(wanted).then(done, (error: unknown) => done(this.#toError(error)));
   }
 
-  #mlsForms({ messages }: Extract<Ask, { ask: 'mls-forms' }>, done: Outcome): void {
+  #parseMlsForms(
+    { messages }: Extract<RoutineRequest, { ask: 'mls-forms' }>,
+    done: OutcomeCallback,
+  ): void {
     import('./mls-forms.ts').then(
-      ({ formOf }) => done(messages.map(formOf)),
-      (error: unknown) => done(this.#failure(error)),
+      ({ classifyMlsMessage }) => done(messages.map(classifyMlsMessage)),
+      (error: unknown) => done(this.#toError(error)),
     );
   }
 
-  #judge({ message }: Extract<Ask, { ask: 'judge' }>, done: Outcome): void {
+  #checkMessage(
+    { message }: Extract<RoutineRequest, { ask: 'judge' }>,
+    done: OutcomeCallback,
+  ): void {
     const { judge } = this.#options;
     if (judge === undefined) return done({ is: 'allow' });
-    judge.judgeMessage(message).then(done, (error: unknown) => done(this.#failure(error)));
+    judge.moderateMessage(message).then(done, (error: unknown) => done(this.#toError(error)));
   }
 
-  #media({ call, args }: Extract<Ask, { ask: 'media' }>, done: Outcome): void {
+  #callMedia(
+    { call, args }: Extract<RoutineRequest, { ask: 'media' }>,
+    done: OutcomeCallback,
+  ): void {
     const { media } = this.#options;
     if (media === undefined)
       return done(new ParleyError('FEATURE_DISABLED', 'file uploads are disabled on this server'));
     // The call names come from api/media-calls.ts, which knows the port's methods.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     const method = Reflect.get(media, call) as (...args: readonly unknown[]) => Promise<unknown>;
-    method.apply(media, [...args]).then(done, (error: unknown) => done(this.#failure(error)));
+    method.apply(media, [...args]).then(done, (error: unknown) => done(this.#toError(error)));
   }
 
-  #presence({ users, caller }: Extract<Ask, { ask: 'presence' }>, done: Outcome): void {
+  #getPresence(
+    { users, caller }: Extract<RoutineRequest, { ask: 'presence' }>,
+    done: OutcomeCallback,
+  ): void {
     const { shownPeople, identity } = this.#options;
     const others = users.filter((user) => !sameBytes(user, caller.user));
     shownPeople.read(caller.user, others, (people) => {
@@ -332,12 +348,12 @@ export class RoutineRunner {
       identity.getStatus(caller, caller.userId).then(
         ({ userId, status, lastSeenTimeMs }) =>
           done([{ userId, status, lastSeenTimeMs }, ...people]),
-        (error: unknown) => done(this.#failure(error)),
+        (error: unknown) => done(this.#toError(error)),
       );
     });
   }
 
-  #command(bytes: Uint8Array, done: Outcome): void {
+  #sendCommand(bytes: Uint8Array, done: OutcomeCallback): void {
     const { stores, readsPrivacy } = this.#options;
     if (commandKind(bytes) !== COMMAND_KIND.mark) return stores.command(bytes, done);
     readsPrivacy.mark(bytes, (mark) => stores.command(mark, done));
@@ -349,47 +365,47 @@ export class RoutineRunner {
    * This is safe because the routine then usually releases a page, and each connection runs only one resume or check at
    * a time.
    */
-  #waitForSpace({ waitForSpace, caller }: RunContext, done: Outcome): void {
+  #waitForSpace({ waitForSpace, caller }: RunContext, done: OutcomeCallback): void {
     if (waitForSpace === undefined) return done(undefined);
     this.#running--;
-    this.#refill(this.#leave(caller));
+    this.#refill(this.#leaveLane(caller));
     waitForSpace((outcome) => {
       this.#running++;
-      this.#enter(caller);
+      this.#enterLane(caller);
       done(outcome);
     });
   }
 
-  #query(ask: Extract<Ask, { ask: 'query' }>, done: Outcome): void {
+  #query(request: Extract<RoutineRequest, { ask: 'query' }>, done: OutcomeCallback): void {
     const { stores, clock, timers } = this.#options;
-    const isSpread = askEachLeader(ask, done, {
+    const isSpread = scatterGather(request, done, {
       stores,
       clock,
       timers,
-      askOne: (part, partDone) => this.#queryOne(part, true, partDone),
+      queryLeader: (part, partDone) => this.#queryOne(part, true, partDone),
     });
-    if (!isSpread) this.#queryOne(ask, false, done);
+    if (!isSpread) this.#queryOne(request, false, done);
   }
 
-  #queryOne(ask: SpreadAsk, isPart: boolean, done: Outcome): void {
-    const form = queryNamed(ask.method);
-    const { user, device } = ask.caller;
+  #queryOne(request: ScatterRequest, isPart: boolean, done: OutcomeCallback): void {
+    const form = getQuery(request.method);
+    const { user, device } = request.caller;
     let bytes: Uint8Array;
     try {
-      bytes = form.input.encode(ask.request as Uint8Array);
+      bytes = form.input.encode(request.request as Uint8Array);
     } catch (error) {
-      return done(this.#failure(error));
+      return done(this.#toError(error));
     }
     this.#options.stores.query(
-      { number: form.number, key: ask.key, user, device, isPart },
+      { number: form.number, key: request.key, user, device, isPart },
       bytes,
       (outcome) => {
         if (outcome instanceof ParleyError) return done(outcome);
         let answer: unknown;
         try {
-          answer = readAnswer(form.output, outcome.bytes, ask.read);
+          answer = decodeResponse(form.output, outcome.bytes, request.read);
         } catch (error) {
-          return done(this.#failure(error));
+          return done(this.#toError(error));
         }
         done(answer);
       },
@@ -398,23 +414,23 @@ export class RoutineRunner {
 }
 
 /** Whether the updated user, as returned by the identity service, hides read receipts. */
-function hidesReads(user: object): boolean {
+function hidesReadReceipts(user: object): boolean {
   const { privacy } = user as { readonly privacy?: { readonly reads?: string } };
   return privacy?.reads === 'none';
 }
 
-function readAnswer(codec: Codec<Message>, bytes: Uint8Array, read: AnswerRead): unknown {
+function decodeResponse(codec: Codec<Message>, bytes: Uint8Array, read: DecodeMode): unknown {
   switch (read) {
     case 'whole':
-      return codec.decodeAnswer(bytes);
+      return codec.decodeResponse(bytes);
     case 'opened':
-      return codec.openAnswer(bytes);
+      return codec.openResponse(bytes);
     case 'bytes':
       return bytes;
   }
 }
 
-function tooMuch(): ParleyError {
+function overloadedError(): ParleyError {
   return new ParleyError(
     'OVERLOADED',
     'too many requests are in progress',

@@ -16,7 +16,7 @@ describe('row frames', () => {
       const place = { conversation: id, epoch: 1, head: 1, isLargeGroup: false };
       const frames = new RowFrames(new RowView(row), place);
       return (['json', 'proto'] as const)
-        .flatMap((format) => [frames.chunk(format, 'full'), frames.chunk(format, 'head')])
+        .flatMap((format) => [frames.getChunk(format, 'full'), frames.getChunk(format, 'head')])
         .filter((chunk) => chunk.includes(encodeId('dev', device))).length;
     };
     assert.equal(formsWithDevice(BODY_KIND.message), 4);

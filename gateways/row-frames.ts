@@ -4,17 +4,17 @@
  */
 import { encodeId, encodeUuid, messageIdRaw } from '../core/ids.ts';
 import { isZero } from '../core/bytes.ts';
-import { BODY_KIND, ROW_FLAG, showsDevice, type RowView } from '../core/row.ts';
-import { codecOf } from '../proto/codec.ts';
+import { BODY_KIND, ROW_FLAG, revealsDevice, type RowView } from '../core/row.ts';
+import { getCodec } from '../proto/codec.ts';
 import { ContentSchema } from '../proto/gen/parley/v1/content_pb.ts';
 import type { ServerFrame } from './api/contract.ts';
 import type { RowEvent } from './protocol/contract.ts';
-import { rowFrameJson, rowFrameProto, textOfContent } from './hot-frames.ts';
+import { encodeRowJson, encodeRowProto, decodeTextContent } from './hot-frames.ts';
 import { encodeFrame, type Format } from './wire.ts';
 
 type RowForm = 'full' | 'stub' | 'head';
 
-interface RowTexts {
+interface RowFields {
   readonly sequence: number;
   readonly timeMs: number;
   readonly senderUserId: string;
@@ -24,7 +24,7 @@ interface RowTexts {
   readonly clientMessageId: string;
 }
 
-const contents = codecOf(ContentSchema);
+const contentCodec = getCodec(ContentSchema);
 
 export class RowFrames implements RowEvent {
   readonly conversationId: string;
@@ -38,9 +38,9 @@ export class RowFrames implements RowEvent {
   readonly clientMessageId: Uint8Array;
   readonly #view: RowView;
   readonly #conversation: Uint8Array;
-  #made: { readonly format: Format; readonly form: RowForm; readonly chunk: Buffer }[] = [];
+  #cache: { readonly format: Format; readonly form: RowForm; readonly chunk: Buffer }[] = [];
   #body: Uint8Array | undefined;
-  #texts: RowTexts | undefined;
+  #cachedFields: RowFields | undefined;
 
   /** The row is read in place, so it must be encoded before its slab is released. */
   constructor(
@@ -65,33 +65,33 @@ export class RowFrames implements RowEvent {
     this.clientMessageId = row.clientMessageId;
   }
 
-  chunk(format: Format, form: RowForm): Buffer {
-    for (const made of this.#made)
+  getChunk(format: Format, form: RowForm): Buffer {
+    for (const made of this.#cache)
       if (made.format === format && made.form === form) return made.chunk;
     const chunk =
-      form === 'head' ? encodeFrame(format, this.#headFrame()) : this.#row(format, form);
-    this.#made.push({ format, form, chunk });
+      form === 'head' ? encodeFrame(format, this.#buildHeadFrame()) : this.#encodeRow(format, form);
+    this.#cache.push({ format, form, chunk });
     return chunk;
   }
 
-  #row(format: Format, form: 'full' | 'stub'): Buffer {
+  #encodeRow(format: Format, form: 'full' | 'stub'): Buffer {
     const { conversationId, epoch, head } = this;
     const isBare = form === 'stub' || this.#view.has(ROW_FLAG.redacted);
-    const body = isBare ? undefined : this.#bodyBytes();
-    const parts = { conversationId, epoch, head, ...this.#fields(), body };
-    if (format === 'proto') return rowFrameProto(parts);
-    return rowFrameJson(parts, body === undefined ? undefined : contentJson(body));
+    const body = isBare ? undefined : this.#getBody();
+    const parts = { conversationId, epoch, head, ...this.#getFields(), body };
+    if (format === 'proto') return encodeRowProto(parts);
+    return encodeRowJson(parts, body === undefined ? undefined : encodeContentJson(body));
   }
 
   /** Returns the head after this row. It includes the row only if the row is a message. */
-  #headFrame(): ServerFrame {
+  #buildHeadFrame(): ServerFrame {
     const row = this.#view;
     const { conversationId, epoch, head, sequence, timeMs } = this;
     const lastMessage = row.has(ROW_FLAG.countable)
       ? {
           lastMessage: {
-            ...this.#fields(),
-            content: this.#bodyBytes(),
+            ...this.#getFields(),
+            content: this.#getBody(),
             changeSequence: sequence,
             messageId: encodeId('msg', messageIdRaw(timeMs, sequence, this.#conversation)),
           },
@@ -101,39 +101,39 @@ export class RowFrames implements RowEvent {
     return { heads: { items: [item] } };
   }
 
-  #fields(): RowTexts {
-    this.#texts ??= this.#readFields();
-    return this.#texts;
+  #getFields(): RowFields {
+    this.#cachedFields ??= this.#readFields();
+    return this.#cachedFields;
   }
 
-  #readFields(): RowTexts {
+  #readFields(): RowFields {
     const row = this.#view;
     const hasOutbox = row.has(ROW_FLAG.outbox);
     return {
       sequence: this.sequence,
       timeMs: this.timeMs,
       senderUserId: isZero(row.sender) ? '' : encodeId('usr', row.sender),
-      senderDeviceId: isZero(row.device) || !showsDevice(row) ? '' : encodeId('dev', row.device),
+      senderDeviceId: isZero(row.device) || !revealsDevice(row) ? '' : encodeId('dev', row.device),
       outboxId: hasOutbox ? encodeUuid(row.outbox) : '',
       clientSeq: row.clientSeq,
       clientMessageId: isZero(row.clientMessageId) ? '' : encodeUuid(row.clientMessageId),
     };
   }
 
-  #bodyBytes(): Uint8Array {
-    this.#body ??= contentBytesOf(this.#view);
+  #getBody(): Uint8Array {
+    this.#body ??= getContentBytes(this.#view);
     return this.#body;
   }
 }
 
 /** Returns a row's body as clients receive it. A control row's target is replaced with the resolved sequence. */
-function contentBytesOf(row: RowView): Uint8Array {
+function getContentBytes(row: RowView): Uint8Array {
   if (!AIMED.has(row.bodyKind)) return row.body;
-  const content = contents.decode(row.body);
+  const content = contentCodec.decode(row.body);
   const aimed = content.edit ?? content.delete ?? content.reaction ?? content.pin;
   if (aimed === undefined || (aimed.target?.clientSeq ?? 0) === 0) return row.body;
   aimed.target = { sequence: row.target, clientSeq: 0 };
-  return contents.encode(content);
+  return contentCodec.encode(content);
 }
 
 const AIMED: ReadonlySet<number> = new Set([
@@ -144,8 +144,8 @@ const AIMED: ReadonlySet<number> = new Set([
 ]);
 
 /** Encodes content as JSON. */
-function contentJson(body: Uint8Array): string {
-  const text = textOfContent(body);
+function encodeContentJson(body: Uint8Array): string {
+  const text = decodeTextContent(body);
   if (text !== undefined) return `{"message":{"text":{"body":${JSON.stringify(text)}}}}`;
-  return JSON.stringify(contents.toJson(body));
+  return JSON.stringify(contentCodec.toJson(body));
 }

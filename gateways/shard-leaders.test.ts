@@ -5,10 +5,10 @@ import { ShardLeaders } from './shard-leaders.ts';
 describe('a store that cannot use the log engine', () => {
   it('makes a shard unavailable only while no other store leads it', () => {
     const leaders = new ShardLeaders(2, 3);
-    leaders.leads(0, 1, 5);
+    leaders.setLeader(0, 1, 5);
     for (const shard of [0, 1]) leaders.engineAway(shard);
     assert.deepEqual([leaders.isUnavailable(0), leaders.isUnavailable(1)], [false, true]);
-    leaders.leads(1, 2, 5);
+    leaders.setLeader(1, 2, 5);
     assert.deepEqual([leaders.isUnavailable(1), leaders.isEngineAway], [false, false]);
   });
 
@@ -17,7 +17,7 @@ describe('a store that cannot use the log engine', () => {
     leaders.engineAway(0);
     for (let look = 0; look < 4; look++) {
       assert.ok(leaders.isUnavailable(0));
-      leaders.look();
+      leaders.check();
     }
     assert.ok(!leaders.isUnavailable(0));
   });

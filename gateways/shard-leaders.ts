@@ -13,9 +13,9 @@ const NO_STORE = -1;
  * The number of checks (four per second) after which a leaderless shard is considered unavailable. This is longer than
  * any election takes.
  */
-const LOOKS_MAX = 12;
+const LEADERLESS_CHECKS_MAX = 12;
 /** How many checks a store's report of an unavailable log engine remains valid for. The store repeats the report five times per second. */
-const ENGINE_LOOKS = 4;
+const ENGINE_DOWN_CHECKS = 4;
 
 export class ShardLeaders {
   /** With only one store, that store leads all shards and does not need to report its leadership. */
@@ -24,9 +24,9 @@ export class ShardLeaders {
   /** The current leader's term for each shard. */
   readonly #terms: number[];
   /** For each shard, the number of consecutive checks during which it had no leader. */
-  readonly #looks: number[] = [];
+  readonly #leaderlessChecks: number[] = [];
   /** For each shard, the number of remaining checks for which its log engine is considered unavailable. */
-  readonly #engineLooks = new Map<number, number>();
+  readonly #engineDownChecks = new Map<number, number>();
 
   constructor(shards: number, stores: number) {
     this.#isSingle = stores === 1;
@@ -35,28 +35,30 @@ export class ShardLeaders {
   }
 
   /** Called at a fixed interval. */
-  look(): void {
+  check(): void {
     for (const [shard, store] of this.#stores.entries())
-      this.#looks[shard] = store === NO_STORE ? (this.#looks[shard] ?? 0) + 1 : 0;
-    for (const [shard, looks] of this.#engineLooks)
-      if (looks > 1) this.#engineLooks.set(shard, looks - 1);
-      else this.#engineLooks.delete(shard);
+      this.#leaderlessChecks[shard] =
+        store === NO_STORE ? (this.#leaderlessChecks[shard] ?? 0) + 1 : 0;
+    for (const [shard, checks] of this.#engineDownChecks)
+      if (checks > 1) this.#engineDownChecks.set(shard, checks - 1);
+      else this.#engineDownChecks.delete(shard);
   }
 
   /** Records that a store cannot use the shard's log engine. Ignored while another store leads the shard. */
   engineAway(shard: number): void {
-    if (this.#isSingle || this.of(shard) === NO_STORE) this.#engineLooks.set(shard, ENGINE_LOOKS);
+    if (this.#isSingle || this.get(shard) === NO_STORE)
+      this.#engineDownChecks.set(shard, ENGINE_DOWN_CHECKS);
   }
 
   /** Whether the log engine of any shard is unavailable. */
   get isEngineAway(): boolean {
-    return this.#engineLooks.size > 0;
+    return this.#engineDownChecks.size > 0;
   }
 
   /** Whether a request to the shard is certain to time out, for example because a majority of its stores are down. */
   isUnavailable(shard: number): boolean {
-    if (this.isEngineAway && this.#engineLooks.has(shard)) return true;
-    return (this.#looks[shard] ?? 0) >= LOOKS_MAX;
+    if (this.isEngineAway && this.#engineDownChecks.has(shard)) return true;
+    return (this.#leaderlessChecks[shard] ?? 0) >= LEADERLESS_CHECKS_MAX;
   }
 
   /** Whether all shards have been leaderless for longer than an election takes, for a reason other than a log engine outage. */
@@ -65,13 +67,13 @@ export class ShardLeaders {
   }
 
   /** Returns the store that leads the shard, or a negative number if no leader is known. */
-  of(shard: number): number {
+  get(shard: number): number {
     return this.#stores[shard] ?? NO_STORE;
   }
 
   /** Records that the store leads the shard in `term`. The term is 0 for older stores, which do not report it. */
-  leads(shard: number, store: number, term: number): boolean {
-    this.#engineLooks.delete(shard);
+  setLeader(shard: number, store: number, term: number): boolean {
+    this.#engineDownChecks.delete(shard);
     if (this.#isSingle || (term > 0 && term < (this.#terms[shard] ?? 0))) return false;
     this.#stores[shard] = store;
     this.#terms[shard] = term;
@@ -79,20 +81,20 @@ export class ShardLeaders {
   }
 
   /** Records that the store no longer leads the shard. */
-  ceased(shard: number, store: number): void {
-    if (!this.#isSingle && this.of(shard) === store) this.#stores[shard] = NO_STORE;
+  clearLeader(shard: number, store: number): void {
+    if (!this.#isSingle && this.get(shard) === store) this.#stores[shard] = NO_STORE;
   }
 
   /**
    * A stalled store may send its last rows long after another store has taken over the shard, so they would arrive
    * after newer rows. They are safe to drop because the new leader has already announced a gap.
    */
-  isLate(store: number, kind: RecordKind, at: number, slab: Slab): boolean {
-    return !this.#isSingle && LEADERS_OWN.has(kind) && this.of(shardAt(slab, at)) !== store;
+  isStale(store: number, kind: RecordKind, at: number, slab: Slab): boolean {
+    return !this.#isSingle && LEADERS_OWN.has(kind) && this.get(shardAt(slab, at)) !== store;
   }
 
   /** Records that the store is unreachable. The next leaders of its shards will announce themselves. */
-  lost(store: number): void {
+  onStoreLost(store: number): void {
     if (this.#isSingle) return;
     for (const [shard, leader] of this.#stores.entries()) {
       if (leader !== store) continue;

@@ -9,7 +9,7 @@ import {
 } from '@opentelemetry/sdk-trace';
 import { after, before, beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../core/errors.ts';
-import { beginSpan, within } from './spans.ts';
+import { startSpan, endSpanAfter } from './spans.ts';
 
 const TRACE_ID = '0af7651916cd43dd8448eb211c80319c';
 const PARENT = 'b7ad6b7169203331';
@@ -25,7 +25,7 @@ describe('spans', () => {
   beforeEach(() => exporter.reset());
 
   const traced = (traceparent: string, work = Promise.resolve()): Promise<void> =>
-    within(beginSpan('GET /v1/x', traceparent, {}), work);
+    endSpanAfter(startSpan('GET /v1/x', traceparent, {}), work);
 
   it("continue the caller's trace", async () => {
     await traced(`00-${TRACE_ID}-${PARENT}-01`);

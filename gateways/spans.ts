@@ -19,9 +19,9 @@ import { toParleyError, type ParleyError } from '../core/errors.ts';
 const TRACEPARENT = /^(?!ff)[\da-f]{2}-([\da-f]{32})-([\da-f]{16})-([\da-f]{2})(?:-.*)?$/;
 
 /** `traceparent` is the value that the caller sent, or '' if there is none. */
-export function beginSpan(name: string, traceparent: string, attributes: Attributes): Span {
+export function startSpan(name: string, traceparent: string, attributes: Attributes): Span {
   const options = { kind: SpanKind.SERVER, attributes };
-  return trace.getTracer('parley').startSpan(name, options, parentOf(traceparent));
+  return trace.getTracer('parley').startSpan(name, options, parseTraceparent(traceparent));
 }
 
 /** `outcome` is undefined if the request succeeded. */
@@ -36,7 +36,7 @@ export function endSpan(span: Span, outcome: ParleyError | undefined): void {
 }
 
 /** Ends the span with the outcome of `work`. */
-export async function within<T>(span: Span, work: Promise<T>): Promise<T> {
+export async function endSpanAfter<T>(span: Span, work: Promise<T>): Promise<T> {
   try {
     const result = await work;
     endSpan(span, undefined);
@@ -47,7 +47,7 @@ export async function within<T>(span: Span, work: Promise<T>): Promise<T> {
   }
 }
 
-function parentOf(traceparent: string): Context {
+function parseTraceparent(traceparent: string): Context {
   const [, traceId = '', spanId = '', flags = '0'] = TRACEPARENT.exec(traceparent) ?? [];
   const parent = { traceId, spanId, traceFlags: Number.parseInt(flags, 16), isRemote: true };
   return isSpanContextValid(parent) ? trace.setSpanContext(ROOT_CONTEXT, parent) : ROOT_CONTEXT;

@@ -1,32 +1,36 @@
 /** A store's responses to commands, and the errors that may be returned instead. */
-import { readU53, viewOf } from '../core/bytes.ts';
-import { COMMAND_AT } from '../core/command.ts';
+import { readU53, toDataView } from '../core/bytes.ts';
+import { COMMAND_OFFSET } from '../core/command.ts';
 import { ParleyError } from '../core/errors.ts';
 import { countAt, flagsAt, payloadAt, positionAt, type Slab } from '../core/record.ts';
 import { COMMIT_FLAG } from '../core/record-flags.ts';
 import type { Commit } from './api/caller.ts';
 
-export function commitAt(at: number, slab: Slab): Commit {
+export function readCommit(at: number, slab: Slab): Commit {
   return {
     sequence: positionAt(slab, at),
-    timeMs: readU53(viewOf(payloadAt(slab, at)), 0),
+    timeMs: readU53(toDataView(payloadAt(slab, at)), 0),
     queued: countAt(slab, at),
     replayed: (flagsAt(slab, at) & COMMIT_FLAG.replayed) !== 0,
   };
 }
 
 /** Returns the conversation and caller of a command. Commands with the same conversation and caller must stay in order. */
-export function laneOf(command: Uint8Array): Uint8Array {
-  return command.subarray(COMMAND_AT.key, COMMAND_AT.key + 32);
+export function getLaneKey(command: Uint8Array): Uint8Array {
+  return command.subarray(COMMAND_OFFSET.key, COMMAND_OFFSET.key + 32);
 }
 
-export function unavailable({ isEngineAway }: { readonly isEngineAway: boolean }): ParleyError {
+export function unavailableError({
+  isEngineAway,
+}: {
+  readonly isEngineAway: boolean;
+}): ParleyError {
   const why = isEngineAway
     ? 'the log engine is unavailable'
     : 'this shard has no leader: too few nodes are available';
   return new ParleyError('SHARD_UNAVAILABLE', why, {}, { retryAfterMs: 1000 });
 }
 
-export function overloaded(why: string): ParleyError {
+export function overloadedError(why: string): ParleyError {
   return new ParleyError('OVERLOADED', why, {}, { retryAfterMs: 200 });
 }

@@ -2,8 +2,8 @@
  * A gateway's Link to one store, and the non-request records that the gateway sends over it. stores.ts chooses the
  * store for each request.
  */
-import { viewOf } from '../core/bytes.ts';
-import { LastingLink } from '../core/lasting-link.ts';
+import { toDataView } from '../core/bytes.ts';
+import { ReconnectingLink } from '../core/lasting-link.ts';
 import { ROUTE_BYTES } from '../core/record-flags.ts';
 import { RECORD } from '../core/record.ts';
 
@@ -13,8 +13,8 @@ export interface Route {
   readonly user: Uint8Array;
 }
 
-export class StoreLink extends LastingLink {
-  typing(conversation: Uint8Array, user: Uint8Array, isTyping: boolean): void {
+export class StoreLink extends ReconnectingLink {
+  sendTyping(conversation: Uint8Array, user: Uint8Array, isTyping: boolean): void {
     if (!this.isWritable) return;
     const payload = new Uint8Array(17);
     payload.set(user, 0);
@@ -23,9 +23,9 @@ export class StoreLink extends LastingLink {
   }
 
   /** `flags` (see ROUTES_FLAG) indicates whether `users` is the complete list. */
-  routes(users: readonly Route[], flags: number): void {
+  addRoutes(users: readonly Route[], flags: number): void {
     const payload = new Uint8Array(users.length * ROUTE_BYTES);
-    const view = viewOf(payload);
+    const view = toDataView(payload);
     for (const [i, { handle, user }] of users.entries()) {
       view.setUint32(i * ROUTE_BYTES, handle, true);
       payload.set(user, i * ROUTE_BYTES + 4);
@@ -33,10 +33,10 @@ export class StoreLink extends LastingLink {
     this.write({ kind: RECORD.routes, flags }, payload);
   }
 
-  unroutes(handles: readonly number[]): void {
+  removeRoutes(handles: readonly number[]): void {
     if (handles.length === 0) return;
     const payload = new Uint8Array(handles.length * 4);
-    const view = viewOf(payload);
+    const view = toDataView(payload);
     for (const [i, handle] of handles.entries()) view.setUint32(i * 4, handle, true);
     this.write({ kind: RECORD.unroutes }, payload);
   }

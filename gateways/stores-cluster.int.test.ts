@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { Routes } from '../broker/fanout/routes.ts';
-import { REFUSED } from '../broker/runtime/commands/refusals.ts';
+import { REJECTIONS } from '../broker/runtime/commands/refusals.ts';
 import { GatewayLink } from '../broker/runtime/links/gateway-link.ts';
-import { ALL, DIRECT, hello } from '../broker/runtime/testing/talk.ts';
+import { ALL_ROWS, DIRECT, buildMessage } from '../broker/runtime/testing/talk.ts';
 import { TestCluster } from '../broker/runtime/testing/test-cluster.ts';
 import { ParleyError } from '../core/errors.ts';
 import type { Link } from '../core/link.ts';
-import { SILENT } from '../core/observe.ts';
+import { NOOP_LOGGER } from '../core/observe.ts';
 import { MemoryLink } from '../core/testing/memory-link.ts';
 import { VirtualTime } from '../core/testing/virtual-time.ts';
 import type { Commit } from './api/caller.ts';
@@ -30,10 +30,10 @@ class Edge {
       shardCount: SHARDS,
       clock: this.time,
       timers: this.time,
-      log: SILENT,
-      pushed: () => undefined,
-      slabDone: () => undefined,
-      connected: () => undefined,
+      log: NOOP_LOGGER,
+      onPush: () => undefined,
+      onSlabDone: () => undefined,
+      onConnected: () => undefined,
     });
     this.stores.start();
   }
@@ -46,7 +46,7 @@ class Edge {
   }
 
   send(number: number): void {
-    this.stores.command(hello(number), (outcome) => this.outcomes.push(outcome));
+    this.stores.command(buildMessage(number), (outcome) => this.outcomes.push(outcome));
   }
 
   async kill(replica: number): Promise<void> {
@@ -57,12 +57,12 @@ class Edge {
 
   /** The replica that receives requests for the direct conversation. */
   get leader(): number {
-    return this.stores.leaderOf(DIRECT) + 1;
+    return this.stores.getLeader(DIRECT) + 1;
   }
 
   #connect(i: number): Link {
     if (this.cluster.away.has(i + 1)) throw new ParleyError('SHARD_UNAVAILABLE', 'not there');
-    const [ours, theirs] = MemoryLink.pair(this.time);
+    const [ours, theirs] = MemoryLink.createPair(this.time);
     this.cluster.node(i + 1).store.attach(theirs);
     this.#links[i] = ours;
     return ours;
@@ -71,7 +71,7 @@ class Edge {
 
 describe('a gateway with three stores', () => {
   it('sends to the leader and follows a failover without losing or duplicating anything', async () => {
-    const edge = new Edge(await TestCluster.started(3, { limits: { shards: SHARDS } }));
+    const edge = new Edge(await TestCluster.create(3, { limits: { shards: SHARDS } }));
     await edge.advance(50);
     let number = 0;
     for (let round = 0; round < 4; round++) {
@@ -98,11 +98,14 @@ describe('a gateway with three stores', () => {
       Array.from({ length: number }, (_, i) => i + 1),
     );
     const leader = edge.cluster.node(edge.leader);
-    assert.equal((await leader.until(leader.store.reads.rows(DIRECT, ALL))).length, number);
+    assert.equal(
+      (await leader.until(leader.store.reads.readRows(DIRECT, ALL_ROWS))).length,
+      number,
+    );
   });
 
   it('fails fast while a majority of stores is down, and recovers automatically when they return', async () => {
-    const edge = new Edge(await TestCluster.started(3, { limits: { shards: SHARDS } }));
+    const edge = new Edge(await TestCluster.create(3, { limits: { shards: SHARDS } }));
     await edge.advance(50);
     edge.send(1);
     await edge.advance(100);
@@ -125,14 +128,14 @@ describe('a gateway with three stores', () => {
   });
 
   it('keeps write latency low while a drained store hands over its shards', async () => {
-    const edge = new Edge(await TestCluster.started(3, { limits: { shards: SHARDS } }));
+    const edge = new Edge(await TestCluster.create(3, { limits: { shards: SHARDS } }));
     await edge.advance(50);
     const { leader } = edge;
     let longestMs = 0;
     for (let number = 1; number <= 100; number++) {
       if (number === 20) edge.cluster.node(leader).store.drain(true);
       const sentMs = edge.time.monotonicMs();
-      edge.stores.command(hello(number), (outcome) => {
+      edge.stores.command(buildMessage(number), (outcome) => {
         assert.ok(!(outcome instanceof ParleyError));
         longestMs = Math.max(longestMs, edge.time.monotonicMs() - sentMs);
       });
@@ -145,7 +148,7 @@ describe('a gateway with three stores', () => {
 
   it("preserves the order of a caller's commands when the leader changes between them", async () => {
     const time = new VirtualTime();
-    const [ours, theirs] = MemoryLink.pair(time);
+    const [ours, theirs] = MemoryLink.createPair(time);
     const taken: number[] = [];
     const answer = {
       shard: 0,
@@ -162,17 +165,17 @@ describe('a gateway with three stores', () => {
       shards: SHARDS,
       routes: new Routes(),
       queries: { query: () => undefined },
-      log: SILENT,
+      log: NOOP_LOGGER,
       schedule: (flush) => void time.after(0, flush),
-      command: (_, from, request) => {
-        if (isLeading) from.committed(request, { ...answer, sequence: taken.push(request) });
-        else from.refused(request, REFUSED.notLeader);
+      onCommand: (_, from, request) => {
+        if (isLeading) from.onCommit(request, { ...answer, sequence: taken.push(request) });
+        else from.refused(request, REJECTIONS.notLeader);
         isLeading = true;
       },
-      typing: () => undefined,
-      leads: () => 0,
-      closed: () => undefined,
-      countRefusal: () => undefined,
+      onTyping: () => undefined,
+      getLeaderTerm: () => 0,
+      onClose: () => undefined,
+      countRejection: () => undefined,
     });
     store.listen();
     const stores = new Stores({
@@ -180,15 +183,15 @@ describe('a gateway with three stores', () => {
       shardCount: SHARDS,
       clock: time,
       timers: time,
-      log: SILENT,
-      pushed: () => undefined,
-      slabDone: () => undefined,
-      connected: () => undefined,
+      log: NOOP_LOGGER,
+      onPush: () => undefined,
+      onSlabDone: () => undefined,
+      onConnected: () => undefined,
     });
     stores.start();
     const sequences: unknown[] = [];
     for (const number of [1, 2])
-      stores.command(hello(number), (outcome) =>
+      stores.command(buildMessage(number), (outcome) =>
         sequences.push(outcome instanceof ParleyError ? outcome.reason : outcome.sequence),
       );
     await time.advance(100);

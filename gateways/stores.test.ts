@@ -4,14 +4,14 @@ import { hex } from '../core/bytes.ts';
 import { COMMAND_KIND } from '../core/command.ts';
 import { encodeCommand } from '../core/command-codec.ts';
 import { ParleyError } from '../core/errors.ts';
-import { newRawId, slotOf } from '../core/ids.ts';
+import { newRawId, getSlot } from '../core/ids.ts';
 import { encodeError } from '../core/link-payload.ts';
 import type { Link, LinkEvents } from '../core/link.ts';
 import { LEADS_FLAG } from '../core/record-flags.ts';
-import { SILENT } from '../core/observe.ts';
+import { NOOP_LOGGER } from '../core/observe.ts';
 import {
-  eachRecord,
-  widenedHold,
+  forEachRecord,
+  widenHold,
   kindAt,
   payloadAt,
   positionAt,
@@ -22,7 +22,7 @@ import {
 } from '../core/record.ts';
 import { VirtualTime } from '../core/testing/virtual-time.ts';
 import type { Commit } from './api/caller.ts';
-import { Stores, type QueryAnswer } from './stores.ts';
+import { Stores, type QueryResponse } from './stores.ts';
 
 /** A Link whose other end is driven by the test. */
 class HandLink implements Link {
@@ -36,7 +36,7 @@ class HandLink implements Link {
     this.#events = events;
   }
   send(slab: Slab): void {
-    eachRecord(slab, (at) =>
+    forEachRecord(slab, (at) =>
       this.received.push({
         kind: kindAt(slab, at),
         request: requestAt(slab, at),
@@ -44,11 +44,11 @@ class HandLink implements Link {
       }),
     );
   }
-  giveBack(slab: Slab): void {
+  recycle(slab: Slab): void {
     this.givenBack.push(slab);
   }
   slab(slab: Slab): void {
-    this.#events?.slab(slab);
+    this.#events?.onSlab(slab);
   }
   close(reason?: ParleyError): void {
     this.#events?.closed(reason);
@@ -56,20 +56,20 @@ class HandLink implements Link {
   /** Announces that the store leads KEY's shard in this term, or that it no longer does. */
   leads(term: number, isLeading = true): void {
     const writer = new SlabWriter(
-      (slab) => this.#events?.slab(slab),
+      (slab) => this.#events?.onSlab(slab),
       () => undefined,
     );
     const flags = isLeading ? LEADS_FLAG.now : 0;
-    writer.begin({ kind: RECORD.leads, shard: slotOf(KEY) % 16, flags, position: term }, 0);
+    writer.begin({ kind: RECORD.leads, shard: getSlot(KEY) % 16, flags, position: term }, 0);
     writer.flush();
   }
   /** Delivers a row from KEY's shard. */
   row(position: number): void {
     const writer = new SlabWriter(
-      (slab) => this.#events?.slab(slab),
+      (slab) => this.#events?.onSlab(slab),
       () => undefined,
     );
-    writer.begin({ kind: RECORD.row, shard: slotOf(KEY) % 16, position }, 0);
+    writer.begin({ kind: RECORD.row, shard: getSlot(KEY) % 16, position }, 0);
     writer.flush();
   }
   requests(): number[] {
@@ -79,7 +79,7 @@ class HandLink implements Link {
   }
   answer(request: number, error?: ParleyError): void {
     const writer = new SlabWriter(
-      (slab) => this.#events?.slab(slab),
+      (slab) => this.#events?.onSlab(slab),
       () => undefined,
     );
     if (error === undefined)
@@ -89,7 +89,7 @@ class HandLink implements Link {
   }
 }
 
-class House {
+class Fixture {
   readonly time = new VirtualTime();
   readonly links: HandLink[] = [];
   readonly connects: boolean[] = [];
@@ -108,10 +108,10 @@ class House {
       shardCount: 16,
       clock: this.time,
       timers: this.time,
-      log: SILENT,
-      pushed: (_, at, slab) => this.rows.push(positionAt(slab, at)),
-      slabDone: () => undefined,
-      connected: (_, isFirst) => this.connects.push(isFirst),
+      log: NOOP_LOGGER,
+      onPush: (_, at, slab) => this.rows.push(positionAt(slab, at)),
+      onSlabDone: () => undefined,
+      onConnected: (_, isFirst) => this.connects.push(isFirst),
     });
     this.stores.start();
   }
@@ -135,18 +135,18 @@ class House {
       caller: CALLER,
     });
     this.stores.command(bytes, (outcome) => outcomes.push(outcome));
-    this.time.pass(0);
+    this.time.advanceSync(0);
     return outcomes;
   }
 
-  query(): (QueryAnswer | ParleyError)[] {
-    const outcomes: (QueryAnswer | ParleyError)[] = [];
+  query(): (QueryResponse | ParleyError)[] {
+    const outcomes: (QueryResponse | ParleyError)[] = [];
     this.stores.query(
       { number: 5, key: KEY, user: CALLER, device: CALLER },
       new Uint8Array(0),
       (outcome) => outcomes.push(outcome),
     );
-    this.time.pass(0);
+    this.time.advanceSync(0);
     return outcomes;
   }
 }
@@ -174,142 +174,142 @@ function answers(...payloads: readonly (readonly [request: number, bytes: number
   return shipped;
 }
 
-function bytesOf([outcome]: readonly (QueryAnswer | ParleyError)[]): Uint8Array {
+function bytesOf([outcome]: readonly (QueryResponse | ParleyError)[]): Uint8Array {
   assert.ok(outcome !== undefined && !(outcome instanceof ParleyError));
   return outcome.bytes;
 }
 
 describe('a gateway’s stores', () => {
   it('returns a slab once, after all its large responses have been framed and sent', () => {
-    const house = new House();
-    const [first, second, small] = [house.query(), house.query(), house.query()];
+    const fixture = new Fixture();
+    const [first, second, small] = [fixture.query(), fixture.query(), fixture.query()];
     const slab = answers([1, 20_000], [2, 20_000], [3, 100]);
-    house.last.slab(slab);
+    fixture.last.slab(slab);
     const whole = [first, second].map((outcome) => bytesOf(outcome));
-    const [one, two] = whole.map((bytes) => widenedHold(bytes, 20));
+    const [one, two] = whole.map((bytes) => widenHold(bytes, 20));
     assert.ok(one !== undefined && two !== undefined);
-    house.stores.spent(one);
-    house.stores.spent(one);
+    fixture.stores.release(one);
+    fixture.stores.release(one);
     // Both are no-ops: a buffer that was wrapped in a frame no longer has an owner, and a copied buffer was never
     // retained.
-    for (const bytes of [...whole, bytesOf(small)]) house.stores.spent(bytes);
-    assert.deepEqual(house.last.givenBack, []);
-    house.stores.spent(two);
-    assert.deepEqual(house.last.givenBack, [slab]);
+    for (const bytes of [...whole, bytesOf(small)]) fixture.stores.release(bytes);
+    assert.deepEqual(fixture.last.givenBack, []);
+    fixture.stores.release(two);
+    assert.deepEqual(fixture.last.givenBack, [slab]);
     assert.deepEqual(bytesOf(small), new Uint8Array(100).fill(3));
   });
   it('does not return a slab that is being read, even if its retained parts are sent meanwhile', () => {
-    const house = new House();
+    const fixture = new Fixture();
     const seen: number[] = [];
     const question = { number: 5, key: KEY, user: CALLER, device: CALLER };
-    house.stores.query(question, new Uint8Array(0), (outcome) => {
+    fixture.stores.query(question, new Uint8Array(0), (outcome) => {
       assert.ok(!(outcome instanceof ParleyError));
-      house.stores.spent(widenedHold(outcome.bytes, 20) ?? outcome.bytes);
-      seen.push(house.last.givenBack.length);
+      fixture.stores.release(widenHold(outcome.bytes, 20) ?? outcome.bytes);
+      seen.push(fixture.last.givenBack.length);
     });
-    const behind = house.query();
-    house.last.slab(answers([1, 20_000], [2, 100]));
+    const behind = fixture.query();
+    fixture.last.slab(answers([1, 20_000], [2, 100]));
     assert.deepEqual(seen, [0]);
     // The slab is not reused for this side's requests, because a leftover view of it could expose their contents.
-    assert.equal(house.last.givenBack.length, 1);
+    assert.equal(fixture.last.givenBack.length, 1);
     assert.equal(bytesOf(behind).length, 100);
   });
   it('reuses incoming slabs, and returns those that it does not need', () => {
-    const house = new House();
+    const fixture = new Fixture();
     const sent = Array.from({ length: 70 }, () => answers([99, 8]));
-    for (const slab of sent) house.last.slab(slab);
-    assert.deepEqual(house.last.givenBack, sent.slice(64));
+    for (const slab of sent) fixture.last.slab(slab);
+    assert.deepEqual(fixture.last.givenBack, sent.slice(64));
   });
   it('retries a transient error until it gets a response, but not a permanent error', () => {
-    const house = new House();
-    const outcomes = house.command();
-    house.last.answer(1, new ParleyError('NOT_LEADER', 'not here'));
+    const fixture = new Fixture();
+    const outcomes = fixture.command();
+    fixture.last.answer(1, new ParleyError('NOT_LEADER', 'not here'));
     assert.deepEqual(outcomes, []);
-    house.time.pass(60);
-    assert.deepEqual(house.commands(), [1, 1]);
-    house.last.answer(1);
+    fixture.time.advanceSync(60);
+    assert.deepEqual(fixture.commands(), [1, 1]);
+    fixture.last.answer(1);
     assert.equal(reasonOf(outcomes), 'commit');
-    const refused = house.command();
-    house.last.answer(2, new ParleyError('BLOCKED', 'no'));
+    const refused = fixture.command();
+    fixture.last.answer(2, new ParleyError('BLOCKED', 'no'));
     assert.equal(reasonOf(refused), 'BLOCKED');
   });
   it('retries later commands from the same caller and conversation in order behind a retried command', () => {
-    const house = new House();
-    const first = house.command();
-    const second = house.command();
-    const elsewhere = house.command(newRawId(9));
-    house.last.answer(1, new ParleyError('SHARD_UNAVAILABLE', 'away'));
-    house.last.answer(2, new ParleyError('OUT_OF_ORDER', 'no'));
-    house.last.answer(3, new ParleyError('OUT_OF_ORDER', 'no'));
+    const fixture = new Fixture();
+    const first = fixture.command();
+    const second = fixture.command();
+    const elsewhere = fixture.command(newRawId(9));
+    fixture.last.answer(1, new ParleyError('SHARD_UNAVAILABLE', 'away'));
+    fixture.last.answer(2, new ParleyError('OUT_OF_ORDER', 'no'));
+    fixture.last.answer(3, new ParleyError('OUT_OF_ORDER', 'no'));
     assert.equal(reasonOf(elsewhere), 'OUT_OF_ORDER');
-    house.time.pass(60);
-    assert.deepEqual(house.commands(), [1, 2, 3, 1, 2]);
-    house.last.answer(1);
-    house.last.answer(2);
+    fixture.time.advanceSync(60);
+    assert.deepEqual(fixture.commands(), [1, 2, 3, 1, 2]);
+    fixture.last.answer(1);
+    fixture.last.answer(2);
     assert.deepEqual([reasonOf(first), reasonOf(second)], ['commit', 'commit']);
   });
   it('fails after 10 s with COMMIT_UNKNOWN for a command, DEADLINE for a read, or SHARD_UNAVAILABLE without a store', () => {
-    const house = new House();
-    const command = house.command();
-    const query = house.query();
-    house.time.pass(9900);
+    const fixture = new Fixture();
+    const command = fixture.command();
+    const query = fixture.query();
+    fixture.time.advanceSync(9900);
     assert.deepEqual([command, query], [[], []]);
-    house.time.pass(500);
+    fixture.time.advanceSync(500);
     assert.deepEqual([reasonOf(command), reasonOf(query)], ['COMMIT_UNKNOWN', 'DEADLINE']);
-    house.isReachable = false;
-    house.last.close();
-    const lost = house.query();
-    house.time.pass(10_500);
+    fixture.isReachable = false;
+    fixture.last.close();
+    const lost = fixture.query();
+    fixture.time.advanceSync(10_500);
     assert.equal(reasonOf(lost), 'SHARD_UNAVAILABLE');
-    house.last.answer(1);
+    fixture.last.answer(1);
     assert.equal(command.length, 1, 'a late answer answers nothing twice');
   });
   it('sends the routes first on a new Link, then all pending requests in order', () => {
-    const house = new House();
-    const first = house.command();
-    const second = house.command();
-    house.last.close(new ParleyError('SHARD_UNAVAILABLE', 'gone'));
-    const third = house.command();
-    house.time.pass(100);
-    assert.deepEqual(house.connects, [true, false]);
-    assert.deepEqual(house.commands(), [1, 2, 3]);
-    for (const request of [1, 2, 3]) house.last.answer(request);
+    const fixture = new Fixture();
+    const first = fixture.command();
+    const second = fixture.command();
+    fixture.last.close(new ParleyError('SHARD_UNAVAILABLE', 'gone'));
+    const third = fixture.command();
+    fixture.time.advanceSync(100);
+    assert.deepEqual(fixture.connects, [true, false]);
+    assert.deepEqual(fixture.commands(), [1, 2, 3]);
+    for (const request of [1, 2, 3]) fixture.last.answer(request);
     assert.deepEqual([first, second, third].map(reasonOf), ['commit', 'commit', 'commit']);
   });
   it('reconnects as quickly after the tenth disconnect as after the first, if the store responded in between', () => {
-    const house = new House();
+    const fixture = new Fixture();
     for (let breaks = 1; breaks <= 10; breaks++) {
-      house.last.answer(99);
-      house.last.close();
-      house.time.pass(60);
-      assert.equal(house.links.length, breaks + 1);
+      fixture.last.answer(99);
+      fixture.last.close();
+      fixture.time.advanceSync(60);
+      assert.equal(fixture.links.length, breaks + 1);
     }
     // Reconnects back off if a store keeps accepting the connection and then dropping it.
     for (let breaks = 0; breaks < 10; breaks++) {
-      house.last.close();
-      house.time.pass(60);
+      fixture.last.close();
+      fixture.time.advanceSync(60);
     }
-    assert.ok(house.links.length < 11 + 4);
+    assert.ok(fixture.links.length < 11 + 4);
   });
   it("keeps a group change's ID when resending it, and gives a different change a different ID", () => {
-    const house = new House();
-    house.command();
-    house.command();
-    house.last.close();
-    house.time.pass(100);
-    const [first, again] = house.links.map(({ received }) => received.map(({ name }) => name));
+    const fixture = new Fixture();
+    fixture.command();
+    fixture.command();
+    fixture.last.close();
+    fixture.time.advanceSync(100);
+    const [first, again] = fixture.links.map(({ received }) => received.map(({ name }) => name));
     assert.deepEqual(first, again);
     assert.notEqual(first?.[0], first?.[1]);
   });
   it('rejects writes with OVERLOADED on a Link without credit, and with DRAINING on a stopped Link', () => {
-    const house = new House();
-    house.last.isWritable = false;
-    assert.equal(reasonOf(house.command()), 'OVERLOADED');
-    assert.equal(reasonOf(house.query()), 'OVERLOADED');
+    const fixture = new Fixture();
+    fixture.last.isWritable = false;
+    assert.equal(reasonOf(fixture.command()), 'OVERLOADED');
+    assert.equal(reasonOf(fixture.query()), 'OVERLOADED');
     // A Link closes when its queue overflows, so fire-and-forget messages are not sent to it.
-    const before = house.last.received.length;
-    house.stores.typing(KEY, CALLER, true);
-    house.stores.tell(
+    const before = fixture.last.received.length;
+    fixture.stores.typing(KEY, CALLER, true);
+    fixture.stores.post(
       encodeCommand({
         kind: COMMAND_KIND.mark,
         timeMs: 0,
@@ -319,55 +319,55 @@ describe('a gateway’s stores', () => {
         readThrough: 0,
       }),
     );
-    house.time.pass(0);
-    assert.equal(house.last.received.length, before);
-    house.last.isWritable = true;
-    const waiting = house.command();
-    house.stores.stop();
+    fixture.time.advanceSync(0);
+    assert.equal(fixture.last.received.length, before);
+    fixture.last.isWritable = true;
+    const waiting = fixture.command();
+    fixture.stores.stop();
     assert.equal(reasonOf(waiting), 'DRAINING');
-    assert.equal(reasonOf(house.command()), 'DRAINING');
-    assert.equal(reasonOf(house.query()), 'DRAINING');
+    assert.equal(reasonOf(fixture.command()), 'DRAINING');
+    assert.equal(reasonOf(fixture.query()), 'DRAINING');
   });
 
   it('does not let a late message from a deposed leader mask the current leader', () => {
-    const house = new House(2);
-    const [old, now] = house.links as [HandLink, HandLink];
+    const fixture = new Fixture(2);
+    const [old, now] = fixture.links as [HandLink, HandLink];
     now.leads(6);
     old.leads(5);
     old.leads(5, false);
-    const outcomes = house.command();
+    const outcomes = fixture.command();
     assert.deepEqual(now.requests(), [1]);
     now.answer(1);
     assert.equal(reasonOf(outcomes), 'commit');
   });
   it('queues a command behind a command for the same shard that is awaiting a retry', () => {
-    const house = new House();
-    house.command();
-    house.last.answer(1, new ParleyError('SHARD_UNAVAILABLE', 'starting'));
-    house.command();
-    house.time.pass(60);
-    assert.deepEqual(house.commands(), [1, 1, 2]);
-    house.last.answer(1);
-    house.last.answer(2);
-    house.command();
-    assert.deepEqual(house.commands(), [1, 1, 2, 3]);
+    const fixture = new Fixture();
+    fixture.command();
+    fixture.last.answer(1, new ParleyError('SHARD_UNAVAILABLE', 'starting'));
+    fixture.command();
+    fixture.time.advanceSync(60);
+    assert.deepEqual(fixture.commands(), [1, 1, 2]);
+    fixture.last.answer(1);
+    fixture.last.answer(2);
+    fixture.command();
+    assert.deepEqual(fixture.commands(), [1, 1, 2, 3]);
   });
   it('sends queued commands as soon as there is a leader, and stops queuing new ones', () => {
-    const house = new House(2);
-    const [old, now] = house.links as [HandLink, HandLink];
+    const fixture = new Fixture(2);
+    const [old, now] = fixture.links as [HandLink, HandLink];
     old.leads(5);
-    house.command();
+    fixture.command();
     old.answer(1, new ParleyError('NOT_LEADER', 'not here'));
-    house.command();
+    fixture.command();
     now.leads(6);
-    house.command();
+    fixture.command();
     assert.deepEqual([old.requests(), now.requests()], [[1], [1, 2, 3]]);
   });
   it('ignores a rejection from the previous store for a request that was resent to the next', () => {
-    const house = new House(2);
-    const [old, now] = house.links as [HandLink, HandLink];
+    const fixture = new Fixture(2);
+    const [old, now] = fixture.links as [HandLink, HandLink];
     old.leads(5);
-    const outcomes = house.command();
+    const outcomes = fixture.command();
     now.leads(6);
     old.answer(1, new ParleyError('OVERLOADED', 'too much'));
     assert.deepEqual(outcomes, []);
@@ -375,8 +375,8 @@ describe('a gateway’s stores', () => {
     assert.equal(reasonOf(outcomes), 'commit');
   });
   it("does not deliver a stalled store's rows after the next leader's rows", () => {
-    const house = new House(2);
-    const [old, now] = house.links as [HandLink, HandLink];
+    const fixture = new Fixture(2);
+    const [old, now] = fixture.links as [HandLink, HandLink];
     old.leads(5);
     old.row(1);
     now.leads(6);
@@ -384,6 +384,6 @@ describe('a gateway’s stores', () => {
     old.row(2);
     old.leads(5, false);
     now.row(4);
-    assert.deepEqual(house.rows, [1, 3, 4]);
+    assert.deepEqual(fixture.rows, [1, 3, 4]);
   });
 });

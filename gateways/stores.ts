@@ -10,20 +10,20 @@
  *   itself as the shard's leader.
  */
 import { sameBytes } from '../core/bytes.ts';
-import { isGroupChange, nameChange } from '../core/change-name.ts';
-import { COMMAND_AT, COMMAND_KIND, commandKey } from '../core/command.ts';
+import { isGroupChange, appendChangeKey } from '../core/change-name.ts';
+import { COMMAND_OFFSET, COMMAND_KIND, commandKey } from '../core/command.ts';
 import type { Clock, Timer, Timers } from '../core/clock.ts';
-import { PASSING, ParleyError } from '../core/errors.ts';
-import { newRawId, slotOf } from '../core/ids.ts';
+import { TRANSIENT_REASONS, ParleyError } from '../core/errors.ts';
+import { newRawId, getSlot } from '../core/ids.ts';
 import { decodeError } from '../core/link-payload.ts';
 import type { Link } from '../core/link.ts';
 import { counter, gauge, type Logger, type Metered, type MetricSample } from '../core/observe.ts';
-import { PassingMap } from '../core/passing-map.ts';
+import { TransientMap } from '../core/passing-map.ts';
 import { QUERY_HEADER_BYTES } from '../core/query.ts';
 import {
-  eachRecord,
+  forEachRecord,
   flagsAt,
-  heldPayloadAt,
+  holdPayload,
   kindAt,
   payloadAt,
   positionAt,
@@ -37,9 +37,9 @@ import {
 } from '../core/record.ts';
 import { LEADS_FLAG, ROUTES_FLAG } from '../core/record-flags.ts';
 import type { Commit } from './api/caller.ts';
-import type { Quality } from './quality/quality.ts';
+import type { QualityMetrics } from './quality/quality.ts';
 import { ShardLeaders } from './shard-leaders.ts';
-import { commitAt, laneOf, overloaded, unavailable } from './store-answers.ts';
+import { readCommit, getLaneKey, overloadedError, unavailableError } from './store-answers.ts';
 import { StoreLink, type Route } from './store-link.ts';
 
 interface StoresOptions {
@@ -52,25 +52,25 @@ interface StoresOptions {
   readonly timers: Timers;
   readonly log: Logger;
   /** Called for a record that is not a response to a request. Its bytes are valid until the callback returns. */
-  readonly pushed: (kind: RecordKind, at: number, slab: Slab) => void;
+  readonly onPush: (kind: RecordKind, at: number, slab: Slab) => void;
   /** Called after all records in a slab have been handled. */
-  readonly slabDone: () => void;
+  readonly onSlabDone: () => void;
   /** Called when a Link to the store is established or re-established. Routes must be sent before anything else. */
-  readonly connected: (store: number, isFirst: boolean) => void;
+  readonly onConnected: (store: number, isFirst: boolean) => void;
   /** If absent, send latency is not measured. */
-  readonly quality?: Pick<Quality, 'committed'>;
+  readonly quality?: Pick<QualityMetrics, 'committed'>;
 }
 
-export interface QueryAnswer {
+export interface QueryResponse {
   readonly bytes: Uint8Array;
   /** The shard's log index at which the result was read. */
   readonly index: number;
 }
 
-type Answer<T> = (outcome: T | ParleyError) => void;
+type Callback<T> = (outcome: T | ParleyError) => void;
 
 /** The fields of a gateway query other than its request payload. */
-interface QueryHead {
+interface QueryHeader {
   /** The method number. */
   readonly number: number;
   /** A conversation or user. The query goes to the leader of its shard. */
@@ -81,18 +81,18 @@ interface QueryHead {
   readonly isPart?: boolean;
 }
 
-interface Question {
+interface StoreRequest {
   readonly kind: RecordKind;
   /** For queries, the method number. */
   readonly extra: number;
   readonly key: Uint8Array;
   readonly payload: Uint8Array;
   readonly isPart: boolean;
-  readonly commit: Answer<Commit> | undefined;
-  readonly result: Answer<QueryAnswer> | undefined;
+  readonly onCommit: Callback<Commit> | undefined;
+  readonly onResult: Callback<QueryResponse> | undefined;
 }
 
-interface Pending {
+interface PendingRequest {
   readonly request: number;
   readonly shard: number;
   readonly isPart: boolean;
@@ -100,8 +100,8 @@ interface Pending {
   readonly header: RecordHeader & { extra: number };
   readonly payload: Uint8Array;
   readonly deadlineMs: number;
-  readonly commit: Answer<Commit> | undefined;
-  readonly result: Answer<QueryAnswer> | undefined;
+  readonly onCommit: Callback<Commit> | undefined;
+  readonly onResult: Callback<QueryResponse> | undefined;
   attempts: number;
   /** The store that the request was last sent to, and the number of responses still expected from that store. */
   store: number;
@@ -127,7 +127,7 @@ export class Stores implements Metered {
   readonly #isHeld: Uint8Array;
   /** Indexed by shard. After a transient error, a store rejects the rest of the round, and the whole round is then resent. */
   readonly #rounds: Uint32Array;
-  readonly #pending = new PassingMap<number, Pending>();
+  readonly #pending = new TransientMap<number, PendingRequest>();
   #lastRequest = 0;
   #retryTimer: Timer | undefined;
   #sweepTimer: Timer | undefined;
@@ -135,8 +135,8 @@ export class Stores implements Metered {
   #retries = 0;
   #unknownOutcomes = 0;
   /** The store whose slab is being read. */
-  #speaking = 0;
-  readonly #each = (at: number, slab: Slab): void => this.#record(at, slab);
+  #currentStore = 0;
+  readonly #onRecord = (at: number, slab: Slab): void => this.#handleRecord(at, slab);
 
   constructor(options: StoresOptions) {
     this.#options = options;
@@ -151,9 +151,9 @@ export class Stores implements Metered {
           connect: connectOne,
           timers,
           log,
-          received: (slab) => this.#received(store, slab),
-          connected: (isFirst) => this.#connected(store, isFirst),
-          lost: () => this.#lost(store),
+          onSlab: (slab) => this.#onSlab(store, slab),
+          onConnect: (isFirst) => this.#onConnected(store, isFirst),
+          onDisconnect: () => this.#onStoreLost(store),
         }),
     );
   }
@@ -191,71 +191,71 @@ export class Stores implements Metered {
   }
 
   /** Returns the store that leads the key's shard, or a negative number if no leader is known. */
-  leaderOf(key: Uint8Array): number {
-    return this.#leaders.of(this.#shardOf(key));
+  getLeader(key: Uint8Array): number {
+    return this.#leaders.get(this.#getShard(key));
   }
 
-  leaderOfShard(shard: number): number {
-    return this.#leaders.of(shard);
+  getShardLeader(shard: number): number {
+    return this.#leaders.get(shard);
   }
 
   /**
    * Proposes a command and calls `done` with its commit, no later than the deadline. Retried sends are deduplicated by
    * their own ids. A group change is assigned an id here.
    */
-  command(bytes: Uint8Array, done: Answer<Commit>): void {
-    this.#ask({
+  command(bytes: Uint8Array, done: Callback<Commit>): void {
+    this.#submit({
       kind: RECORD.command,
       extra: 0,
       key: commandKey(bytes),
       payload: isGroupChange(bytes)
-        ? nameChange(bytes, newRawId(this.#options.clock.nowMs()))
+        ? appendChangeKey(bytes, newRawId(this.#options.clock.nowMs()))
         : bytes,
       isPart: false,
-      commit: done,
-      result: undefined,
+      onCommit: done,
+      onResult: undefined,
     });
   }
 
-  query(question: QueryHead, request: Uint8Array, done: Answer<QueryAnswer>): void {
+  query(question: QueryHeader, request: Uint8Array, done: Callback<QueryResponse>): void {
     const payload = new Uint8Array(QUERY_HEADER_BYTES + request.length);
     payload.set(question.user, 0);
     payload.set(question.device, 16);
     payload.set(request, QUERY_HEADER_BYTES);
-    this.#ask({
+    this.#submit({
       kind: RECORD.query,
       extra: question.number,
       key: question.key,
       payload,
       isPart: question.isPart === true,
-      commit: undefined,
-      result: done,
+      onCommit: undefined,
+      onResult: done,
     });
   }
 
   /** Sends a command without waiting for a response. Used for read and delivery markers: if one is lost, its connection resends it. */
-  tell(command: Uint8Array): void {
+  post(command: Uint8Array): void {
     const key = commandKey(command);
-    const link = this.#linkOf(this.#shardOf(key));
+    const link = this.#getLeaderLink(this.#getShard(key));
     if (link?.isWritable === true) link.write({ kind: RECORD.command, id: key }, command);
   }
 
   typing(conversation: Uint8Array, user: Uint8Array, isTyping: boolean): void {
-    this.#linkOf(this.#shardOf(conversation))?.typing(conversation, user, isTyping);
+    this.#getLeaderLink(this.#getShard(conversation))?.sendTyping(conversation, user, isTyping);
   }
 
   /** Notifies every store of users who have connected to this gateway. */
-  routes(users: readonly Route[]): void {
-    for (const link of this.#links) link.routes(users, 0);
+  addRoutes(users: readonly Route[]): void {
+    for (const link of this.#links) link.addRoutes(users, 0);
   }
 
   /** Sends all of this gateway's users to a store that does not know any of them yet. */
-  allRoutes(store: number, users: readonly Route[]): void {
-    this.#links[store]?.routes(users, ROUTES_FLAG.all);
+  syncRoutes(store: number, users: readonly Route[]): void {
+    this.#links[store]?.addRoutes(users, ROUTES_FLAG.all);
   }
 
-  unroutes(handles: readonly number[]): void {
-    for (const link of this.#links) link.unroutes(handles);
+  removeRoutes(handles: readonly number[]): void {
+    for (const link of this.#links) link.removeRoutes(handles);
   }
 
   /** Starts or stops pushing all rows of these conversations to this gateway. */
@@ -289,133 +289,137 @@ export class Stores implements Metered {
     ];
   }
 
-  #ask(question: Question): void {
-    const { kind, extra, key, payload, isPart, commit, result } = question;
-    const shard = this.#shardOf(key);
-    const refusal = this.#refusal(shard);
-    if (refusal !== undefined) {
-      (commit ?? result)?.(refusal);
+  #submit(question: StoreRequest): void {
+    const { kind, extra, key, payload, isPart, onCommit, onResult } = question;
+    const shard = this.#getShard(key);
+    const rejection = this.#findRejection(shard);
+    if (rejection !== undefined) {
+      (onCommit ?? onResult)?.(rejection);
       return;
     }
     this.#lastRequest = (this.#lastRequest % 0xffffffff) + 1;
     const request = this.#lastRequest;
-    const lifeMs = commit === undefined ? QUERY_DEADLINE_MS : COMMAND_DEADLINE_MS;
+    const lifeMs = onCommit === undefined ? QUERY_DEADLINE_MS : COMMAND_DEADLINE_MS;
     // Fields are listed explicitly because objects created by spreading do not share a hidden class, which cost 3 µs
     // per send.
-    const pending: Pending = {
+    const pending: PendingRequest = {
       request,
       shard,
       isPart,
       header: { kind, request, extra, shard, id: key },
       payload,
       deadlineMs: this.#options.clock.monotonicMs() + lifeMs,
-      commit,
-      result,
+      onCommit,
+      onResult,
       attempts: 0,
       store: NO_STORE,
       owed: 0,
-      waits: commit !== undefined && this.#isHeld[shard] === 1,
+      waits: onCommit !== undefined && this.#isHeld[shard] === 1,
     };
     this.#pending.set(request, pending);
     if (!pending.waits) this.#write(pending);
   }
 
-  #shardOf(key: Uint8Array): number {
-    return slotOf(key) % this.#options.shardCount;
+  #getShard(key: Uint8Array): number {
+    return getSlot(key) % this.#options.shardCount;
   }
 
   /** Returns the Link to the shard's leader, if the leader is known and reachable. */
-  #linkOf(shard: number): StoreLink | undefined {
-    const link = this.#links[this.#leaders.of(shard)];
+  #getLeaderLink(shard: number): StoreLink | undefined {
+    const link = this.#links[this.#leaders.get(shard)];
     return link?.isUp === true ? link : undefined;
   }
 
-  #refusal(shard: number): ParleyError | undefined {
+  #findRejection(shard: number): ParleyError | undefined {
     if (this.#isStopped) return new ParleyError('DRAINING', 'the server is stopping');
-    if (this.#leaders.isUnavailable(shard)) return unavailable(this);
-    if (this.#linkOf(shard)?.isWritable === false)
-      return overloaded('the store is temporarily overloaded');
+    if (this.#leaders.isUnavailable(shard)) return unavailableError(this);
+    if (this.#getLeaderLink(shard)?.isWritable === false)
+      return overloadedError('the store is temporarily overloaded');
     return this.#pending.size >= PENDING_MAX
-      ? overloaded('too many requests are pending')
+      ? overloadedError('too many requests are pending')
       : undefined;
   }
 
-  #write(pending: Pending): void {
-    const link = this.#linkOf(pending.shard);
+  #write(pending: PendingRequest): void {
+    const link = this.#getLeaderLink(pending.shard);
     pending.waits = link === undefined;
     if (link === undefined) return;
     pending.attempts++;
-    if (pending.commit !== undefined) pending.header.extra = this.#rounds[pending.shard] ?? 0;
-    const store = this.#leaders.of(pending.shard);
+    if (pending.onCommit !== undefined) pending.header.extra = this.#rounds[pending.shard] ?? 0;
+    const store = this.#leaders.get(pending.shard);
     pending.owed = pending.store === store ? pending.owed + 1 : 1;
     pending.store = store;
     link.write(pending.header, pending.payload);
   }
 
-  #received(store: number, slab: Slab): void {
-    this.#speaking = store;
+  #onSlab(store: number, slab: Slab): void {
+    this.#currentStore = store;
     slab.holds++;
-    eachRecord(slab, this.#each);
-    if (--slab.holds === 0) this.#links[store]?.done(slab);
-    this.#options.slabDone();
+    forEachRecord(slab, this.#onRecord);
+    if (--slab.holds === 0) this.#links[store]?.recycle(slab);
+    this.#options.onSlabDone();
   }
 
   /** Releases the bytes of a response so that its slab can be reused. */
-  spent(part: Uint8Array): void {
+  release(part: Uint8Array): void {
     const slab = releaseHold(part);
-    if (slab !== undefined) this.#links[0]?.done(slab);
+    if (slab !== undefined) this.#links[0]?.recycle(slab);
   }
 
-  #record(at: number, slab: Slab): void {
+  #handleRecord(at: number, slab: Slab): void {
     const kind = kindAt(slab, at) as RecordKind;
     if (kind === RECORD.leads)
-      return this.#leads(shardAt(slab, at), positionAt(slab, at), flagsAt(slab, at));
-    if (this.#leaders.isLate(this.#speaking, kind, at, slab)) return;
-    if (kind > RECORD.error) return this.#options.pushed(kind, at, slab);
+      return this.#onLeadership(shardAt(slab, at), positionAt(slab, at), flagsAt(slab, at));
+    if (this.#leaders.isStale(this.#currentStore, kind, at, slab)) return;
+    if (kind > RECORD.error) return this.#options.onPush(kind, at, slab);
     const pending = this.#pending.get(requestAt(slab, at));
     if (pending === undefined) return;
     if (kind === RECORD.error) {
       // An error is final only if no other responses to the request are outstanding. A commit is always final.
-      if (pending.store !== this.#speaking || --pending.owed > 0) return;
-      return this.#refused(pending, decodeError(payloadAt(slab, at)));
+      if (pending.store !== this.#currentStore || --pending.owed > 0) return;
+      return this.#onRejected(pending, decodeError(payloadAt(slab, at)));
     }
     this.#pending.delete(pending.request);
-    if (kind === RECORD.commit) this.#committed(pending, commitAt(at, slab));
-    else pending.result?.({ bytes: this.#keep(at, slab), index: positionAt(slab, at) });
+    if (kind === RECORD.commit) this.#onCommitted(pending, readCommit(at, slab));
+    else pending.onResult?.({ bytes: this.#retainPayload(at, slab), index: positionAt(slab, at) });
   }
 
-  #committed({ payload, deadlineMs, attempts, commit }: Pending, answer: Commit): void {
+  #onCommitted({ payload, deadlineMs, attempts, onCommit }: PendingRequest, answer: Commit): void {
     const beganMs = deadlineMs - COMMAND_DEADLINE_MS;
-    if (payload[COMMAND_AT.kind] === COMMAND_KIND.send)
+    if (payload[COMMAND_OFFSET.kind] === COMMAND_KIND.send)
       this.#options.quality?.committed(commandKey(payload), answer, beganMs, attempts);
-    commit?.(answer);
+    onCommit?.(answer);
   }
 
   /** Returns the payload in a form that stays valid for as long as the caller needs it. */
-  #keep(at: number, slab: Slab): Uint8Array {
+  #retainPayload(at: number, slab: Slab): Uint8Array {
     const payload = payloadAt(slab, at);
-    return payload.length < SLAB_KEEPING_BYTES ? payload.slice() : heldPayloadAt(slab, at);
+    return payload.length < SLAB_KEEPING_BYTES ? payload.slice() : holdPayload(slab, at);
   }
 
-  #refused(pending: Pending, error: ParleyError): void {
+  #onRejected(pending: PendingRequest, error: ParleyError): void {
     if (pending.isPart) return this.#fail(pending, error);
     const isPassing =
-      PASSING.has(error.reason) ||
-      (error.reason === 'OUT_OF_ORDER' && this.#followsRetried(pending));
+      TRANSIENT_REASONS.has(error.reason) ||
+      (error.reason === 'OUT_OF_ORDER' && this.#isBehindRetry(pending));
     if (!isPassing) return this.#fail(pending, error);
     pending.waits = true;
-    if (pending.commit !== undefined) this.#isHeld[pending.shard] = 1;
+    if (pending.onCommit !== undefined) this.#isHeld[pending.shard] = 1;
     this.#retryTimer ??= this.#options.timers.after(RETRY_DELAY_MS, () => this.#retry());
   }
 
   /** Whether an earlier command from the same caller to the same conversation is being retried. */
-  #followsRetried(pending: Pending): boolean {
-    if (pending.commit === undefined) return false;
-    const lane = laneOf(pending.payload);
+  #isBehindRetry(pending: PendingRequest): boolean {
+    if (pending.onCommit === undefined) return false;
+    const lane = getLaneKey(pending.payload);
     for (const earlier of this.#pending.values()) {
       if (earlier === pending) return false;
       const isRetried = earlier.waits || earlier.attempts > 1;
-      if (isRetried && earlier.commit !== undefined && sameBytes(laneOf(earlier.payload), lane))
+      if (
+        isRetried &&
+        earlier.onCommit !== undefined &&
+        sameBytes(getLaneKey(earlier.payload), lane)
+      )
         return true;
     }
     return false;
@@ -425,16 +429,16 @@ export class Stores implements Metered {
     this.#retryTimer = undefined;
     const held = this.#isHeld;
     for (const [shard, isHeld] of held.entries()) this.#rounds[shard]! += isHeld;
-    this.#sendAgain(
-      ({ waits, commit, shard }) => waits || (commit !== undefined && held[shard] === 1),
+    this.#resend(
+      ({ waits, onCommit, shard }) => waits || (onCommit !== undefined && held[shard] === 1),
     );
     held.fill(0);
   }
 
   /** Resends the matching requests in their original order. */
-  #sendAgain(isMeant: (pending: Pending) => boolean): void {
+  #resend(isMeant: (pending: PendingRequest) => boolean): void {
     for (const pending of this.#pending.values()) {
-      if (!isMeant(pending) || this.#linkOf(pending.shard) === undefined) continue;
+      if (!isMeant(pending) || this.#getLeaderLink(pending.shard) === undefined) continue;
       if (pending.attempts > 0) this.#retries++;
       this.#write(pending);
     }
@@ -443,53 +447,53 @@ export class Stores implements Metered {
 
   #sweep(): void {
     const nowMs = this.#options.clock.monotonicMs();
-    this.#leaders.look();
+    this.#leaders.check();
     for (const pending of this.#pending.values()) {
       const isInVain = pending.attempts === 0 && this.#leaders.isUnavailable(pending.shard);
-      if (isInVain) this.#fail(pending, unavailable(this));
-      else if (pending.deadlineMs <= nowMs) this.#fail(pending, this.#overdue(pending));
+      if (isInVain) this.#fail(pending, unavailableError(this));
+      else if (pending.deadlineMs <= nowMs) this.#fail(pending, this.#createTimeoutError(pending));
     }
   }
 
-  #overdue(pending: Pending): ParleyError {
-    if (pending.commit !== undefined) {
+  #createTimeoutError(pending: PendingRequest): ParleyError {
+    if (pending.onCommit !== undefined) {
       this.#unknownOutcomes++;
       return new ParleyError('COMMIT_UNKNOWN', 'the outcome is unknown; retry the same request');
     }
-    if (pending.attempts === 0 || this.#linkOf(pending.shard) === undefined)
+    if (pending.attempts === 0 || this.#getLeaderLink(pending.shard) === undefined)
       return new ParleyError('SHARD_UNAVAILABLE', 'the leader of this shard is unreachable');
     return new ParleyError('DEADLINE', 'the store did not respond in time');
   }
 
-  #fail(pending: Pending, error: ParleyError): void {
+  #fail(pending: PendingRequest, error: ParleyError): void {
     this.#pending.delete(pending.request);
-    (pending.commit ?? pending.result)?.(error);
+    (pending.onCommit ?? pending.onResult)?.(error);
   }
 
   // ---- Link management
 
-  #connected(store: number, isFirst: boolean): void {
-    this.#options.connected(store, isFirst);
+  #onConnected(store: number, isFirst: boolean): void {
+    this.#options.onConnected(store, isFirst);
     // Resend only after `connected` has written the routes.
-    this.#sendAgain(({ shard }) => this.#leaders.of(shard) === store);
+    this.#resend(({ shard }) => this.#leaders.get(shard) === store);
   }
 
-  #lost(store: number): void {
-    this.#leaders.lost(store);
+  #onStoreLost(store: number): void {
+    this.#leaders.onStoreLost(store);
     for (const pending of this.#pending.values()) {
       if (pending.store === store) pending.owed = 0;
-      if (this.#leaders.of(pending.shard) === NO_STORE) pending.waits = true;
+      if (this.#leaders.get(pending.shard) === NO_STORE) pending.waits = true;
     }
   }
 
   /** Handles the sending store's report that it has gained or lost leadership of the shard. */
-  #leads(shard: number, term: number, flags: number): void {
+  #onLeadership(shard: number, term: number, flags: number): void {
     if (flags === LEADS_FLAG.engineAway) return this.#leaders.engineAway(shard);
-    if ((flags & LEADS_FLAG.now) === 0) return this.#leaders.ceased(shard, this.#speaking);
-    if (!this.#leaders.leads(shard, this.#speaking, term)) return;
+    if ((flags & LEADS_FLAG.now) === 0) return this.#leaders.clearLeader(shard, this.#currentStore);
+    if (!this.#leaders.setLeader(shard, this.#currentStore, term)) return;
     this.#isHeld[shard] = 0;
     this.#rounds[shard]! += 1;
     // This includes requests still pending on the previous leader, because that store may be down.
-    this.#sendAgain((pending) => pending.shard === shard);
+    this.#resend((pending) => pending.shard === shard);
   }
 }

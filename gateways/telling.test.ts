@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { SharedCounts, SharedTotal } from './ports.ts';
-import { RequestRate } from './request-rate.ts';
-import { Telling } from './telling.ts';
+import { RateLimiter } from './request-rate.ts';
+import { SharedCountSync } from './telling.ts';
 
 type Add = Parameters<SharedCounts['add']>;
 
@@ -32,11 +32,11 @@ class Counts implements SharedCounts {
   }
 }
 
-function nodesOver(counts: Counts, count: number): readonly RequestRate[] {
+function nodesOver(counts: Counts, count: number): readonly RateLimiter[] {
   const clock = { nowMs: () => counts.nowMs, monotonicMs: () => counts.nowMs };
   return Array.from({ length: count }, () => {
-    const telling = new Telling(counts, clock);
-    return new RequestRate({ name: 'requests', perMinute: () => 100, telling });
+    const sync = new SharedCountSync(counts, clock);
+    return new RateLimiter({ name: 'requests', perMinute: () => 100, telling: sync });
   });
 }
 

@@ -18,12 +18,12 @@ export interface CountedWindow {
 
 const EXCHANGE_MAX = 1000;
 
-export class Telling {
+export class SharedCountSync {
   readonly #counts: SharedCounts;
   readonly #clock: Clock;
-  /** Contains only callers that RequestRate tracks, so the same size limit applies. */
-  readonly #due = new Set<CountedWindow>();
-  #isUnderWay = false;
+  /** Contains only callers that RateLimiter tracks, so the same size limit applies. */
+  readonly #queued = new Set<CountedWindow>();
+  #inFlight = false;
 
   constructor(counts: SharedCounts, clock: Clock) {
     this.#counts = counts;
@@ -31,38 +31,38 @@ export class Telling {
   }
 
   /** Nothing is queued while the shared counters are unavailable. The caller's next request queues the window again. */
-  due(window: CountedWindow): void {
+  enqueue(window: CountedWindow): void {
     if (!this.#counts.isUp) return;
-    this.#due.add(window);
-    if (!this.#isUnderWay) this.#exchange();
+    this.#queued.add(window);
+    if (!this.#inFlight) this.#exchange();
   }
 
   #exchange(): void {
     const nowMs = this.#clock.monotonicMs();
     const windows: CountedWindow[] = [];
-    for (const window of this.#due) {
+    for (const window of this.#queued) {
       if (windows.length >= EXCHANGE_MAX) break;
-      this.#due.delete(window);
+      this.#queued.delete(window);
       if (window.endsMs > nowMs) windows.push(window);
     }
     if (windows.length === 0) return;
-    const counts = windows.map(({ name, untold, endsMs }) => ({
+    const counts = windows.map(({ name, untold: unreported, endsMs }) => ({
       name,
-      count: untold,
+      count: unreported,
       restMs: endsMs - nowMs,
     }));
     for (const window of windows) window.untold = 0;
-    this.#isUnderWay = true;
+    this.#inFlight = true;
     this.#counts.add(counts, (totals) => {
-      this.#isUnderWay = false;
+      this.#inFlight = false;
       // The in-flight update may or may not have been counted. Resending it could throttle users too early.
-      if (totals === undefined) return this.#due.clear();
-      for (const [i, total] of totals.entries()) this.#learn(windows[i], total);
+      if (totals === undefined) return this.#queued.clear();
+      for (const [i, total] of totals.entries()) this.#applyTotal(windows[i], total);
       this.#exchange();
     });
   }
 
-  #learn(window: CountedWindow | undefined, total: SharedTotal): void {
+  #applyTotal(window: CountedWindow | undefined, total: SharedTotal): void {
     const nowMs = this.#clock.monotonicMs();
     if (window === undefined || window.endsMs <= nowMs) return;
     // The shared counters may have been reset. In that case, keep this node's own count.

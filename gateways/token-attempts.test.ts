@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
 import { ParleyError } from '../core/errors.ts';
 import { VirtualTime } from '../core/testing/virtual-time.ts';
-import { RequestRate } from './request-rate.ts';
-import { HttpHouse } from './testing/http-house.ts';
+import { RateLimiter } from './request-rate.ts';
+import { HttpFixture } from './testing/http-house.ts';
 import { TokenAttempts } from './token-attempts.ts';
 
 const LIMIT = 3;
@@ -12,7 +12,7 @@ describe('invalid tokens', () => {
   it('an address over the limit causes no lookups, and its valid tokens keep working', async () => {
     const time = new VirtualTime();
     const tokens = new TokenAttempts(
-      new RequestRate({ name: 'tokens', perMinute: () => LIMIT }),
+      new RateLimiter({ name: 'tokens', perMinute: () => LIMIT }),
       time,
     );
     const verified: string[] = [];
@@ -40,7 +40,7 @@ describe('invalid tokens', () => {
   });
 
   it('a client that keeps retrying one revoked token does not lock out a new token', async () => {
-    const rate = new RequestRate({ name: 'tokens', perMinute: () => LIMIT });
+    const rate = new RateLimiter({ name: 'tokens', perMinute: () => LIMIT });
     const tokens = new TokenAttempts(rate, new VirtualTime());
     const address = '203.0.113.7';
     const revoked = (): Promise<never> => Promise.reject(new ParleyError('TOKEN_INVALID', 'gone'));
@@ -52,8 +52,8 @@ describe('invalid tokens', () => {
   });
 
   describe('over HTTP', () => {
-    const house = new HttpHouse();
-    afterEach(() => house.end());
+    const fixture = new HttpFixture();
+    afterEach(() => fixture.end());
     const claim = { connectionId: 'unknown' };
     const requests: readonly (readonly [line: string, prefix: string, body?: object])[] = [
       ['GET /v1/users/me', 'access'],
@@ -68,13 +68,15 @@ describe('invalid tokens', () => {
     ];
     for (const [line, prefix, body] of requests)
       it(`${line} counts made-up ${prefix} tokens against the address`, async () => {
-        await house.open({ requestRate: LIMIT });
-        house.verifyServiceToken = () =>
+        await fixture.open({ requestRate: LIMIT });
+        fixture.verifyServiceToken = () =>
           Promise.reject(new ParleyError('TOKEN_INVALID', 'unknown'));
         const statuses: number[] = [];
         for (let i = 0; i <= LIMIT; i++) {
           const token = `${prefix}${i}`;
-          statuses.push((await house.ask(line.replace('TOKEN', token), { token, body })).status);
+          statuses.push(
+            (await fixture.request(line.replace('TOKEN', token), { token, body })).status,
+          );
         }
         const invalid = prefix === 'phk_' ? 404 : 401;
         assert.deepEqual(statuses, [invalid, invalid, invalid, 429]);

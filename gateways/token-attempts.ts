@@ -7,7 +7,7 @@ import { hash } from 'node:crypto';
 import { BoundedSet } from '../core/bounded-map.ts';
 import type { Clock } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
-import type { RequestRate } from './request-rate.ts';
+import type { RateLimiter } from './request-rate.ts';
 
 interface Attempt {
   readonly token: string;
@@ -19,22 +19,22 @@ const OPAQUE_TOKEN = /^(pst|pbt|phk)_/;
 const REMEMBERED_MAX = 10_000;
 
 export class TokenAttempts {
-  readonly #failures: RequestRate;
+  readonly #failures: RateLimiter;
   readonly #clock: Clock;
   /** Hashes of opaque tokens that were valid at their last verification, least recently verified first. */
   readonly #valid = new BoundedSet<string>(REMEMBERED_MAX);
   /** Hashes of revoked or unknown opaque tokens that have already been counted, so that retries with the same token count only once. */
   readonly #counted = new BoundedSet<string>(REMEMBERED_MAX);
 
-  constructor(failures: RequestRate, clock: Clock) {
+  constructor(failures: RateLimiter, clock: Clock) {
     this.#failures = failures;
     this.#clock = clock;
   }
 
   /** Runs `verify` unless the address is over its limit. Rejects with RATE_LIMITED or with the error of `verify`. */
   async verify<T>({ token, address }: Attempt, verify: (token: string) => Promise<T>): Promise<T> {
-    const key = OPAQUE_TOKEN.test(token) ? keyOf(token) : undefined;
-    if (key !== undefined && !this.#valid.has(key)) this.#count(address, 0);
+    const key = OPAQUE_TOKEN.test(token) ? hashToken(token) : undefined;
+    if (key !== undefined && !this.#valid.has(key)) this.#countFailures(address, 0);
     try {
       const result = await verify(token);
       if (key !== undefined) this.#valid.add(key);
@@ -48,7 +48,7 @@ export class TokenAttempts {
           this.#valid.delete(key);
           this.#counted.add(key);
         }
-        if (!isRetry) this.#count(address, 1);
+        if (!isRetry) this.#countFailures(address, 1);
       }
       throw error;
     }
@@ -56,11 +56,11 @@ export class TokenAttempts {
 
   /** Whether the token was valid when it was last verified. It may have been revoked since then. */
   wasValid(token: string): boolean {
-    return this.#valid.has(keyOf(token));
+    return this.#valid.has(hashToken(token));
   }
 
   /** Throws RATE_LIMITED if the address has reached its limit. */
-  #count(address: string, failures: number): void {
+  #countFailures(address: string, failures: number): void {
     const { isGranted, resetMs } = this.#failures.take(
       `@${address}`,
       this.#clock.monotonicMs(),
@@ -76,6 +76,6 @@ export class TokenAttempts {
   }
 }
 
-function keyOf(token: string): string {
+function hashToken(token: string): string {
   return hash('sha256', token, 'base64');
 }

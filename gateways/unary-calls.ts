@@ -1,9 +1,9 @@
 /** Promise-based unary calls, shared by all protocols in which a request has a single response. */
 import { ParleyError } from '../core/errors.ts';
 import type { Caller } from './api/caller.ts';
-import type { Surroundings } from './api/contract.ts';
+import type { GatewayContext } from './api/contract.ts';
 import { dispatch, dispatchPublic, type CallOutcome } from './api/dispatcher.ts';
-import { admittedBy, type MethodName } from './api/method-names.ts';
+import { getAccessLevel, type MethodName } from './api/method-names.ts';
 import type { Routine } from './api/routine.ts';
 import type { RoutineRunner } from './routine-runner.ts';
 
@@ -18,19 +18,19 @@ export interface CallerContext {
 
 export class UnaryCalls {
   readonly #runner: RoutineRunner;
-  readonly #surroundings: Surroundings;
+  readonly #context: GatewayContext;
 
-  constructor(runner: RoutineRunner, surroundings: Surroundings) {
+  constructor(runner: RoutineRunner, context: GatewayContext) {
     this.#runner = runner;
-    this.#surroundings = surroundings;
+    this.#context = context;
   }
 
   /** `request` must have been decoded by the method's own codec. Can reject with any of the method's errors. */
   async run(method: MethodName, request: object, context: CallerContext): Promise<CallOutcome> {
     const routine =
-      context.caller === undefined && admittedBy(method) !== 'signed-in'
-        ? dispatchPublic(method, request, this.#surroundings)
-        : dispatch(method, request, callerOf(context), this.#surroundings);
+      context.caller === undefined && getAccessLevel(method) !== 'signed-in'
+        ? dispatchPublic(method, request, this.#context)
+        : dispatch(method, request, requireCaller(context), this.#context);
     return this.runRoutine(routine, context);
   }
 
@@ -51,7 +51,7 @@ export class UnaryCalls {
 }
 
 /** Throws TOKEN_INVALID if there is no caller. */
-export function callerOf({ caller }: CallerContext): Caller {
+export function requireCaller({ caller }: CallerContext): Caller {
   if (caller === undefined) throw new ParleyError('TOKEN_INVALID', 'an access token is required');
   return caller;
 }

@@ -9,7 +9,7 @@ function read(format: Format, data: Buffer, enough: number = Infinity): string[]
   readMessage(format, data, {
     isOver: () => told.length >= enough,
     frame: (frame) => void told.push(`frame ${frame.id}`),
-    unreadable: (error: ParleyError, id: number) => void told.push(`${error.reason} ${id}`),
+    onUnreadable: (error: ParleyError, id: number) => void told.push(`${error.reason} ${id}`),
   });
   return told;
 }

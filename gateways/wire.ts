@@ -5,15 +5,15 @@
  */
 import { ParleyError } from '../core/errors.ts';
 import { encodeId, messageIdRaw } from '../core/ids.ts';
-import { codecOf, type Plain } from '../proto/codec.ts';
+import { getCodec, type Plain } from '../proto/codec.ts';
 import {
   ClientFrameSchema,
   ServerFrameSchema,
   type ServerFrame as ServerFrameMessage,
 } from '../proto/gen/parley/client/v1/session_pb.ts';
-import { commitFrameJson, commitFrameProto, resultFrameProto } from './hot-frames.ts';
-import { jsonFault } from './json-fault.ts';
-import { methodNamed, refusalOf } from './methods.ts';
+import { encodeCommitJson, encodeCommitProto, encodeResultProto } from './hot-frames.ts';
+import { describeJsonError } from './json-fault.ts';
+import { getMethod, toDecodeError } from './methods.ts';
 import type { MethodName } from './api/method-names.ts';
 import { FRAME_BYTES_MAX } from './api/limits.ts';
 import type { Commit } from './api/caller.ts';
@@ -34,11 +34,11 @@ export interface FrameReader {
   isOver(): boolean;
   frame(frame: ClientFrame): void;
   /** `id` is 0 if even the id could not be read. */
-  unreadable(error: ParleyError, id: number): void;
+  onUnreadable(error: ParleyError, id: number): void;
 }
 
-const clientFrames = codecOf(ClientFrameSchema);
-const serverFrames = codecOf(ServerFrameSchema);
+const clientFrameCodec = getCodec(ClientFrameSchema);
+const serverFrameCodec = getCodec(ServerFrameSchema);
 
 /** Reads one WebSocket message. Stops at the first frame whose end cannot be determined. */
 export function readMessage(format: Format, data: Buffer, reader: FrameReader): void {
@@ -60,15 +60,15 @@ export function readFrames(format: Format, frames: readonly unknown[], reader: F
 
 /** Encodes a frame in the form used in batches. */
 export function encodeFrame(format: Format, frame: ServerFrame): Buffer {
-  if (format === 'json') return Buffer.from(JSON.stringify(serverFrames.toJson(frame)));
-  return delimited(serverFrames.encode(frame));
+  if (format === 'json') return Buffer.from(JSON.stringify(serverFrameCodec.toJson(frame)));
+  return addLengthPrefix(serverFrameCodec.encode(frame));
 }
 
 /** Decodes a frame that this module encoded. The frame must not have a length prefix. */
 export function decodeServerFrame(format: Format, frame: Buffer): Plain<ServerFrameMessage> {
   return format === 'json'
-    ? serverFrames.fromJson(JSON.parse(frame.toString()))
-    : serverFrames.decode(frame);
+    ? serverFrameCodec.fromJson(JSON.parse(frame.toString()))
+    : serverFrameCodec.decode(frame);
 }
 
 /** Encodes the reply to a call. The reply is empty if `method` is undefined. */
@@ -82,13 +82,13 @@ export function encodeResult(
     return format === 'json'
       ? Buffer.from(`{"id":${id},"result":{}}`)
       : encodeFrame(format, { id, result: { response: new Uint8Array(0) } });
-  const { output } = methodNamed(method);
+  const { output } = getMethod(method);
   if (format === 'json') {
     const json = output.toJson(response as Uint8Array);
     return Buffer.from(`{"id":${id},"result":${JSON.stringify(json)}}`);
   }
   const bytes = response instanceof Uint8Array ? response : output.encode(response as Uint8Array);
-  return resultFrameProto(id, bytes);
+  return encodeResultProto(id, bytes);
 }
 
 interface CommitFrame {
@@ -104,7 +104,7 @@ export function encodeCommit(format: Format, frame: CommitFrame): Buffer {
   const { sequence, timeMs, queued, replayed } = commit;
   const messageId = encodeId('msg', messageIdRaw(timeMs, sequence, frame.conversation));
   const parts = { id, conversationId, sequence, messageId, timeMs, queued, replayed };
-  return format === 'proto' ? commitFrameProto(parts) : commitFrameJson(parts);
+  return format === 'proto' ? encodeCommitProto(parts) : encodeCommitJson(parts);
 }
 
 function readJson(data: Buffer, reader: FrameReader): void {
@@ -113,7 +113,10 @@ function readJson(data: Buffer, reader: FrameReader): void {
   try {
     value = JSON.parse(text);
   } catch {
-    reader.unreadable(malformed(`the message is not valid JSON: ${jsonFault(text)}`), 0);
+    reader.onUnreadable(
+      malformedError(`the message is not valid JSON: ${describeJsonError(text)}`),
+      0,
+    );
     return;
   }
   const frames: readonly unknown[] = Array.isArray(value) ? value : [value];
@@ -122,9 +125,9 @@ function readJson(data: Buffer, reader: FrameReader): void {
 
 function readJsonFrame(frame: unknown, reader: FrameReader): void {
   try {
-    reader.frame(clientFrames.fromJson(frame));
+    reader.frame(clientFrameCodec.fromJson(frame));
   } catch (error) {
-    reader.unreadable(refusalOf(error), idOfJson(frame));
+    reader.onUnreadable(toDecodeError(error), readJsonId(frame));
   }
 }
 
@@ -133,9 +136,12 @@ function readProto(data: Buffer, reader: FrameReader): void {
   while (at < data.length && !reader.isOver()) {
     const { value: length, next } = readVarint(data, at);
     if (next === 0 || next + length > data.length)
-      return reader.unreadable(malformed('the message is not a sequence of delimited frames'), 0);
+      return reader.onUnreadable(
+        malformedError('the message is not a sequence of delimited frames'),
+        0,
+      );
     if (length > FRAME_BYTES_MAX)
-      return reader.unreadable(new ParleyError('FRAME_TOO_LARGE', 'a frame is too large'), 0);
+      return reader.onUnreadable(new ParleyError('FRAME_TOO_LARGE', 'a frame is too large'), 0);
     const bytes = data.subarray(next, next + length);
     at = next + length;
     readProtoFrame(bytes, reader);
@@ -144,17 +150,17 @@ function readProto(data: Buffer, reader: FrameReader): void {
 
 function readProtoFrame(bytes: Uint8Array, reader: FrameReader): void {
   try {
-    reader.frame(clientFrames.decode(bytes));
+    reader.frame(clientFrameCodec.decode(bytes));
   } catch (error) {
-    reader.unreadable(refusalOf(error), idOfProto(bytes));
+    reader.onUnreadable(toDecodeError(error), readProtoId(bytes));
   }
 }
 
-function malformed(why: string): ParleyError {
+function malformedError(why: string): ParleyError {
   return new ParleyError('MALFORMED', why);
 }
 
-function idOfJson(frame: unknown): number {
+function readJsonId(frame: unknown): number {
   if (typeof frame !== 'object' || frame === null) return 0;
   const { id } = frame as { id?: unknown };
   // An object could override its conversion to a number and throw.
@@ -163,7 +169,7 @@ function idOfJson(frame: unknown): number {
 }
 
 /** Encoders write the id first. If the id is elsewhere in the frame, the error is reported without an id. */
-function idOfProto(bytes: Uint8Array): number {
+function readProtoId(bytes: Uint8Array): number {
   return bytes[0] === 0x08 ? readVarint(bytes, 1).value : 0;
 }
 
@@ -180,11 +186,11 @@ function readVarint(bytes: Uint8Array, at: number): { value: number; next: numbe
 }
 
 /** Strips the length prefix from a frame of a batch. */
-export function undelimited(format: Format, frame: Buffer): Buffer {
+export function stripLengthPrefix(format: Format, frame: Buffer): Buffer {
   return format === 'json' ? frame : frame.subarray(readVarint(frame, 0).next);
 }
 
-export function delimited(bytes: Uint8Array): Buffer {
+export function addLengthPrefix(bytes: Uint8Array): Buffer {
   const length = bytes.length;
   const width = length < 128 ? 1 : length < 16_384 ? 2 : length < 2_097_152 ? 3 : 4;
   const out = Buffer.allocUnsafe(width + length);
@@ -209,7 +215,7 @@ const BRANCHES_MAX = 4;
  */
 export class Batch {
   readonly format: Format;
-  readonly #before: Batch | undefined;
+  readonly #parent: Batch | undefined;
   readonly #chunk: Buffer | undefined;
   readonly #count: number;
   /** The size of the frames in bytes, excluding separators. */
@@ -220,7 +226,7 @@ export class Batch {
 
   private constructor(format: Format, before: Batch | undefined, chunk: Buffer | undefined) {
     this.format = format;
-    this.#before = before;
+    this.#parent = before;
     this.#chunk = chunk;
     this.#count = before === undefined ? 0 : before.#count + 1;
     this.size = before === undefined ? 0 : before.size + (chunk?.length ?? 0);
@@ -242,7 +248,7 @@ export class Batch {
   /** Returns the frames in order. Protobuf frames are length-prefixed. */
   frames(): readonly Buffer[] {
     const frames: Buffer[] = this.#chunk === undefined ? [] : [this.#chunk];
-    for (let at = this.#before; at !== undefined; at = at.#before)
+    for (let at = this.#parent; at !== undefined; at = at.#parent)
       if (at.#chunk !== undefined) frames.push(at.#chunk);
     return frames.reverse();
   }
@@ -255,7 +261,7 @@ export class Batch {
 
   /** The payload as one unmasked WebSocket frame. */
   framed(): Buffer {
-    this.#framed ??= webSocketFrame(this.payload(), this.format === 'json' ? 1 : 2);
+    this.#framed ??= encodeWebSocketFrame(this.payload(), this.format === 'json' ? 1 : 2);
     return this.#framed;
   }
 
@@ -274,7 +280,7 @@ export class Batch {
   }
 }
 
-function webSocketFrame(payload: Buffer, opcode: number): Buffer {
+function encodeWebSocketFrame(payload: Buffer, opcode: number): Buffer {
   const { length } = payload;
   const head = length < 126 ? 2 : length < 65_536 ? 4 : 10;
   const frame = Buffer.allocUnsafe(head + length);

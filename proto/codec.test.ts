@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { create, toBinary, type DescMessage } from '@bufbuild/protobuf';
 import { describe, it } from 'mocha';
-import { codecOf } from './codec.ts';
+import { getCodec } from './codec.ts';
 import { DecodeError } from './decode-error.ts';
 import {
   ClientFrameSchema,
@@ -17,10 +17,10 @@ import { ListMessagesRequestSchema } from './gen/parley/client/v1/messages_pb.ts
 import { ContentSchema } from './gen/parley/v1/content_pb.ts';
 import { UserSchema } from './gen/parley/v1/types_pb.ts';
 
-const frames = codecOf(ClientFrameSchema);
-const pushes = codecOf(ServerFrameSchema);
-const contents = codecOf(ContentSchema);
-const rows = codecOf(RowsSchema);
+const frames = getCodec(ClientFrameSchema);
+const pushes = getCodec(ServerFrameSchema);
+const contents = getCodec(ContentSchema);
+const rows = getCodec(RowsSchema);
 
 const SEND = {
   id: 2,
@@ -50,7 +50,7 @@ describe('codec', () => {
       ListMessagesRequestSchema,
       create(ListMessagesRequestSchema, { conversationId: 'cnv_a', before: 2n ** 40n, limit: 50 }),
     );
-    const ours = codecOf(ListMessagesRequestSchema).encode({
+    const ours = getCodec(ListMessagesRequestSchema).encode({
       conversationId: 'cnv_a',
       before: 2 ** 40,
       limit: 50,
@@ -73,8 +73,8 @@ describe('codec', () => {
     const length = (inside[1] ?? 0) + unknown.length;
     const newer = Uint8Array.of(inside[0] ?? 0, length, ...inside.slice(2), ...unknown, ...unknown);
     assert.throws(() => pushes.decode(newer), DecodeError);
-    assert.equal(pushes.decodeAnswer(newer).caughtUp?.syncToken, 'a');
-    assert.ok(pushes.openAnswer(newer).caughtUp instanceof Uint8Array);
+    assert.equal(pushes.decodeResponse(newer).caughtUp?.syncToken, 'a');
+    assert.ok(pushes.openResponse(newer).caughtUp instanceof Uint8Array);
     assert.throws(() => pushes.decode(newer), DecodeError, 'requests are judged as before');
   });
   it('reads 64-bit integers from numbers and digit strings, and rejects inexact values', () => {
@@ -141,7 +141,7 @@ describe('codec', () => {
     );
   });
   it('preserves explicit presence: an optional zero differs from an absent field', () => {
-    const users = codecOf(UserSchema);
+    const users = getCodec(UserSchema);
     assert.deepEqual(users.toJson({ lastSeenTimeMs: 0 }), { lastSeenTimeMs: 0 });
     assert.equal(users.decode(users.encode({ lastSeenTimeMs: 0 })).lastSeenTimeMs, 0);
     assert.equal(users.decode(users.encode({})).lastSeenTimeMs, undefined);
@@ -149,7 +149,7 @@ describe('codec', () => {
   it("keeps a call's request as JSON in JSON and as bytes in protobuf", () => {
     const call = { id: 9, call: { method: 'Messages.List', request: { limit: 5 } } };
     assert.deepEqual(frames.toJson(frames.fromJson(call)), call);
-    const request = codecOf(ListMessagesRequestSchema).encode({ limit: 5 });
+    const request = getCodec(ListMessagesRequestSchema).encode({ limit: 5 });
     assert.deepEqual(
       frames.decode(frames.encode({ call: { method: 'x', request } })).call?.request,
       request,

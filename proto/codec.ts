@@ -1,7 +1,7 @@
 /**
  * Converts between plain objects and the API's two encodings. A plain object represents a message as shown in
  * docs/build/protocol.md: 64-bit integers are numbers, bytes are Uint8Array, absent scalars have their default value,
- * and absent messages are undefined. `codecOf` turns a protobuf descriptor into functions that convert between plain
+ * and absent messages are undefined. `getCodec` turns a protobuf descriptor into functions that convert between plain
  * objects, protobuf bytes and JSON values. The wire primitives come from protobuf-es. See
  * docs/decisions/0021-protobuf-codec.md for why we have our own codec.
  */
@@ -10,7 +10,7 @@ import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
 import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { DecodeError } from './decode-error.ts';
 import type { JsonObject, JsonValue } from './json-value.ts';
-import { INLINE, readText, type Scalar, scalar } from './scalars.ts';
+import { INLINE, readText, type Scalar, getScalar } from './scalars.ts';
 
 /** The plain-object form of a generated message type. Nested messages may be passed to `encode` pre-encoded. */
 export type Plain<T> = T extends bigint
@@ -44,14 +44,14 @@ export type Sparse<T> = T extends bigint
 export type Fields<T> = Exclude<Sparse<T>, Uint8Array>;
 
 /** A message with only the top level decoded. Nested messages remain protobuf bytes. */
-export type Opened<T> = {
-  [K in keyof T as K extends '$typeName' | '$unknown' ? never : K]: OpenedField<T[K]>;
+export type Shallow<T> = {
+  [K in keyof T as K extends '$typeName' | '$unknown' ? never : K]: ShallowField<T[K]>;
 };
 
-type OpenedField<V> = V extends Uint8Array
+type ShallowField<V> = V extends Uint8Array
   ? Uint8Array
   : V extends readonly (infer Item)[]
-    ? OpenedField<Item>[]
+    ? ShallowField<Item>[]
     : V extends object
       ? Uint8Array
       : Plain<V>;
@@ -65,13 +65,13 @@ export interface Codec<T> {
   /** Decodes protobuf bytes. Unknown fields are rejected. */
   decode(bytes: Uint8Array, path?: string): Plain<T>;
   /** Like `decode`, but only for the top level. Nested messages remain views into `bytes` and are not validated. */
-  open(bytes: Uint8Array): Opened<T>;
+  open(bytes: Uint8Array): Shallow<T>;
   /**
    * Like `decode` and `open`, but for a response from another node, which may run a newer version. Unknown fields are
    * skipped.
    */
-  decodeAnswer(bytes: Uint8Array): Plain<T>;
-  openAnswer(bytes: Uint8Array): Opened<T>;
+  decodeResponse(bytes: Uint8Array): Plain<T>;
+  openResponse(bytes: Uint8Array): Shallow<T>;
   encode(message: Sparse<T>): Uint8Array;
 }
 
@@ -87,7 +87,7 @@ type Shape = Record<string, unknown>;
 interface Field {
   readonly name: string;
   readonly number: number;
-  readonly fallback: () => unknown;
+  readonly createDefault: () => unknown;
   readonly fromJson: (value: unknown, path: string, depth: number) => unknown;
   /** Returns undefined to omit the field. */
   readonly toJson: (value: unknown) => JsonValue | undefined;
@@ -105,11 +105,11 @@ const codecs = new Map<string, MessageCodec>();
 let skipsUnknown = false;
 
 /** Returns the codec for a generated message descriptor. Created once per type. */
-export function codecOf<T extends Message>(desc: GenMessage<T>): Codec<T> {
-  return codecFor(desc) as unknown as Codec<T>;
+export function getCodec<T extends Message>(desc: GenMessage<T>): Codec<T> {
+  return getMessageCodec(desc) as unknown as Codec<T>;
 }
 
-function codecFor(desc: DescMessage): MessageCodec {
+function getMessageCodec(desc: DescMessage): MessageCodec {
   const known = codecs.get(desc.typeName);
   if (known !== undefined) return known;
   const made = new MessageCodec(desc);
@@ -133,7 +133,7 @@ class MessageCodec {
    * Suggests the correct spelling of a field name, because users tend to copy names such as `display_name` from the
    * .proto files. Returns '' if no field matches.
    */
-  #spelling(key: string): string {
+  #suggestSpelling(key: string): string {
     const letters = key.replaceAll(/[_-]/g, '').toLowerCase();
     const meant = [...this.#byName.keys()].find((name) => name.toLowerCase() === letters);
     return meant === undefined ? '' : `must be spelled ${meant}`;
@@ -143,11 +143,12 @@ class MessageCodec {
     if (typeof value !== 'object' || value === null || Array.isArray(value))
       throw new DecodeError('malformed', path, 'must be an object');
     if (depth > DEPTH_MAX) throw new DecodeError('malformed', path);
-    const message = this.#blank();
+    const message = this.#createEmpty();
     for (const [key, item] of Object.entries(value)) {
       const field = this.#byName.get(key);
       const at = path === '' ? key : `${path}.${key}`;
-      if (field === undefined) throw new DecodeError('unknown-field', at, this.#spelling(key));
+      if (field === undefined)
+        throw new DecodeError('unknown-field', at, this.#suggestSpelling(key));
       if (item !== null && item !== undefined)
         message[field.name] = field.fromJson(item, at, depth + 1);
     }
@@ -155,9 +156,9 @@ class MessageCodec {
   }
 
   toJson(message: Shape | Uint8Array): JsonObject {
-    const shape = message instanceof Uint8Array ? this.decodeAnswer(message) : message;
+    const shape = message instanceof Uint8Array ? this.decodeResponse(message) : message;
     const out: Record<string, JsonValue> = {};
-    for (const field of this.#compiled()) {
+    for (const field of this.#getFields()) {
       const value = shape[field.name];
       if (value === undefined) continue;
       const json = field.toJson(value);
@@ -170,11 +171,11 @@ class MessageCodec {
     return this.decode(bytes, '', 0, true);
   }
 
-  openAnswer(bytes: Uint8Array): Shape {
-    return this.decodeAnswer(bytes, true);
+  openResponse(bytes: Uint8Array): Shape {
+    return this.decodeResponse(bytes, true);
   }
 
-  decodeAnswer(bytes: Uint8Array, isOpened = false): Shape {
+  decodeResponse(bytes: Uint8Array, isOpened = false): Shape {
     const before = skipsUnknown;
     skipsUnknown = true;
     try {
@@ -186,7 +187,7 @@ class MessageCodec {
 
   decode(bytes: Uint8Array, path = '', depth = 0, isOpened = false): Shape {
     if (depth > DEPTH_MAX) throw new DecodeError('malformed', path);
-    const message = this.#blank();
+    const message = this.#createEmpty();
     const reader = new BinaryReader(bytes);
     try {
       while (reader.pos < reader.len) {
@@ -223,13 +224,13 @@ class MessageCodec {
   }
 
   write(writer: BinaryWriter, message: Shape): void {
-    for (const field of this.#compiled()) {
+    for (const field of this.#getFields()) {
       const value = message[field.name];
       if (value !== undefined) field.encode(writer, value);
     }
   }
 
-  #compiled(): readonly Field[] {
+  #getFields(): readonly Field[] {
     if (this.#fields === undefined) {
       this.#fields = this.#desc.fields.map(compileField);
       for (const field of this.#fields) {
@@ -240,9 +241,9 @@ class MessageCodec {
     return this.#fields;
   }
 
-  #blank(): Shape {
+  #createEmpty(): Shape {
     const message: Shape = {};
-    for (const field of this.#compiled()) message[field.name] = field.fallback();
+    for (const field of this.#getFields()) message[field.name] = field.createDefault();
     return message;
   }
 }
@@ -256,7 +257,7 @@ function compileField(desc: DescField): Field {
       return scalarField(
         name,
         number,
-        inline ? INLINE : scalar(desc.scalar),
+        inline ? INLINE : getScalar(desc.scalar),
         desc.proto.proto3Optional === true,
       );
     }
@@ -268,7 +269,7 @@ function compileField(desc: DescField): Field {
         : scalarListField(
             name,
             number,
-            scalar(desc.listKind === 'scalar' ? desc.scalar : ScalarType.INT32),
+            getScalar(desc.listKind === 'scalar' ? desc.scalar : ScalarType.INT32),
           );
     case 'map':
       return mapField(name, number);
@@ -285,7 +286,7 @@ function scalarField(name: string, number: number, kind: Scalar, optional: boole
   return {
     name,
     number,
-    fallback: () => (optional ? undefined : kind.zero),
+    createDefault: () => (optional ? undefined : kind.zero),
     fromJson: (value, path) => kind.fromJson(value, path),
     toJson: (value) => (absent(value) ? undefined : kind.toJson(value)),
     wire: kind.wire,
@@ -299,11 +300,11 @@ function scalarField(name: string, number: number, kind: Scalar, optional: boole
 }
 
 function messageField(name: string, number: number, desc: DescMessage): Field {
-  const codec = codecFor(desc);
+  const codec = getMessageCodec(desc);
   return {
     name,
     number,
-    fallback: () => undefined,
+    createDefault: () => undefined,
     fromJson: (value, path, depth) => codec.fromJson(value, path, depth),
     toJson: (value) => codec.toJson(value as Shape),
     wire: WireType.LengthDelimited,
@@ -330,14 +331,14 @@ function writeMessage(
 }
 
 function messageListField(name: string, number: number, desc: DescMessage): Field {
-  const codec = codecFor(desc);
+  const codec = getMessageCodec(desc);
   return {
     name,
     number,
-    fallback: () => [],
+    createDefault: () => [],
     fromJson: (value, path, depth) =>
-      jsonList(value, path).map((item, i) => codec.fromJson(item, `${path}[${i}]`, depth)),
-    toJson: (value) => nonEmpty((value as Shape[]).map((item) => codec.toJson(item))),
+      toJsonList(value, path).map((item, i) => codec.fromJson(item, `${path}[${i}]`, depth)),
+    toJson: (value) => omitIfEmpty((value as Shape[]).map((item) => codec.toJson(item))),
     wire: WireType.LengthDelimited,
     decode: (reader, before, path, depth) => {
       const list = before as Shape[];
@@ -359,11 +360,11 @@ function scalarListField(name: string, number: number, kind: Scalar): Field {
   return {
     name,
     number,
-    fallback: () => [],
+    createDefault: () => [],
     // A single value is treated as a one-element list, so a GET request can pass the parameter just once.
     fromJson: (value, path) =>
-      jsonList(value, path).map((item, i) => kind.fromJson(item, `${path}[${i}]`)),
-    toJson: (value) => nonEmpty((value as unknown[]).map((item) => kind.toJson(item))),
+      toJsonList(value, path).map((item, i) => kind.fromJson(item, `${path}[${i}]`)),
+    toJson: (value) => omitIfEmpty((value as unknown[]).map((item) => kind.toJson(item))),
     wire: kind.wire,
     decode: (reader, before, path) => {
       const list = before as unknown[];
@@ -402,7 +403,7 @@ function mapField(name: string, number: number): Field {
   return {
     name,
     number,
-    fallback: () => ({}),
+    createDefault: () => ({}),
     fromJson: (value, path) => {
       if (typeof value !== 'object' || value === null || Array.isArray(value))
         throw new DecodeError('bad-field', path, 'must be an object');
@@ -433,12 +434,12 @@ function mapField(name: string, number: number): Field {
   };
 }
 
-function jsonList(value: unknown, path: string): readonly unknown[] {
+function toJsonList(value: unknown, path: string): readonly unknown[] {
   if (Array.isArray(value)) return value;
   if (typeof value === 'object') throw new DecodeError('bad-field', path, 'must be an array');
   return [value];
 }
 
-function nonEmpty(list: readonly JsonValue[]): readonly JsonValue[] | undefined {
+function omitIfEmpty(list: readonly JsonValue[]): readonly JsonValue[] | undefined {
   return list.length === 0 ? undefined : list;
 }

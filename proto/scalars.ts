@@ -15,7 +15,7 @@ export interface Scalar {
   readonly isZero: (value: unknown) => boolean;
 }
 
-export function scalar(type: ScalarType): Scalar {
+export function getScalar(type: ScalarType): Scalar {
   switch (type) {
     case ScalarType.STRING:
       return TEXT;
@@ -79,7 +79,7 @@ const BYTES: Scalar = {
   isZero: (value) => (value as Uint8Array).length === 0,
 };
 
-function jsonInteger(value: unknown, path: string, min: number, max: number): number {
+function parseJsonInteger(value: unknown, path: string, min: number, max: number): number {
   const number = typeof value === 'string' && /^-?[0-9]{1,16}$/.test(value) ? Number(value) : value;
   if (typeof number !== 'number' || !Number.isInteger(number) || number < min || number > max)
     throw new DecodeError('bad-field', path, 'must be an integer within the allowed range');
@@ -89,7 +89,7 @@ function jsonInteger(value: unknown, path: string, min: number, max: number): nu
 const INT32: Scalar = {
   wire: WireType.Varint,
   zero: 0,
-  fromJson: (value, path) => jsonInteger(value, path, -(2 ** 31), 2 ** 31 - 1),
+  fromJson: (value, path) => parseJsonInteger(value, path, -(2 ** 31), 2 ** 31 - 1),
   toJson: (value) => value as number,
   read: (reader) => reader.int32(),
   write: (writer, value) => writer.int32(value as number),
@@ -100,7 +100,7 @@ const INT64: Scalar = {
   wire: WireType.Varint,
   zero: 0,
   fromJson: (value, path) =>
-    jsonInteger(value, path, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER),
+    parseJsonInteger(value, path, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER),
   toJson: (value) => value as number,
   read: (reader, path) => {
     const value = Number(reader.int64());

@@ -1,7 +1,7 @@
 /** Runs two startup steps concurrently. */
 
 /** Waits for both promises to settle, then throws the first failure. */
-export async function both(
+export async function settleBoth(
   a: Promise<unknown> | undefined,
   b: Promise<void> | undefined,
 ): Promise<void> {

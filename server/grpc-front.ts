@@ -7,25 +7,25 @@ import { DisabledSenders } from '../gateways/grpc/disabled-senders.ts';
 import { Subscriptions } from '../gateways/grpc/subscribe.ts';
 import { KnownUsers } from '../gateways/known-users.ts';
 import type { MediaPort } from '../gateways/ports.ts';
-import { RequestRate } from '../gateways/request-rate.ts';
+import { RateLimiter } from '../gateways/request-rate.ts';
 import type { Stores } from '../gateways/stores.ts';
 import { TokenAttempts } from '../gateways/token-attempts.ts';
 import type { IdentityService } from '../services/identity/contract.ts';
 import { BrokerReader } from './broker-client/broker-reader.ts';
 import type { Config } from './config/config-table.ts';
-import { IdentityGateway, rawOf, userIdsOf } from './accounts/identity-port.ts';
-import { MainStores, type MainStoresParts } from './broker-client/main-stores.ts';
+import { IdentityGateway, toRawIds, toUserIds } from './accounts/identity-port.ts';
+import { MainStores, type MainStoresOptions } from './broker-client/main-stores.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../services/system/real-time.ts';
-import { sendingParts } from './broker-client/sending-parts.ts';
+import { createSendContext } from './broker-client/sending-parts.ts';
 import { startTelemetry } from './monitoring/telemetry.ts';
 
-interface GrpcFrontParts extends MainStoresParts {
+interface GrpcFrontendOptions extends MainStoresOptions {
   readonly config: Config;
   readonly identity: IdentityService;
   readonly media: Pick<MediaPort, 'nameMedia'> | undefined;
 }
 
-export interface GrpcFront {
+export interface GrpcFrontend {
   readonly port: number;
   /** Also used by the main thread to append rows. */
   readonly stores: Stores;
@@ -36,17 +36,17 @@ export interface GrpcFront {
 const GRPC_KEEPALIVE_MS = 30_000;
 const PROTO_DIR = fileURLToPath(new URL('../proto', import.meta.url));
 
-export async function grpcFront(parts: GrpcFrontParts): Promise<GrpcFront> {
-  const { config, log, cluster, identity } = parts;
-  const stores = new MainStores(parts, {
-    row: (conversation, head) => subscriptions.pushed(conversation, head),
-    resync: () => subscriptions.resync(),
+export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<GrpcFrontend> {
+  const { config, log, cluster, identity } = options;
+  const stores = new MainStores(options, {
+    onRow: (conversation, head) => subscriptions.onPush(conversation, head),
+    onResync: () => subscriptions.resync(),
   });
   const subscriptions: Subscriptions = new Subscriptions(stores);
   const senders = new DisabledSenders({
-    disabledAmong: async (users) =>
-      rawOf(await identity.disabledUsers({ among: userIdsOf(users) })),
-    disabledSince: async (sinceMs) => rawOf(await identity.disabledUsers({ sinceMs })),
+    findDisabled: async (users) =>
+      toRawIds(await identity.findDisabledUsers({ among: toUserIds(users) })),
+    listDisabledSince: async (sinceMs) => toRawIds(await identity.findDisabledUsers({ sinceMs })),
     clock: REAL_CLOCK,
     timers: REAL_TIMERS,
   });
@@ -56,19 +56,19 @@ export async function grpcFront(parts: GrpcFrontParts): Promise<GrpcFront> {
     subscriptions,
     users: new KnownUsers(new IdentityGateway(identity, REAL_CLOCK), REAL_TIMERS),
     senders,
-    surroundings: sendingParts(config, cluster),
-    mustKnowImports: (conversation) => new BrokerReader(stores).mustKnow(conversation),
-    media: parts.media,
-    scopesOf: async (token) => (await identity.verifyServiceToken(token)).scopes,
-    tokens: new TokenAttempts(new RequestRate({ name: 'tokens', perMinute }), REAL_CLOCK),
+    surroundings: createSendContext(config, cluster),
+    requireImportSupport: (conversation) => new BrokerReader(stores).requireLevel(conversation),
+    media: options.media,
+    getScopes: async (token) => (await identity.verifyServiceToken(token)).scopes,
+    tokens: new TokenAttempts(new RateLimiter({ name: 'tokens', perMinute }), REAL_CLOCK),
     host: config.grpcHost,
     port: config.grpcPort,
     keepaliveMs: GRPC_KEEPALIVE_MS,
     protoDir: PROTO_DIR,
   });
   // The library writes unstructured lines to stderr. Anything important in them is also reported as an error.
-  const said = (...words: unknown[]): void => log.debug('grpc', { said: words.join(' ') });
-  setLogger({ error: said, info: said, debug: said });
+  const logDebug = (...words: unknown[]): void => log.debug('grpc', { said: words.join(' ') });
+  setLogger({ error: logDebug, info: logDebug, debug: logDebug });
   stores.start();
   const sendSpans = await startTelemetry('main', log);
   const port = await server.start().catch((thrown: unknown) => {

@@ -3,43 +3,43 @@ import { createServer, type Server } from 'node:http';
 import type { Logger } from '../core/observe.ts';
 import { ClientAddresses } from '../gateways/client-addresses.ts';
 import { HttpEdge } from '../gateways/http/http-edge.ts';
-import { listenerOf } from '../gateways/http/node-http.ts';
-import { addressOf, listenOn } from '../gateways/listening.ts';
+import { createListener } from '../gateways/http/node-http.ts';
+import { formatAddress, listenOn } from '../gateways/listening.ts';
 import { Origins } from '../gateways/origins.ts';
 import type { Config } from './config/config-table.ts';
 import { OpsPages, type OpsSources } from './monitoring/ops-page.ts';
 import { REAL_CLOCK } from '../services/system/real-time.ts';
 import { HTTP_LISTENER } from './threads/edge.ts';
-import { reachable } from './threads/web-socket-url.ts';
+import { toReachableHost } from './threads/web-socket-url.ts';
 
-interface HealthPortParts extends OpsSources {
+interface HealthPortOptions extends OpsSources {
   readonly config: Config;
   readonly log: Logger;
 }
 
 export class HealthPort {
-  readonly #parts: HealthPortParts;
+  readonly #options: HealthPortOptions;
   readonly #server: Server;
 
-  constructor(parts: HealthPortParts) {
-    const { config, log } = parts;
-    this.#parts = parts;
+  constructor(options: HealthPortOptions) {
+    const { config, log } = options;
+    this.#options = options;
     const edge = new HttpEdge({
-      services: [new OpsPages(parts)],
+      services: [new OpsPages(options)],
       pages: undefined,
       origins: new Origins({ allowed: [], httpPort: () => config.httpPort, log }),
       addresses: new ClientAddresses(config.trustedProxies),
       clock: REAL_CLOCK,
       log,
     });
-    this.#server = createServer(listenerOf((request) => edge.answer(request)));
+    this.#server = createServer(createListener((request) => edge.handle(request)));
   }
 
   /** Returns the URL. Rejects with BACKEND_UNAVAILABLE if the port cannot be used. */
   async start(): Promise<string> {
-    const { host, httpPort } = this.#parts.config;
+    const { host, httpPort } = this.#options.config;
     const port = await listenOn(this.#server, { ...HTTP_LISTENER, host, port: httpPort });
-    return `http://${addressOf(reachable(host), port)}`;
+    return `http://${formatAddress(toReachableHost(host), port)}`;
   }
 
   stop(): void {

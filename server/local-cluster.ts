@@ -11,17 +11,17 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ParleyError } from '../core/errors.ts';
-import { addressOf } from '../gateways/listening.ts';
+import { formatAddress } from '../gateways/listening.ts';
 import { WEBSOCKET_PATH } from '../gateways/wire.ts';
 import { openKeyFile } from '../storage-engine/key-file.ts';
-import { takeDataDirectory, processUsing, type DataDirectory } from './storage/data-directory.ts';
-import { EmbeddedPostgres, postgresUrlOf } from './postgres/embedded-postgres.ts';
+import { lockDataDirectory, findOwnerPid, type DataDirectory } from './storage/data-directory.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from './postgres/embedded-postgres.ts';
 import { isAlive, waitUntil } from './postgres/postmaster.ts';
 import { REAL_RANDOM } from '../services/system/real-time.ts';
-import { forPeople, runService, type Service, type ServiceParts } from './run.ts';
-import { reachable } from './threads/web-socket-url.ts';
-import { FrontDoor } from './local-cluster/front-door.ts';
-import { LOOPBACK, nodePorts, type NodePorts } from './local-cluster/node-ports.ts';
+import { formatPublicUrlLine, runService, type Service, type ServiceOptions } from './run.ts';
+import { toReachableHost } from './threads/web-socket-url.ts';
+import { LoadBalancer } from './local-cluster/front-door.ts';
+import { LOOPBACK, findNodePorts, type NodePorts } from './local-cluster/node-ports.ts';
 import { NodeProcess } from './local-cluster/node-process.ts';
 
 const NODES_MIN = 3;
@@ -32,17 +32,17 @@ const POSTGRES_STOP_MS = 6_000;
 
 /** `given` holds the settings for all nodes and the node count, such as `--nodes 5`. This function exits the process itself. */
 export async function runCluster(name: string, given: readonly string[]): Promise<void> {
-  const { flags, count } = withoutCount(given);
+  const { flags, count } = extractNodeCount(given);
   await runService({
     name,
     flags,
     defaults: { PARLEY_DATA_DIR: 'data-cluster' },
     moreStopMs: 2 * POSTGRES_STOP_MS,
-    open: (parts) => new LocalCluster(parts, flags, count),
+    open: (options) => new LocalCluster(options, flags, count),
   });
 }
 
-function withoutCount(given: readonly string[]): {
+function extractNodeCount(given: readonly string[]): {
   readonly flags: readonly string[];
   readonly count: number | undefined;
 } {
@@ -59,7 +59,7 @@ function withoutCount(given: readonly string[]): {
 }
 
 /** A node that already has data stores some of the conversations, so it is always started. */
-function nodeIds(dataDir: string, count: number | undefined): readonly number[] {
+function resolveNodeIds(dataDir: string, count: number | undefined): readonly number[] {
   const ids = (last: number): number[] => Array.from({ length: last }, (_, i) => i + 1);
   const known = ids(NODES_MAX).filter((id) => existsSync(join(dataDir, `node-${id}`)));
   const last = Math.max(NODES_MIN, ...known);
@@ -72,20 +72,20 @@ function nodeIds(dataDir: string, count: number | undefined): readonly number[] 
 }
 
 class LocalCluster implements Service {
-  readonly #parts: ServiceParts;
+  readonly #options: ServiceOptions;
   readonly #flags: readonly string[];
   readonly #count: number | undefined;
   #ids: readonly number[] = [];
   #data: DataDirectory | undefined;
   #postgres: EmbeddedPostgres | undefined;
-  #door: FrontDoor | undefined;
+  #balancer: LoadBalancer | undefined;
   #nodes: readonly NodeProcess[] = [];
   #starting: Promise<unknown> = Promise.resolve();
   #isStopping = false;
   newKeyFile: string | undefined;
 
-  constructor(parts: ServiceParts, flags: readonly string[], count: number | undefined) {
-    this.#parts = parts;
+  constructor(options: ServiceOptions, flags: readonly string[], count: number | undefined) {
+    this.#options = options;
     this.#flags = flags;
     this.#count = count;
   }
@@ -97,7 +97,7 @@ class LocalCluster implements Service {
   }
 
   async #start(): Promise<string> {
-    const { config, say } = this.#parts;
+    const { config, print } = this.#options;
     const { dataDir } = config;
     if (existsSync(join(dataDir, 'cluster.json')))
       throw new ParleyError(
@@ -109,25 +109,25 @@ class LocalCluster implements Service {
         'BAD_FIELD',
         'this command gives its nodes all roles and connects them automatically: PARLEY_ROLES, PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS apply only to nodes that you start individually',
       );
-    this.#ids = nodeIds(dataDir, this.#count);
-    const data = takeDataDirectory(dataDir);
+    this.#ids = resolveNodeIds(dataDir, this.#count);
+    const data = lockDataDirectory(dataDir);
     this.#data = data;
     const keyFile = openKeyFile(config.keyFile, {
       isDataDirectoryNew: data.isNew,
       random: REAL_RANDOM,
     });
     if (keyFile.created) this.newKeyFile = keyFile.path;
-    await this.#formerNodesGone();
-    const postgresUrl = await this.#database();
-    const ports = await nodePorts(this.#ids.length);
-    const door = new FrontDoor({
+    await this.#waitForPreviousNodes();
+    const postgresUrl = await this.#ensureDatabase();
+    const ports = await findNodePorts(this.#ids.length);
+    const balancer = new LoadBalancer({
       host: config.host,
       port: config.httpPort,
       nodePorts: ports.map(({ http }) => http),
     });
-    this.#door = door;
+    this.#balancer = balancer;
     const scheme = config.tlsCertFile === '' ? 'http' : 'https';
-    const url = `${scheme}://${addressOf(reachable(config.host), await door.start())}`;
+    const url = `${scheme}://${formatAddress(toReachableHost(config.host), await balancer.start())}`;
     const peers = this.#ids.map((id, i) => `${id}=${LOOPBACK}:${ports[i]?.peers}`).join(',');
     if (this.#isStopping) return '';
     const env = { ...process.env, UV_THREADPOOL_SIZE: '16', PARLEY_CLUSTER_NODES: peers };
@@ -135,10 +135,10 @@ class LocalCluster implements Service {
       (id, i) =>
         new NodeProcess({
           id,
-          flags: [...this.#flags, ...this.#nodeFlags(id, ports[i] as NodePorts, url)],
+          flags: [...this.#flags, ...this.#buildNodeFlags(id, ports[i] as NodePorts, url)],
           env: withDatabase({ ...env, PARLEY_NODE_ID: String(id) }, postgresUrl),
           logFile: join(dataDir, `node-${id}.log`),
-          say,
+          print,
         }),
     );
     for (const node of this.#nodes) node.start();
@@ -148,31 +148,31 @@ class LocalCluster implements Service {
         'BACKEND_UNAVAILABLE',
         `no node could start; see ${join(dataDir, 'node-1.log')} for the cause`,
       );
-    return `Parley is ready: open ${url}  (${this.#ids.length} nodes, data ${dataDir}; Ctrl-C ends all)${forPeople(config.publicUrl)}`;
+    return `Parley is ready: open ${url}  (${this.#ids.length} nodes, data ${dataDir}; Ctrl-C ends all)${formatPublicUrlLine(config.publicUrl)}`;
   }
 
   /** Stops accepting connections, then stops the nodes, then their database. Idempotent. */
   async stop(): Promise<void> {
     this.#isStopping = true;
-    this.#door?.close();
-    const deadlineMs = this.#parts.config.drainDeadlineMs + 1000;
+    this.#balancer?.close();
+    const deadlineMs = this.#options.config.drainDeadlineMs + 1000;
     const nodesEnded = (): Promise<unknown> =>
       Promise.all(this.#nodes.map((node) => node.stop(deadlineMs)));
     await nodesEnded();
     await this.#starting;
     await nodesEnded();
-    this.#door?.stop();
+    this.#balancer?.stop();
     await this.#postgres?.stop(POSTGRES_STOP_MS);
     this.#data?.release();
   }
 
   /** If the launcher was killed, its nodes exit on their own, but not immediately. */
-  async #formerNodesGone(): Promise<void> {
-    const { config, say } = this.#parts;
+  async #waitForPreviousNodes(): Promise<void> {
+    const { config, print } = this.#options;
     for (const id of this.#ids) {
-      const pid = processUsing(join(config.dataDir, `node-${id}`));
+      const pid = findOwnerPid(join(config.dataDir, `node-${id}`));
       if (pid === undefined) continue;
-      say(`stopping node ${id} from the previous run (process ${pid})`);
+      print(`stopping node ${id} from the previous run (process ${pid})`);
       process.kill(pid, 'SIGTERM');
       process.kill(pid, 'SIGCONT');
       const deadline = performance.now() + config.drainDeadlineMs + 1000;
@@ -181,18 +181,18 @@ class LocalCluster implements Service {
   }
 
   /** Returns the URL of the accounts database, either the operator's own or the embedded one. */
-  async #database(): Promise<string> {
-    const { config, log } = this.#parts;
+  async #ensureDatabase(): Promise<string> {
+    const { config, log } = this.#options;
     if (!config.postgresUrl.isEmpty()) return config.postgresUrl.reveal();
     this.#postgres = new EmbeddedPostgres({
       dataDir: config.dataDir,
-      onTrouble: (trouble) => log.warn(trouble.message),
+      onError: (problem) => log.warn(problem.message),
     });
-    return postgresUrlOf(await this.#postgres.start());
+    return formatPostgresUrl(await this.#postgres.start());
   }
 
-  #nodeFlags(id: number, ports: NodePorts, url: string): string[] {
-    const { config } = this.#parts;
+  #buildNodeFlags(id: number, ports: NodePorts, url: string): string[] {
+    const { config } = this.#options;
     const settings = {
       'data-dir': join(config.dataDir, `node-${id}`),
       'key-file': config.keyFile,

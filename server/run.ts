@@ -8,11 +8,16 @@ import { readFileSync } from 'node:fs';
 import { ParleyError } from '../core/errors.ts';
 import { InvariantViolation } from '../core/invariant.ts';
 import type { Logger } from '../core/observe.ts';
-import { cleartextWarnings } from './config/cleartext-warnings.ts';
-import { configCommand, loadConfig, type Config, type ConfigOrigins } from './config/config.ts';
+import { getCleartextWarnings } from './config/cleartext-warnings.ts';
+import {
+  createConfigCommand,
+  loadConfig,
+  type Config,
+  type ConfigOrigins,
+} from './config/config.ts';
 import { createLogger } from './monitoring/log.ts';
 import { ParleyNode } from './node.ts';
-import { settingsBeside } from './config/settings-file.ts';
+import { readSettingsFile } from './config/settings-file.ts';
 
 /** The service that the process runs. */
 export interface Service {
@@ -24,14 +29,14 @@ export interface Service {
   stop(): Promise<void>;
 }
 
-export interface ServiceParts {
+export interface ServiceOptions {
   readonly config: Config;
   readonly origins: ConfigOrigins;
   readonly log: Logger;
   /** Prints a line to the operator's terminal. */
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
   /** Reports an unrecoverable component failure. The process exits with this code. */
-  readonly fatal: (code: number) => void;
+  readonly onFatal: (code: number) => void;
 }
 
 export interface RunOptions {
@@ -43,7 +48,7 @@ export interface RunOptions {
   readonly defaults?: Readonly<Record<string, string>>;
   /** Extra shutdown time on top of PARLEY_DRAIN_DEADLINE_MS, which child processes use for their own shutdown. */
   readonly moreStopMs?: number;
-  readonly open: (parts: ServiceParts) => Service;
+  readonly open: (options: ServiceOptions) => Service;
 }
 
 const EXIT_BAD_CONFIG = 78;
@@ -52,15 +57,15 @@ const EXIT_NO_START = 1;
 const EXIT_NO_START_YET = 75;
 const EXIT_FAULT = 70;
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-function complain(text: string): void {
+function printError(text: string): void {
   process.stderr.write(`${text}\n`);
 }
 
-function die(code: number): never {
+function exitProcess(code: number): never {
   process.exit(code);
 }
 
@@ -68,7 +73,7 @@ function die(code: number): never {
  * Kills the process immediately. A normal exit would run native cleanup code while native threads are still running,
  * and would wait for a thread that is blocked on disk I/O.
  */
-function dieAtOnce(): void {
+function killProcess(): void {
   process.kill(process.pid, 'SIGKILL');
   // Reached only by PID 1 in a container, which cannot kill itself with a signal.
   process.abort();
@@ -76,21 +81,21 @@ function dieAtOnce(): void {
 
 /** `flags` are the settings that follow the command `name`. This function exits the process. */
 export function runServer(name: string, flags: readonly string[]): Promise<void> {
-  return runService({ name, flags, open: nodeService });
+  return runService({ name, flags, open: createNodeService });
 }
 
-function nodeService(parts: ServiceParts): Service {
-  const node = new ParleyNode(parts);
+function createNodeService(options: ServiceOptions): Service {
+  const node = new ParleyNode(options);
   return {
     get newKeyFile() {
       return node.newKeyFile;
     },
     start: async () => {
       const { url, webSocketUrl, grpc } = await node.start();
-      const { host, dataDir, publicUrl } = parts.config;
+      const { host, dataDir, publicUrl } = options.config;
       if (webSocketUrl === '')
         return `Parley is ready: open ${url}/readyz  (holds conversations and serves no people; data ${dataDir})`;
-      return `Parley is ready: open ${url}  (WebSocket ${webSocketUrl}, gRPC ${grpc}, data ${dataDir})${forPeople(publicUrl)}${forOthers(host, url)}`;
+      return `Parley is ready: open ${url}  (WebSocket ${webSocketUrl}, gRPC ${grpc}, data ${dataDir})${formatPublicUrlLine(publicUrl)}${formatLanHint(host, url)}`;
     },
     stop: () => node.stop(),
   };
@@ -100,7 +105,7 @@ function nodeService(parts: ServiceParts): Service {
  * Returns a line with the public URL, or '' if there is none. It is printed below the ready line, because the ready
  * line lists the listen addresses and is parsed by programs.
  */
-export function forPeople(publicUrl: string): string {
+export function formatPublicUrlLine(publicUrl: string): string {
   return publicUrl === '' ? '' : `\nPeople open ${publicUrl}  (PARLEY_PUBLIC_URL)`;
 }
 
@@ -108,7 +113,7 @@ export function forPeople(publicUrl: string): string {
  * Describes how other devices can reach a server that listens on all addresses. Returns '' if the server listens on a
  * specific address or there is no network.
  */
-function forOthers(host: string, url: string): string {
+function formatLanHint(host: string, url: string): string {
   if (host !== '0.0.0.0' && host !== '::') return '';
   const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   const outer = all.find(({ family, internal }) => family === 'IPv4' && !internal);
@@ -121,25 +126,25 @@ function forOthers(host: string, url: string): string {
 /** This function exits the process. */
 export async function runService(options: RunOptions): Promise<void> {
   if (options.flags.includes('--help') || options.flags.includes('-h')) {
-    say(configCommand(options.name).helpInformation());
+    print(createConfigCommand(options.name).helpInformation());
     return;
   }
-  const { config, origins, warnings } = load(options);
+  const { config, origins, warnings } = readConfig(options);
   const log = createLogger(config.logLevel, 'main');
-  for (const warning of [...warnings, ...(await cleartextWarnings(config))]) log.warn(warning);
+  for (const warning of [...warnings, ...(await getCleartextWarnings(config))]) log.warn(warning);
   process.on('uncaughtException', (error) => {
     const rule = error instanceof InvariantViolation ? error.rule : undefined;
     log.error('unexpected error; exiting', { cause: error.stack ?? String(error), rule });
-    die(EXIT_FAULT);
+    exitProcess(EXIT_FAULT);
   });
   const service = options.open({
     config,
     origins,
     log,
-    say,
-    fatal: (code) => {
+    print,
+    onFatal: (code) => {
       log.error('a component failed permanently; exiting', { code });
-      dieAtOnce();
+      killProcess();
     },
   });
   const stopMs = config.drainDeadlineMs + (options.moreStopMs ?? 0);
@@ -148,13 +153,13 @@ export async function runService(options: RunOptions): Promise<void> {
     const ready = await service.start();
     if (stopping.aborted) return;
     if (service.newKeyFile !== undefined)
-      complain(
+      printError(
         `Created a new key file: ${service.newKeyFile}\nAll data is encrypted with it. Save a copy in a safe place: the data cannot be read without it.`,
       );
-    say(ready);
+    print(ready);
   } catch (error) {
     if (stopping.aborted) return;
-    complain(
+    printError(
       `Parley could not start: ${error instanceof ParleyError ? error.message : String(error)}`,
     );
     if (!(error instanceof ParleyError))
@@ -163,7 +168,7 @@ export async function runService(options: RunOptions): Promise<void> {
       });
     await service.stop().catch(() => undefined);
     const mayPass = error instanceof ParleyError && (error.retryAfterMs ?? 0) > 0;
-    die(mayPass ? EXIT_NO_START_YET : EXIT_NO_START);
+    exitProcess(mayPass ? EXIT_NO_START_YET : EXIT_NO_START);
   }
 }
 
@@ -177,16 +182,16 @@ function stopOnSignals(service: Service, stopMs: number, log: Logger): AbortSign
     log.info('stopping', { signal });
     setTimeout(() => {
       log.error('shutdown timed out; exiting anyway');
-      dieAtOnce();
+      killProcess();
     }, stopMs).unref();
     service.stop().then(
       () => {
         log.info('shutdown complete');
-        die(0);
+        exitProcess(0);
       },
       (error: unknown) => {
         log.error('shutdown failed', { cause: String(error) });
-        die(EXIT_FAULT);
+        exitProcess(EXIT_FAULT);
       },
     );
   };
@@ -195,17 +200,17 @@ function stopOnSignals(service: Service, stopMs: number, log: Logger): AbortSign
   return stopping.signal;
 }
 
-function load({ flags, defaults }: RunOptions): ReturnType<typeof loadConfig> {
+function readConfig({ flags, defaults }: RunOptions): ReturnType<typeof loadConfig> {
   try {
     return loadConfig({
       flags,
       env: { ...defaults, ...process.env },
       workingDir: process.cwd(),
       readText: (path) => readFileSync(path, 'utf8'),
-      settingsBeside,
+      readSettingsFile,
     });
   } catch (error) {
-    complain(error instanceof ParleyError ? error.message : String(error));
-    die(EXIT_BAD_CONFIG);
+    printError(error instanceof ParleyError ? error.message : String(error));
+    exitProcess(EXIT_BAD_CONFIG);
   }
 }

@@ -1,6 +1,6 @@
 /** Divides the shutdown time budget, so that a hung database still leaves the store time to flush. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { atMost } from '../broker/runtime/at-most.ts';
+import { waitWithTimeout } from '../broker/runtime/at-most.ts';
 import { ParleyError } from '../core/errors.ts';
 import type { Logger } from '../core/observe.ts';
 import { REAL_TIMERS } from '../services/system/real-time.ts';
@@ -10,17 +10,20 @@ const WORKERS_SHARE = 1 / 3;
 const ACCOUNTS_SHARE = 1 / 3;
 
 /** Any work that the workers leave unfinished is redone after the next start, just as it would be after a crash. */
-export function endWorkers(
+export function stopWorkers(
   stopMs: number,
   log: Logger,
   ending: readonly (Promise<void> | undefined)[],
 ): Promise<void> {
   const work = Promise.all(ending.map(async (one) => one)).then(() => undefined);
-  return atMost({ timers: REAL_TIMERS, log }, stopMs * WORKERS_SHARE, { what: 'workers', work });
+  return waitWithTimeout({ timers: REAL_TIMERS, log }, stopMs * WORKERS_SHARE, {
+    what: 'workers',
+    work,
+  });
 }
 
 /** Rejects if the accounts service does not stop in time. */
-export async function endAccounts(
+export async function stopAccounts(
   stopMs: number,
   end: (deadlineMs: number) => Promise<void>,
 ): Promise<void> {

@@ -8,7 +8,7 @@
  * Value (not encrypted, because it is not sensitive): 0 u64 number · 8 u32 crc32 of slot (u32) and number.
  */
 import { crc32 } from 'node:zlib';
-import { readU53, viewOf, writeU53 } from '../core/bytes.ts';
+import { readU53, toDataView, writeU53 } from '../core/bytes.ts';
 import type { ParleyError } from '../core/errors.ts';
 import type { StateEntry } from './contract.ts';
 import { PREFIX, prefixRange, readRingKey, ringKey, type KeyRange } from './keys.ts';
@@ -19,11 +19,11 @@ export const FLUSH_EVERY_BATCHES = 8_192;
 
 const VALUE_BYTES = 12;
 
-export function ringEntry(batch: number): StateEntry {
+export function createRingEntry(batch: number): StateEntry {
   const slot = batch % RING_SLOTS;
   const value = new Uint8Array(VALUE_BYTES);
-  writeU53(viewOf(value), 0, batch);
-  viewOf(value).setUint32(8, checksum(slot, value), true);
+  writeU53(toDataView(value), 0, batch);
+  toDataView(value).setUint32(8, checksum(slot, value), true);
   return { key: ringKey(slot), value };
 }
 
@@ -32,14 +32,14 @@ export function ringEntry(batch: number): StateEntry {
  * there is none. A log entry consists of 1 (the value tag), the key length, the key, the value length and the value. An
  * entry that spans a log block boundary is not detected.
  */
-export function lastBatchInLog(log: Buffer): number {
-  const { key, value } = ringEntry(0);
+export function findLastLoggedBatch(log: Buffer): number {
+  const { key, value } = createRingEntry(0);
   const head = Buffer.of(1, key.length, PREFIX.ring);
   const valueAt = 2 + key.length + 1;
   for (let at = log.lastIndexOf(head); at >= 0; at = at > 0 ? log.lastIndexOf(head, at - 1) : -1) {
     const entry = log.subarray(at, at + valueAt + value.length);
     if (entry.length < valueAt + value.length || entry[valueAt - 1] !== value.length) continue;
-    const number = readNumber(entry.subarray(2, 2 + key.length), entry.subarray(valueAt));
+    const number = readBatchNumber(entry.subarray(2, 2 + key.length), entry.subarray(valueAt));
     if (number !== undefined) return number;
   }
   return 0;
@@ -56,30 +56,30 @@ export function ringRange(): KeyRange {
 export function verifyRing(entries: readonly StateEntry[], where: string, logged = 0): number {
   let last = 0;
   const numbers = entries.map(({ key, value }) => {
-    const number = readNumber(key, value);
-    if (number === undefined) throw hole(where, `entry ${readRingKey(key)} is damaged`);
+    const number = readBatchNumber(key, value);
+    if (number === undefined) throw gapError(where, `entry ${readRingKey(key)} is damaged`);
     last = Math.max(last, number);
     return number;
   });
-  if (logged > last + 1) throw hole(where, `batch ${last + 1} of ${logged} is missing`);
+  if (logged > last + 1) throw gapError(where, `batch ${last + 1} of ${logged} is missing`);
   const first = Math.max(1, last - RING_SLOTS + 1);
   const have = new Set(numbers);
   for (let number = first; number <= last; number++)
-    if (!have.has(number)) throw hole(where, `batch ${number} of ${last} is missing`);
-  if (have.size !== last - first + 1) throw hole(where, 'an entry is older than the ring');
+    if (!have.has(number)) throw gapError(where, `batch ${number} of ${last} is missing`);
+  if (have.size !== last - first + 1) throw gapError(where, 'an entry is older than the ring');
   return last;
 }
 
 /** Undefined if the entry is damaged. */
-function readNumber(key: Uint8Array, value: Uint8Array): number | undefined {
+function readBatchNumber(key: Uint8Array, value: Uint8Array): number | undefined {
   if (value.length !== VALUE_BYTES) return undefined;
   const slot = readRingKey(key);
-  if (viewOf(value).getUint32(8, true) !== checksum(slot, value)) return undefined;
-  const number = readU53(viewOf(value), 0);
+  if (toDataView(value).getUint32(8, true) !== checksum(slot, value)) return undefined;
+  const number = readU53(toDataView(value), 0);
   return number % RING_SLOTS === slot ? number : undefined;
 }
 
-function hole(where: string, what: string): ParleyError {
+function gapError(where: string, what: string): ParleyError {
   return storageError(
     'corrupt',
     `the state store in ${where} is incomplete and cannot be used: ${what}; remove that directory and restart to rebuild it from the log, or restore a backup if the log does not go back far enough`,

@@ -10,7 +10,7 @@ import {
   encodeBlock,
   mergeBlocks,
   packBlocks,
-  sharedSpace,
+  createReusingAllocator,
 } from './block.ts';
 
 /** Builds rows of these lengths, each filled with a different byte. */
@@ -77,7 +77,7 @@ describe('blocks', () => {
   });
 
   it('are identical in a shared buffer and in separate buffers, each valid until the next', () => {
-    const space = sharedSpace();
+    const space = createReusingAllocator();
     fc.assert(
       fc.property(fc.array(fc.nat(70_000), { minLength: 1, maxLength: 40 }), (sizes) => {
         const rows = rowsOf(sizes);

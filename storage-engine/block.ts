@@ -4,7 +4,7 @@
  *   0 u8 version · 1 u8 codec (0: none) · 2 u16 rows · 4 u32 bytes of all rows ·
  *   8 u64 first sequence · 16 u32 length of each row · the rows, concatenated.
  */
-import { readU53, viewOf, writeU53 } from '../core/bytes.ts';
+import { readU53, toDataView, writeU53 } from '../core/bytes.ts';
 import type { Sequence } from '../core/ids.ts';
 import { invariant } from '../core/invariant.ts';
 
@@ -32,7 +32,7 @@ export class BlockView {
   readonly #starts: Uint32Array;
 
   constructor(value: Uint8Array) {
-    const view = viewOf(value);
+    const view = toDataView(value);
     invariant(value.length >= HEAD_BYTES, 'block.head-complete', { bytes: value.length });
     invariant(value[0] === BLOCK_VERSION, 'block.version-known', { version: value[0] ?? -1 });
     invariant(value[1] === CODEC_NONE, 'block.codec-known', { codec: value[1] ?? -1 });
@@ -84,15 +84,15 @@ export function decodeBlock(value: Uint8Array): BlockView {
 }
 
 /** Provides memory for a block. Its initial contents do not matter. */
-type BlockSpace = (bytes: number) => Uint8Array;
+type BlockAllocator = (bytes: number) => Uint8Array;
 
-const ownSpace: BlockSpace = (bytes) => new Uint8Array(bytes);
+const allocateBlock: BlockAllocator = (bytes) => new Uint8Array(bytes);
 
 /**
  * Reuses one buffer for every block, for callers that consume each block before creating the next. Allocating a buffer
  * for each of many small blocks costs a third as much as encrypting them.
  */
-export function sharedSpace(): BlockSpace {
+export function createReusingAllocator(): BlockAllocator {
   let space = new Uint8Array(BLOCK_BYTES_MAX);
   return (bytes) => {
     if (bytes > space.length) space = new Uint8Array(2 * bytes);
@@ -104,7 +104,7 @@ export function sharedSpace(): BlockSpace {
 export function encodeBlock(
   first: number,
   rows: readonly Uint8Array[],
-  space: BlockSpace = ownSpace,
+  space: BlockAllocator = allocateBlock,
 ): Uint8Array {
   const count = rows.length;
   invariant(count >= 1 && count <= BLOCK_ROWS_MAX, 'block.row-count', { rows: count });
@@ -113,7 +113,7 @@ export function encodeBlock(
   const bodyAt = HEAD_BYTES + 4 * count;
   invariant(count === 1 || bodyAt + rowBytes <= BLOCK_BYTES_MAX, 'block.fits', { rowBytes });
   const value = space(bodyAt + rowBytes);
-  const view = viewOf(value);
+  const view = toDataView(value);
   value[0] = BLOCK_VERSION;
   value[1] = CODEC_NONE;
   view.setUint16(2, count, true);
@@ -133,7 +133,7 @@ export function encodeBlock(
 export function* packBlocks(
   first: number,
   rows: readonly Uint8Array[],
-  space: BlockSpace = ownSpace,
+  space: BlockAllocator = allocateBlock,
 ): Generator<PackedBlock, void> {
   let from = 0;
   while (from < rows.length) {

@@ -35,7 +35,7 @@ export interface Disk {
   /** Returns the sorted names (not paths) in a directory, or an empty list if the directory does not exist. */
   list(directory: string): string[];
   /** Returns the file's size in bytes, or undefined if it does not exist. */
-  sizeOf(path: string): number | undefined;
+  getSize(path: string): number | undefined;
   /** Creates a directory and its parents; existing ones are kept. */
   makeDirectory(path: string): void;
   /** Atomic; replaces `to`. Durable after `syncDirectory`. */
@@ -54,7 +54,7 @@ export interface Disk {
   load(path: string, offset: number, bytes: number): Promise<Uint8Array>;
   /** Makes creations, renames and removals in a directory durable. */
   syncDirectory(path: string): void;
-  space(): DiskSpace;
+  getSpace(): DiskSpace;
   /**
    * Creates `path` filled with `bytes` zeros and makes it durable, without blocking the calling thread. Replaces an
    * existing file. The file is written in pieces: `piece` receives the number of remaining bytes and returns how many
@@ -140,11 +140,11 @@ export interface WalListener {
    * Free space fell below 5% of the disk, or rose above it again. While space is low, sends must be rejected, but votes
    * and trims continue.
    */
-  spaceChanged(isLow: boolean): void;
+  onSpaceChanged(isLow: boolean): void;
 }
 
 /** The data recovered from the WAL for one shard. */
-export interface ShardRemains {
+export interface RecoveredShard {
   readonly shard: ShardId;
   /** The last hard state record, if any. */
   readonly hardState: WalRecord | undefined;
@@ -170,7 +170,7 @@ export interface WalTail {
   /** Closed segments still on disk, oldest first, including the last segment. */
   readonly segments: readonly WalSegment[];
   /** The per-shard state to carry into the next segment. */
-  readonly carried: readonly WalCarried[];
+  readonly carried: readonly WalCarryover[];
 }
 
 export interface WalSegment {
@@ -185,7 +185,7 @@ export interface WalSegment {
   readonly last: readonly (readonly [shard: number, index: number])[];
 }
 
-export interface WalCarried {
+export interface WalCarryover {
   readonly shard: number;
   readonly lastTerm: number;
   readonly lastIndex: number;
@@ -198,7 +198,7 @@ export interface WalCarried {
 }
 
 export interface WalRecovery {
-  readonly shards: ReadonlyMap<ShardId, ShardRemains>;
+  readonly shards: ReadonlyMap<ShardId, RecoveredShard>;
   /**
    * clean: the previous process closed the log. cut: the log was truncated after the last complete frame, and the
    * remainder was never acknowledged.
@@ -264,7 +264,7 @@ export const STATE_RANGE_LIMIT_MAX = 16_384;
 export interface StateStore {
   readonly health: StateHealth;
   /** Opens or creates the store. Verifies the ring of batches and that the files it references exist. Call only once. */
-  open(): Promise<StateOpening>;
+  open(): Promise<StateOpenResult>;
   /** Waits for in-flight operations. Idempotent. Later calls are rejected with problem `closed`. */
   close(): Promise<void>;
   get(key: Uint8Array): Promise<Uint8Array | undefined>;
@@ -273,7 +273,7 @@ export interface StateStore {
   /** Returns entries in order from a single snapshot. If any key or value in the range is corrupt, the whole call is rejected. */
   range(range: StateRange): Promise<StateEntry[]>;
   /** Returns a snapshot that can be read in many steps while writes continue. Its files are retained until it is closed. */
-  view(): Promise<StateView>;
+  openView(): Promise<StateView>;
   /** Several batches may be filled concurrently. They are written one at a time, in the order of their `write` calls. */
   newBatch(): StateBatch;
   /** Deletes all keys in [gte, lt) in synced batches of bounded size, not atomically. Returns the number of keys deleted. */
@@ -291,7 +291,7 @@ export interface StateView extends Pick<StateStore, 'range'> {
   close(): Promise<void>;
 }
 
-export interface StateOpening {
+export interface StateOpenResult {
   readonly isNew: boolean;
   /** The number of the last batch written, or 0 in a new store. */
   readonly lastBatch: number;

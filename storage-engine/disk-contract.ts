@@ -8,12 +8,12 @@ import type { ContractCase } from './state-store-contract.ts';
 const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'latin1'));
 
 /** Prepares a file in pieces of at most this size. */
-export const piecesOf =
+export const limitChunkSize =
   (most: number) =>
   (left: number): Promise<number> =>
     Promise.resolve(Math.min(left, most));
 
-function contents(disk: Disk, path: string): string {
+function readContents(disk: Disk, path: string): string {
   const file = disk.open(path);
   const content = new Uint8Array(file.size());
   assert.equal(file.read(0, content), content.length);
@@ -21,7 +21,7 @@ function contents(disk: Disk, path: string): string {
   return Buffer.from(content).toString('latin1');
 }
 
-function create(disk: Disk, path: string, content: string): void {
+function createFile(disk: Disk, path: string, content: string): void {
   const file = disk.open(path, { create: true });
   file.write(0, [bytes(content)]);
   file.sync();
@@ -46,13 +46,13 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     file.sync();
     file.close();
     disk.syncDirectory('d');
-    assert.equal(contents(disk, 'd/f'), '1234abCd');
-    assert.equal(disk.sizeOf('d/f'), 8);
+    assert.equal(readContents(disk, 'd/f'), '1234abCd');
+    assert.equal(disk.getSize('d/f'), 8);
   },
 
   'a file can be read asynchronously from any offset up to its end': async (disk) => {
     disk.makeDirectory('d');
-    create(disk, 'd/f', 'abcdef');
+    createFile(disk, 'd/f', 'abcdef');
     const read = async (offset: number, count: number): Promise<string> =>
       Buffer.from(await disk.load('d/f', offset, count)).toString('latin1');
     assert.deepEqual([await read(2, 3), await read(4, 9), await read(7, 1)], ['cde', 'ef', '']);
@@ -72,22 +72,22 @@ const CASES: Readonly<Record<string, CaseBody>> = {
 
   'truncate shrinks and extends a file': (disk) => {
     disk.makeDirectory('d');
-    create(disk, 'd/f', 'abcdef');
+    createFile(disk, 'd/f', 'abcdef');
     const file = disk.open('d/f');
     file.truncate(2);
     assert.equal(file.size(), 2);
     file.truncate(4);
     file.sync();
     file.close();
-    assert.equal(contents(disk, 'd/f'), 'ab\0\0');
+    assert.equal(readContents(disk, 'd/f'), 'ab\0\0');
   },
 
   'missing files and existing files produce different errors': (disk) => {
     disk.makeDirectory('d');
     assert.throws(() => disk.open('d/f'), hasCode('ENOENT'));
-    create(disk, 'd/f', 'x');
+    createFile(disk, 'd/f', 'x');
     assert.throws(() => disk.open('d/f', { create: true }), hasCode('EEXIST'));
-    assert.equal(disk.sizeOf('d/none'), undefined);
+    assert.equal(disk.getSize('d/none'), undefined);
     assert.throws(() => disk.rename('d/none', 'd/other'), hasCode('ENOENT'));
     disk.remove('d/none');
   },
@@ -95,13 +95,13 @@ const CASES: Readonly<Record<string, CaseBody>> = {
   'files are listed in order, and can be renamed over others and removed': (disk) => {
     disk.makeDirectory('d/e');
     assert.deepEqual(disk.list('nowhere'), []);
-    for (const name of ['c', 'a', 'b']) create(disk, `d/e/${name}`, name);
+    for (const name of ['c', 'a', 'b']) createFile(disk, `d/e/${name}`, name);
     assert.deepEqual(disk.list('d/e'), ['a', 'b', 'c']);
     disk.rename('d/e/c', 'd/e/a');
     disk.remove('d/e/b');
     disk.syncDirectory('d/e');
     assert.deepEqual(disk.list('d/e'), ['a']);
-    assert.equal(contents(disk, 'd/e/a'), 'c');
+    assert.equal(readContents(disk, 'd/e/a'), 'c');
   },
 
   'a handle stays valid after its file is renamed': (disk) => {
@@ -112,25 +112,25 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     file.write(1, [bytes('2')]);
     file.sync();
     file.close();
-    assert.equal(contents(disk, 'd/new'), '12');
+    assert.equal(readContents(disk, 'd/new'), '12');
   },
 
   'discard removes a file, and ignores a missing file': async (disk) => {
     disk.makeDirectory('d');
-    for (const name of ['a', 'b', 'c']) create(disk, `d/${name}`, 'content');
+    for (const name of ['a', 'b', 'c']) createFile(disk, `d/${name}`, 'content');
     void disk.discard('d/a');
     void disk.discard('d/none');
     await disk.discard('d/b');
     assert.deepEqual(disk.list('d'), ['c']);
-    create(disk, 'd/a', 'again');
-    assert.equal(contents(disk, 'd/a'), 'again');
+    createFile(disk, 'd/a', 'again');
+    assert.equal(readContents(disk, 'd/a'), 'again');
   },
 
   'a preallocated file is all zeros and replaces an existing file': async (disk) => {
     disk.makeDirectory('d');
-    create(disk, 'd/f', 'content');
-    await disk.prepare('d/f', 3_000_000, piecesOf(1_300_000));
-    assert.equal(disk.sizeOf('d/f'), 3_000_000);
+    createFile(disk, 'd/f', 'content');
+    await disk.prepare('d/f', 3_000_000, limitChunkSize(1_300_000));
+    assert.equal(disk.getSize('d/f'), 3_000_000);
     const file = disk.open('d/f');
     const content = new Uint8Array(3_000_000).fill(1);
     file.read(0, content);
@@ -140,13 +140,13 @@ const CASES: Readonly<Record<string, CaseBody>> = {
   },
 
   'free space is positive and at most the total space': (disk) => {
-    const { freeBytes, totalBytes } = disk.space();
+    const { freeBytes, totalBytes } = disk.getSpace();
     assert.ok(freeBytes > 0 && freeBytes <= totalBytes);
   },
 
   'a closed file rejects further operations': (disk) => {
     disk.makeDirectory('d');
-    create(disk, 'd/f', 'x');
+    createFile(disk, 'd/f', 'x');
     const file = disk.open('d/f');
     file.close();
     assert.throws(() => file.write(0, [bytes('y')]), InvariantViolation);
@@ -155,7 +155,7 @@ const CASES: Readonly<Record<string, CaseBody>> = {
   },
 };
 
-export function diskCases(
+export function createDiskCases(
   withDisk: (body: (disk: Disk) => void | Promise<void>) => Promise<void>,
 ): ContractCase[] {
   return Object.entries(CASES).map(([title, body]) => ({ title, run: () => withDisk(body) }));

@@ -6,7 +6,7 @@ import { describe, it } from 'mocha';
 import { ParleyError } from '../core/errors.ts';
 import { InvariantViolation } from '../core/invariant.ts';
 import { seededRandom } from '../core/testing/seeded-random.ts';
-import { diskCases, piecesOf } from './disk-contract.ts';
+import { createDiskCases, limitChunkSize } from './disk-contract.ts';
 import { DiskFault, MemoryDisk } from './memory-disk.ts';
 import { NodeDisk } from './node-disk.ts';
 import { isDiskFull } from './storage-error.ts';
@@ -16,7 +16,7 @@ const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'l
 type OneWrite = [descriptor: number, part: Uint8Array, from: number, bytes: number, at: number];
 
 function content(disk: MemoryDisk, name: string): string | undefined {
-  const size = disk.sizeOf(name);
+  const size = disk.getSize(name);
   if (size === undefined) return undefined;
   const file = disk.open(name);
   const whole = new Uint8Array(size);
@@ -26,7 +26,7 @@ function content(disk: MemoryDisk, name: string): string | undefined {
 }
 
 describe('disk contract: real files', () => {
-  const cases = diskCases(async (body) => {
+  const cases = createDiskCases(async (body) => {
     const root = fs.mkdtempSync(path.join(os.tmpdir(), 'parley-disk-'));
     try {
       await body(new NodeDisk(root));
@@ -100,7 +100,7 @@ describe('disk contract: real files', () => {
 });
 
 describe('disk contract: simulated', () => {
-  const cases = diskCases(async (body) => {
+  const cases = createDiskCases(async (body) => {
     await body(new MemoryDisk({ random: seededRandom(1) }));
   });
   for (const { title, run } of cases) it(title, run);
@@ -219,8 +219,8 @@ describe('memory disk after a power failure', () => {
     file.write(0, [new Uint8Array(900)]);
     file.write(0, [new Uint8Array(900)]);
     assert.throws(() => file.write(850, [new Uint8Array(200)]), isDiskFull);
-    await assert.rejects(disk.prepare('d/spare', 200, piecesOf(100)), isDiskFull);
-    await disk.prepare('d/spare', 100, piecesOf(100));
-    assert.equal(disk.space().freeBytes, 0);
+    await assert.rejects(disk.prepare('d/spare', 200, limitChunkSize(100)), isDiskFull);
+    await disk.prepare('d/spare', 100, limitChunkSize(100));
+    assert.equal(disk.getSpace().freeBytes, 0);
   });
 });

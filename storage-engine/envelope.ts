@@ -8,7 +8,7 @@
  * increases, so a (key, nonce) pair is never reused, even after a crash.
  */
 import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto';
-import { viewOf } from '../core/bytes.ts';
+import { toDataView } from '../core/bytes.ts';
 import { invariant } from '../core/invariant.ts';
 import type { DataKey, DataKeys } from './key-ring.ts';
 
@@ -21,31 +21,31 @@ const SPACE_BYTES = 65_536;
 const COUNTER_MAX = 2 ** 53 - 1;
 
 /** Encrypts values with one data key. Sole owner of that key's counter. */
-export class Sealer {
+export class Encryptor {
   readonly #key: KeyObject;
-  readonly #head = Buffer.alloc(NONCE_BYTES);
+  readonly #header = Buffer.alloc(NONCE_BYTES);
   /** A reusable output buffer. Allocating one per value would cost as much as the cipher. */
-  #space = Buffer.allocUnsafeSlow(SPACE_BYTES);
+  #buffer = Buffer.allocUnsafeSlow(SPACE_BYTES);
   #counter = 0;
 
   constructor(key: DataKey) {
     this.#key = createSecretKey(key.secret);
-    this.#head[0] = ENVELOPE_VERSION;
-    this.#head.writeUInt32LE(key.number, 1);
+    this.#header[0] = ENVELOPE_VERSION;
+    this.#header.writeUInt32LE(key.number, 1);
   }
 
   /** Encrypts `value` into an envelope bound to `key`. The result is valid until the next call. */
   seal(key: Uint8Array, value: Uint8Array): Uint8Array {
     invariant(this.#counter < COUNTER_MAX, 'envelope.counter-left');
     const counter = this.#counter++;
-    const head = this.#head;
+    const head = this.#header;
     head.writeUInt32LE(counter >>> 0, 5);
     head.writeUIntLE(Math.floor(counter / 2 ** 32), 9, 3);
     const cipher = createCipheriv(CIPHER, this.#key, head);
     cipher.setAAD(key);
     const length = ENVELOPE_BYTES + value.length;
-    if (length > this.#space.length) this.#space = Buffer.allocUnsafeSlow(2 * length);
-    const sealed = this.#space.subarray(0, length);
+    if (length > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(2 * length);
+    const sealed = this.#buffer.subarray(0, length);
     sealed.set(head);
     sealed.set(cipher.update(value), ENVELOPE_BYTES);
     cipher.final();
@@ -55,9 +55,9 @@ export class Sealer {
 }
 
 /** Decrypts envelopes with any data key in a ring. */
-export class Opener {
+export class Decryptor {
   readonly #keys: DataKeys;
-  readonly #objects = new Map<number, KeyObject>();
+  readonly #keyObjects = new Map<number, KeyObject>();
 
   constructor(keys: DataKeys) {
     this.#keys = keys;
@@ -66,7 +66,7 @@ export class Opener {
   /** Returns the value, or undefined if any bit of the envelope or its key has changed since encryption. */
   open(key: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
     if (sealed.length < ENVELOPE_BYTES || sealed[0] !== ENVELOPE_VERSION) return undefined;
-    const secret = this.#keyOf(viewOf(sealed).getUint32(1, true));
+    const secret = this.#getKey(toDataView(sealed).getUint32(1, true));
     if (secret === undefined) return undefined;
     const decipher = createDecipheriv(CIPHER, secret, sealed.subarray(0, NONCE_BYTES));
     decipher.setAAD(key);
@@ -81,19 +81,19 @@ export class Opener {
   }
 
   /** Returns the number of the envelope's data key if the ring does not have that key, otherwise undefined. */
-  missingKey(sealed: Uint8Array): number | undefined {
+  findMissingKey(sealed: Uint8Array): number | undefined {
     if (sealed.length < ENVELOPE_BYTES || sealed[0] !== ENVELOPE_VERSION) return undefined;
-    const number = viewOf(sealed).getUint32(1, true);
-    return this.#keyOf(number) === undefined ? number : undefined;
+    const number = toDataView(sealed).getUint32(1, true);
+    return this.#getKey(number) === undefined ? number : undefined;
   }
 
-  #keyOf(number: number): KeyObject | undefined {
-    const known = this.#objects.get(number);
+  #getKey(number: number): KeyObject | undefined {
+    const known = this.#keyObjects.get(number);
     if (known !== undefined) return known;
     const key = this.#keys.find('state', number);
     if (key === undefined) return undefined;
     const object = createSecretKey(key.secret);
-    this.#objects.set(number, object);
+    this.#keyObjects.set(number, object);
     return object;
   }
 }

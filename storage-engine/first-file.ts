@@ -5,26 +5,26 @@
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
-import { errnoOf } from './storage-error.ts';
+import { getErrno } from './storage-error.ts';
 
 /** Errors returned by file systems without hard links (FAT, some network and user-space file systems). */
 const NO_HARD_LINKS = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS']);
 
 /** Whether a link failed because the file system does not support hard links at all. */
-export function isWithoutHardLinks(thrown: unknown): boolean {
-  return NO_HARD_LINKS.has(errnoOf(thrown));
+export function isLinkUnsupported(thrown: unknown): boolean {
+  return NO_HARD_LINKS.has(getErrno(thrown));
 }
 
 /**
  * Returns false if another process created the file first, in which case that file is kept. Either way, the file is
  * durable under its name on return. Only the current OS user can read it.
  */
-export function createFirst(file: string, text: string): boolean {
+export function createExclusive(file: string, text: string): boolean {
   // The name is random because processes in two containers can have the same PID.
   const temporary = `${file}.${randomBytes(6).toString('hex')}.tmp`;
   writeNew(temporary, text);
   try {
-    return link(temporary, file) ?? createInPlace(file, text);
+    return tryLink(temporary, file) ?? createInPlace(file, text);
   } finally {
     fs.rmSync(temporary, { force: true });
     syncDirectory(path.dirname(file));
@@ -32,13 +32,13 @@ export function createFirst(file: string, text: string): boolean {
 }
 
 /** Creating a hard link is atomic. Returns undefined if hard links are not supported. */
-function link(temporary: string, file: string): boolean | undefined {
+function tryLink(temporary: string, file: string): boolean | undefined {
   try {
     fs.linkSync(temporary, file);
     return true;
   } catch (thrown) {
-    if (errnoOf(thrown) === 'EEXIST') return false;
-    if (isWithoutHardLinks(thrown)) return undefined;
+    if (getErrno(thrown) === 'EEXIST') return false;
+    if (isLinkUnsupported(thrown)) return undefined;
     throw thrown;
   }
 }
@@ -52,7 +52,7 @@ function createInPlace(file: string, text: string): boolean {
     writeNew(file, text);
     return true;
   } catch (thrown) {
-    if (errnoOf(thrown) === 'EEXIST') return false;
+    if (getErrno(thrown) === 'EEXIST') return false;
     throw thrown;
   }
 }

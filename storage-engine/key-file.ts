@@ -13,9 +13,9 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { Random } from '../core/clock.ts';
-import { codeOf, type ParleyError } from '../core/errors.ts';
+import { getErrorCode, type ParleyError } from '../core/errors.ts';
 import { invariant } from '../core/invariant.ts';
-import { createFirst } from './first-file.ts';
+import { createExclusive } from './first-file.ts';
 import { storageError } from './storage-error.ts';
 
 export const KEY_BYTES = 32;
@@ -41,7 +41,7 @@ export function openKeyFile(
   options: { readonly isDataDirectoryNew: boolean; readonly random: Random },
 ): KeyEncryptionKey {
   const text = readText(file);
-  if (text !== undefined) return { path: file, secret: parse(file, text), created: false };
+  if (text !== undefined) return { path: file, secret: parseKey(file, text), created: false };
   if (!options.isDataDirectoryNew)
     throw storageError(
       'key_missing',
@@ -50,8 +50,8 @@ export function openKeyFile(
     );
   const secret = options.random.bytes(KEY_BYTES);
   invariant(secret.length === KEY_BYTES, 'key-file.secret-length');
-  if (create(file, formatKey(secret))) return { path: file, secret, created: true };
-  return { path: file, secret: parse(file, readText(file) ?? ''), created: false };
+  if (createKeyFile(file, formatKey(secret))) return { path: file, secret, created: true };
+  return { path: file, secret: parseKey(file, readText(file) ?? ''), created: false };
 }
 
 /** Formats the line stored in a key file. */
@@ -61,7 +61,7 @@ export function formatKey(secret: Uint8Array): string {
 }
 
 /** Identifies a key without revealing any part of it. */
-export function fingerprintOf(secret: Uint8Array): Uint8Array {
+export function computeFingerprint(secret: Uint8Array): Uint8Array {
   return createHash('sha256')
     .update('parley.key.fingerprint.v1\0')
     .update(secret)
@@ -69,7 +69,7 @@ export function fingerprintOf(secret: Uint8Array): Uint8Array {
     .subarray(0, FINGERPRINT_BYTES);
 }
 
-function parse(file: string, text: string): Uint8Array {
+function parseKey(file: string, text: string): Uint8Array {
   const match = LINE.exec(text.trim());
   const [, head, encoded, sum] = match ?? [];
   if (head === undefined || encoded === undefined || checksum(head) !== sum)
@@ -90,8 +90,8 @@ function readText(file: string): string | undefined {
     const bytes = fs.readFileSync(file);
     return bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8');
   } catch (thrown) {
-    if (codeOf(thrown) === 'ENOENT') return undefined;
-    throw unreadable(file, thrown);
+    if (getErrorCode(thrown) === 'ENOENT') return undefined;
+    throw unreadableError(file, thrown);
   }
 }
 
@@ -99,17 +99,17 @@ function readText(file: string): string | undefined {
  * The file is durable on return, because data keys wrapped by it may be written immediately afterwards. Returns false
  * if another process created the file concurrently.
  */
-function create(file: string, text: string): boolean {
+function createKeyFile(file: string, text: string): boolean {
   try {
     fs.mkdirSync(path.dirname(file), { recursive: true });
-    return createFirst(file, text);
+    return createExclusive(file, text);
   } catch (thrown) {
-    throw unreadable(file, thrown);
+    throw unreadableError(file, thrown);
   }
 }
 
-function unreadable(file: string, cause: unknown): ParleyError {
-  const code = codeOf(cause) ?? 'error';
+function unreadableError(file: string, cause: unknown): ParleyError {
+  const code = getErrorCode(cause) ?? 'error';
   return storageError(
     'io',
     `the key file ${file} cannot be read or written (${code}); check the path and its permissions`,

@@ -6,8 +6,8 @@ import { describe, it } from 'mocha';
 import { hex } from '../core/bytes.ts';
 import { ParleyError } from '../core/errors.ts';
 import { seededRandom } from '../core/testing/seeded-random.ts';
-import { ENVELOPE_BYTES, Opener, Sealer } from './envelope.ts';
-import { fingerprintOf, formatKey, openKeyFile } from './key-file.ts';
+import { ENVELOPE_BYTES, Decryptor, Encryptor } from './envelope.ts';
+import { computeFingerprint, formatKey, openKeyFile } from './key-file.ts';
 import { KeyRing, WRAPPED_KEY_BYTES, unwrapKey, wrapKey } from './key-ring.ts';
 import { MemoryDisk } from './memory-disk.ts';
 import { TEST_KEYS, testDataKey, testKek } from './testing.ts';
@@ -74,7 +74,7 @@ describe('key file (R112)', () => {
     const line = 'parley-key-1:AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8:';
     assert.equal(formatKey(counting(32)).slice(0, line.length), line);
     assert.equal(formatKey(counting(32)), `${line}${GOLDEN_KEY_SUM}\n`);
-    assert.equal(hex(fingerprintOf(counting(32))), GOLDEN_FINGERPRINT);
+    assert.equal(hex(computeFingerprint(counting(32))), GOLDEN_FINGERPRINT);
   });
 
   it('opens from a copy saved by an editor or shell, with a byte order mark, UTF-16 or whitespace', () =>
@@ -205,10 +205,10 @@ describe('key ring (R112)', () => {
 
 describe('envelope', () => {
   const key = bytes('hkey');
-  const sealerOf = (number: number): Sealer => new Sealer(testDataKey('state', number));
+  const sealerOf = (number: number): Encryptor => new Encryptor(testDataKey('state', number));
 
   it('decrypts a value under the same key, using data keys from any start', () => {
-    const opener = new Opener(TEST_KEYS);
+    const opener = new Decryptor(TEST_KEYS);
     for (const number of [1, 2, 2 ** 31]) {
       const sealed = sealerOf(number).seal(key, bytes('value'));
       assert.equal(sealed.length, ENVELOPE_BYTES + 5);
@@ -224,7 +224,9 @@ describe('envelope', () => {
   });
 
   it('detects every flipped bit, truncation and wrong key', () => {
-    const opener = new Opener({ find: (_, n) => (n <= 2 ? testDataKey('state', n) : undefined) });
+    const opener = new Decryptor({
+      find: (_, n) => (n <= 2 ? testDataKey('state', n) : undefined),
+    });
     const sealed = sealerOf(1).seal(key, bytes('some value'));
     for (let at = 0; at < sealed.length; at++) {
       for (let bit = 0; bit < 8; bit++) {
@@ -246,7 +248,7 @@ describe('envelope', () => {
   });
 
   it('matches the golden bytes', () => {
-    const sealer = new Sealer({ purpose: 'state', number: 0x01020304, secret: counting(32) });
+    const sealer = new Encryptor({ purpose: 'state', number: 0x01020304, secret: counting(32) });
     sealer.seal(key, key);
     assert.equal(hex(sealer.seal(key, bytes('value'))), GOLDEN_ENVELOPE);
   });

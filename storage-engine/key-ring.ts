@@ -9,11 +9,16 @@
  */
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { readU53, sameBytes, viewOf, writeU53 } from '../core/bytes.ts';
+import { readU53, sameBytes, toDataView, writeU53 } from '../core/bytes.ts';
 import type { Random } from '../core/clock.ts';
 import { invariant } from '../core/invariant.ts';
 import type { Disk } from './contract.ts';
-import { FINGERPRINT_BYTES, KEY_BYTES, fingerprintOf, type KeyEncryptionKey } from './key-file.ts';
+import {
+  FINGERPRINT_BYTES,
+  KEY_BYTES,
+  computeFingerprint,
+  type KeyEncryptionKey,
+} from './key-file.ts';
 import { storageError } from './storage-error.ts';
 
 export type KeyPurpose = 'wal' | 'state';
@@ -61,9 +66,9 @@ export class KeyRing implements DataKeys {
     for (const name of this.#disk.list(KEY_DIRECTORY)) {
       const match = NAME.exec(name);
       if (match === null) continue;
-      const key = unwrapKey(readWhole(this.#disk, `${KEY_DIRECTORY}/${name}`), this.#kek, name);
-      const named = keyFileName(key) === name;
-      if (!named) throw damaged(name);
+      const key = unwrapKey(readKeyFile(this.#disk, `${KEY_DIRECTORY}/${name}`), this.#kek, name);
+      const named = getKeyFileName(key) === name;
+      if (!named) throw damagedKeyError(name);
       this.#keys.set(name, key);
     }
   }
@@ -74,16 +79,16 @@ export class KeyRing implements DataKeys {
     for (const key of this.#keys.values())
       if (key.purpose === purpose) number = Math.max(number, key.number + 1);
     const key: DataKey = { purpose, number, secret: this.#random.bytes(KEY_BYTES) };
-    const name = keyFileName(key);
+    const name = getKeyFileName(key);
     invariant(!this.#keys.has(name), 'key-ring.number-new', { number });
     const wrapped = wrapKey(key, this.#kek, nowMs, this.#random.bytes(NONCE_BYTES));
-    writeWhole(this.#disk, KEY_DIRECTORY, name, wrapped);
+    writeAtomically(this.#disk, KEY_DIRECTORY, name, wrapped);
     this.#keys.set(name, key);
     return key;
   }
 
   find(purpose: KeyPurpose, number: number): DataKey | undefined {
-    return this.#keys.get(keyFileName({ purpose, number }));
+    return this.#keys.get(getKeyFileName({ purpose, number }));
   }
 
   /** Removes the keys for `purpose` that are no longer in use, which makes any data encrypted with them unrecoverable. */
@@ -108,13 +113,13 @@ export function wrapKey(
   invariant(key.secret.length === KEY_BYTES, 'key-ring.secret-length');
   invariant(nonce.length === NONCE_BYTES, 'key-ring.nonce-length');
   const file = new Uint8Array(WRAPPED_KEY_BYTES);
-  const view = viewOf(file);
+  const view = toDataView(file);
   view.setUint32(0, MAGIC, true);
   file[4] = VERSION;
   file[5] = PURPOSE_CODE[key.purpose];
   view.setUint32(8, key.number, true);
   writeU53(view, 12, nowMs);
-  file.set(fingerprintOf(kek.secret), 20);
+  file.set(computeFingerprint(kek.secret), 20);
   file.set(nonce, BOUND_BYTES);
   const cipher = createCipheriv(CIPHER, kek.secret, nonce);
   cipher.setAAD(file.subarray(0, BOUND_BYTES));
@@ -126,13 +131,14 @@ export function wrapKey(
 }
 
 export function unwrapKey(file: Uint8Array, kek: KeyEncryptionKey, name: string): DataKey {
-  if (file.length !== WRAPPED_KEY_BYTES) throw damaged(name);
-  const view = viewOf(file);
+  if (file.length !== WRAPPED_KEY_BYTES) throw damagedKeyError(name);
+  const view = toDataView(file);
   const isWhole = view.getUint32(88, true) === crc32(file.subarray(0, 88));
-  if (!isWhole || view.getUint32(0, true) !== MAGIC || file[4] !== VERSION) throw damaged(name);
+  if (!isWhole || view.getUint32(0, true) !== MAGIC || file[4] !== VERSION)
+    throw damagedKeyError(name);
   invariant(readU53(view, 12) >= 0, 'key-ring.created-known');
   const fingerprint = file.subarray(20, 20 + FINGERPRINT_BYTES);
-  if (!sameBytes(fingerprint, fingerprintOf(kek.secret)))
+  if (!sameBytes(fingerprint, computeFingerprint(kek.secret)))
     throw storageError(
       'key_wrong',
       `the key in ${kek.path} is not the one this data directory was encrypted with (${KEY_DIRECTORY}/${name} was wrapped by a different key); restore the correct key file`,
@@ -145,21 +151,21 @@ export function unwrapKey(file: Uint8Array, kek: KeyEncryptionKey, name: string)
   try {
     decipher.final();
   } catch (thrown) {
-    throw damaged(name, thrown);
+    throw damagedKeyError(name, thrown);
   }
   const purpose: KeyPurpose = file[5] === PURPOSE_CODE.wal ? 'wal' : 'state';
   return { purpose, number: view.getUint32(8, true), secret: Uint8Array.from(secret) };
 }
 
 /** Returns the name of this data key's file in `keys/`. */
-export function keyFileName(key: {
+export function getKeyFileName(key: {
   readonly purpose: KeyPurpose;
   readonly number: number;
 }): string {
   return `${key.number.toString(16).padStart(8, '0')}.${key.purpose}.key`;
 }
 
-function damaged(name: string, cause?: unknown): Error {
+function damagedKeyError(name: string, cause?: unknown): Error {
   return storageError(
     'key_damaged',
     `the wrapped key ${KEY_DIRECTORY}/${name} is damaged; restore it from a backup of the data directory`,
@@ -168,7 +174,7 @@ function damaged(name: string, cause?: unknown): Error {
   );
 }
 
-function readWhole(disk: Disk, path: string): Uint8Array {
+function readKeyFile(disk: Disk, path: string): Uint8Array {
   const file = disk.open(path);
   try {
     // Read one extra byte so that an oversized file is detected as corrupt.
@@ -179,7 +185,7 @@ function readWhole(disk: Disk, path: string): Uint8Array {
   }
 }
 
-function writeWhole(disk: Disk, directory: string, name: string, bytes: Uint8Array): void {
+function writeAtomically(disk: Disk, directory: string, name: string, bytes: Uint8Array): void {
   disk.makeDirectory(directory);
   const temporary = `${directory}/${name}.tmp`;
   disk.remove(temporary);

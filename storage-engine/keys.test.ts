@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import fc from 'fast-check';
 import { compareBytes, hex } from '../core/bytes.ts';
-import { slotOf } from '../core/ids.ts';
+import { getSlot } from '../core/ids.ts';
 import { InvariantViolation } from '../core/invariant.ts';
 import * as keys from './keys.ts';
 
@@ -16,7 +16,7 @@ describe('state store keys', () => {
   it('match the golden bytes', () => {
     const id = 'a0a1a2a3a4a5a6a7a8a9aaabacadaeaf';
     const user = '101112131415161718191a1b1c1d1e1f';
-    const slot = slotOf(CONVERSATION).toString(16).padStart(4, '0');
+    const slot = getSlot(CONVERSATION).toString(16).padStart(4, '0');
     assert.equal(slot, '0eaf');
     assert.equal(hex(keys.headerKey(CONVERSATION)), `68${slot}${id}00`);
     assert.equal(hex(keys.memberPageKey(CONVERSATION, 258)), `68${slot}${id}0100000102`);
@@ -98,8 +98,8 @@ describe('state store keys', () => {
   });
 
   it('use buckets that span 30 days of timestamps', () => {
-    assert.equal(keys.bucketOf(0), 0);
-    assert.equal(keys.bucketOf(keys.BUCKET_MS - 1), 0);
-    assert.equal(keys.bucketOf(keys.BUCKET_MS), 1);
+    assert.equal(keys.getBucket(0), 0);
+    assert.equal(keys.getBucket(keys.BUCKET_MS - 1), 0);
+    assert.equal(keys.getBucket(keys.BUCKET_MS), 1);
   });
 });

@@ -14,7 +14,7 @@
  *   s  shard meta       shard u16 · part u8
  *   x  expiring message shard u16 · time u48 · conversation 16 · sequence u48
  */
-import { ID_BYTES, SEQUENCE_MAX, slotOf, type Sequence } from '../core/ids.ts';
+import { ID_BYTES, SEQUENCE_MAX, getSlot, type Sequence } from '../core/ids.ts';
 import { invariant } from '../core/invariant.ts';
 
 export const PREFIX = {
@@ -49,24 +49,24 @@ const BLOCK_KEY_BYTES: number = 1 + 2 + 2 + ID_BYTES + 6;
 const DUE_KEY_BYTES: number = 1 + 2 + 6 + ID_BYTES + 6;
 
 /** Returns the bucket for a row's timestamp. */
-export function bucketOf(stampMs: number): number {
+export function getBucket(stampMs: number): number {
   const bucket = Math.floor(stampMs / BUCKET_MS);
   invariant(bucket >= 0 && bucket <= U16_MAX, 'keys.bucket-in-range', { bucket });
   return bucket;
 }
 
 export function headerKey(conversation: Uint8Array): Uint8Array {
-  return headerUnit(conversation, HEADER_PART.header, 0);
+  return headerUnitKey(conversation, HEADER_PART.header, 0);
 }
 
 export function memberPageKey(conversation: Uint8Array, page: number): Uint8Array {
-  const key = headerUnit(conversation, HEADER_PART.memberPage, 4);
+  const key = headerUnitKey(conversation, HEADER_PART.memberPage, 4);
   writeU32(key, CONVERSATION_PREFIX_BYTES + 1, page);
   return key;
 }
 
 export function senderRecordKey(conversation: Uint8Array, user: Uint8Array): Uint8Array {
-  const key = headerUnit(conversation, HEADER_PART.senderRecord, ID_BYTES);
+  const key = headerUnitKey(conversation, HEADER_PART.senderRecord, ID_BYTES);
   writeId(key, CONVERSATION_PREFIX_BYTES + 1, user);
   return key;
 }
@@ -77,7 +77,7 @@ export function headerUnitsRange(conversation: Uint8Array): KeyRange {
 }
 
 export function blockKey(bucket: number, conversation: Uint8Array, first: number): Uint8Array {
-  return blockLike(PREFIX.block, bucket, conversation, first);
+  return buildBlockKey(PREFIX.block, bucket, conversation, first);
 }
 
 /** Blocks of a conversation in one bucket whose first sequence is in [from, to). */
@@ -88,14 +88,14 @@ export function blockRange(
   to: number = U48_MAX,
 ): KeyRange {
   return {
-    gte: blockLike(PREFIX.block, bucket, conversation, from),
-    lt: blockLike(PREFIX.block, bucket, conversation, to),
+    gte: buildBlockKey(PREFIX.block, bucket, conversation, from),
+    lt: buildBlockKey(PREFIX.block, bucket, conversation, to),
   };
 }
 
 /** The key of the overlay for the block with the same parts. */
 export function overlayKey(bucket: number, conversation: Uint8Array, first: number): Uint8Array {
-  return blockLike(PREFIX.overlay, bucket, conversation, first);
+  return buildBlockKey(PREFIX.overlay, bucket, conversation, first);
 }
 
 export function overlayRange(
@@ -105,8 +105,8 @@ export function overlayRange(
   to: number = U48_MAX,
 ): KeyRange {
   return {
-    gte: blockLike(PREFIX.overlay, bucket, conversation, from),
-    lt: blockLike(PREFIX.overlay, bucket, conversation, to),
+    gte: buildBlockKey(PREFIX.overlay, bucket, conversation, from),
+    lt: buildBlockKey(PREFIX.overlay, bucket, conversation, to),
   };
 }
 
@@ -302,7 +302,7 @@ export function keyAfter(key: Uint8Array): Uint8Array {
   return next;
 }
 
-function headerUnit(conversation: Uint8Array, part: number, extraBytes: number): Uint8Array {
+function headerUnitKey(conversation: Uint8Array, part: number, extraBytes: number): Uint8Array {
   const key = conversationPrefix(PREFIX.header, conversation, 1 + extraBytes);
   key[CONVERSATION_PREFIX_BYTES] = part;
   return key;
@@ -311,12 +311,12 @@ function headerUnit(conversation: Uint8Array, part: number, extraBytes: number):
 function conversationPrefix(prefix: number, id: Uint8Array, extraBytes: number): Uint8Array {
   const key = new Uint8Array(CONVERSATION_PREFIX_BYTES + extraBytes);
   key[0] = prefix;
-  writeU16(key, 1, slotOf(id));
+  writeU16(key, 1, getSlot(id));
   writeId(key, 3, id);
   return key;
 }
 
-function blockLike(
+function buildBlockKey(
   prefix: number,
   bucket: number,
   conversation: Uint8Array,
@@ -325,7 +325,7 @@ function blockLike(
   const key = new Uint8Array(BLOCK_KEY_BYTES);
   key[0] = prefix;
   writeU16(key, 1, bucket);
-  writeU16(key, 3, slotOf(conversation));
+  writeU16(key, 3, getSlot(conversation));
   writeId(key, 5, conversation);
   writeU48(key, 5 + ID_BYTES, first);
   return key;

@@ -60,7 +60,7 @@ export class MemoryDisk implements Disk {
   /** May be changed while the disk is in use, to fill the disk or to free space. */
   capacityBytes: number;
   /** The crash count. Handles opened before the last crash are invalid. */
-  #life = 0;
+  #generation = 0;
   faults: DiskFaults = {};
   /** The first discard failure since startup. Later discards are skipped. */
   #discardFailure: ParleyError | undefined;
@@ -71,7 +71,7 @@ export class MemoryDisk implements Disk {
   }
 
   open(path: string, options: { readonly create?: boolean } = {}): DiskFile {
-    const { directory, name } = this.#place(path);
+    const { directory, name } = this.#resolvePath(path);
     let inode = directory.cached.get(name);
     if (options.create === true) {
       if (inode !== undefined) throw diskError('open', path, new DiskFault('EEXIST'));
@@ -80,26 +80,26 @@ export class MemoryDisk implements Disk {
       directory.pending.push({ kind: 'set', name, inode });
     }
     if (inode === undefined) throw diskError('open', path, new DiskFault('ENOENT'));
-    const life = this.#life;
-    return new MemoryFile(this, path, inode, () => life === this.#life);
+    const life = this.#generation;
+    return new MemoryFile(this, path, inode, () => life === this.#generation);
   }
 
   list(directory: string): string[] {
     return [...(this.#directories.get(directory)?.cached.keys() ?? [])].sort();
   }
 
-  sizeOf(path: string): number | undefined {
-    const { directory, name } = this.#place(path);
+  getSize(path: string): number | undefined {
+    const { directory, name } = this.#resolvePath(path);
     return directory.cached.get(name)?.cached.length;
   }
 
   makeDirectory(directory: string): void {
-    this.#directory(directory);
+    this.#getDirectory(directory);
   }
 
   rename(from: string, to: string): void {
-    const source = this.#place(from);
-    const target = this.#place(to);
+    const source = this.#resolvePath(from);
+    const target = this.#resolvePath(to);
     invariant(source.directory === target.directory, 'memory-disk.rename-in-one-directory');
     const inode = source.directory.cached.get(source.name);
     if (inode === undefined) throw diskError('rename', from, new DiskFault('ENOENT'));
@@ -109,8 +109,8 @@ export class MemoryDisk implements Disk {
   }
 
   remove(path: string): void {
-    this.#check('remove', path, () => this.faults.beforeRemove?.(path));
-    const { directory, name } = this.#place(path);
+    this.#runHook('remove', path, () => this.faults.beforeRemove?.(path));
+    const { directory, name } = this.#resolvePath(path);
     if (directory.cached.delete(name)) directory.pending.push({ kind: 'remove', name });
   }
 
@@ -135,13 +135,13 @@ export class MemoryDisk implements Disk {
   }
 
   syncDirectory(path: string): void {
-    this.#check('fsync', path, () => this.faults.beforeSync?.(path));
-    const directory = this.#directory(path);
-    for (const change of directory.pending) applyName(directory.durable, change);
+    this.#runHook('fsync', path, () => this.faults.beforeSync?.(path));
+    const directory = this.#getDirectory(path);
+    for (const change of directory.pending) applyNameChange(directory.durable, change);
     directory.pending = [];
   }
 
-  space(): DiskSpace {
+  getSpace(): DiskSpace {
     let used = 0;
     for (const directory of this.#directories.values())
       for (const inode of directory.cached.values()) used += inode.cached.length;
@@ -156,9 +156,9 @@ export class MemoryDisk implements Disk {
     bytes: number,
     piece: (left: number) => Promise<number>,
   ): Promise<void> {
-    const life = this.#life;
-    this.#check('prepare', path, () => this.faults.beforeWrite?.(path, bytes));
-    const { directory, name } = this.#place(path);
+    const life = this.#generation;
+    this.#runHook('prepare', path, () => this.faults.beforeWrite?.(path, bytes));
+    const { directory, name } = this.#resolvePath(path);
     const temporary = `${name}.tmp`;
     const zeros = new Uint8Array(bytes);
     const inode: Inode = { cached: EMPTY, durable: EMPTY, pending: [] };
@@ -168,14 +168,14 @@ export class MemoryDisk implements Disk {
       const next = await piece(bytes - at);
       invariant(next >= 1 && next <= bytes - at, 'disk.piece-of-what-is-left', { next });
       // The process died in the meantime, so its call no longer has any effect.
-      if (life !== this.#life) return;
-      this.mustHaveSpace(path, next);
+      if (life !== this.#generation) return;
+      this.assertSpace(path, next);
       at += next;
       inode.cached = zeros.subarray(0, at);
     }
     inode.durable = inode.cached.slice();
     this.rename(`${path}.tmp`, path);
-    for (const change of directory.pending) applyName(directory.durable, change);
+    for (const change of directory.pending) applyNameChange(directory.durable, change);
     directory.pending = [];
   }
 
@@ -184,22 +184,23 @@ export class MemoryDisk implements Disk {
     this.kill();
     for (const directory of this.#directories.values()) {
       const kept = Math.floor(this.#random.unit() * (directory.pending.length + 1));
-      for (const change of directory.pending.slice(0, kept)) applyName(directory.durable, change);
+      for (const change of directory.pending.slice(0, kept))
+        applyNameChange(directory.durable, change);
       directory.pending = [];
       directory.cached = new Map(directory.durable);
-      for (const inode of directory.cached.values()) this.#settle(inode);
+      for (const inode of directory.cached.values()) this.#resolvePending(inode);
     }
   }
 
   /** Kills only the process. The page cache survives, but the handles do not. */
   kill(): void {
-    this.#life++;
+    this.#generation++;
     this.#discardFailure = undefined;
   }
 
   /** Simulates a bad sector by changing bytes on the medium without a write. */
-  damage(path: string, change: (bytes: Uint8Array) => void): void {
-    const { directory, name } = this.#place(path);
+  corrupt(path: string, change: (bytes: Uint8Array) => void): void {
+    const { directory, name } = this.#resolvePath(path);
     const inode = directory.cached.get(name);
     invariant(inode !== undefined, 'memory-disk.damaged-file-exists', { path });
     change(inode.cached);
@@ -223,25 +224,25 @@ export class MemoryDisk implements Disk {
   }
 
   /** Used by MemoryFile. */
-  mustHaveSpace(path: string, bytes: number): void {
-    if (bytes > 0 && this.space().freeBytes < bytes)
+  assertSpace(path: string, bytes: number): void {
+    if (bytes > 0 && this.getSpace().freeBytes < bytes)
       throw diskError('write', path, new DiskFault('ENOSPC'));
   }
 
-  #settle(inode: Inode): void {
+  #resolvePending(inode: Inode): void {
     for (const change of inode.pending) {
       const fate = this.#random.unit();
       if (fate < 0.35) continue;
       if (fate < 0.7 || change.kind === 'truncate')
         inode.durable = applyChange(inode.durable, change);
-      else inode.durable = this.#tear(inode.durable, change.offset, change.bytes);
+      else inode.durable = this.#tearWrite(inode.durable, change.offset, change.bytes);
     }
     inode.pending = [];
     inode.cached = inode.durable.slice();
   }
 
   /** Some sectors of a write reach the medium, while others keep their old content. */
-  #tear(durable: Uint8Array, offset: number, bytes: Uint8Array): Uint8Array {
+  #tearWrite(durable: Uint8Array, offset: number, bytes: Uint8Array): Uint8Array {
     let torn = durable;
     let at = 0;
     while (at < bytes.length) {
@@ -258,7 +259,7 @@ export class MemoryDisk implements Disk {
     return torn;
   }
 
-  #check(operation: string, path: string, hook: () => void): void {
+  #runHook(operation: string, path: string, hook: () => void): void {
     try {
       hook();
     } catch (thrown) {
@@ -266,14 +267,14 @@ export class MemoryDisk implements Disk {
     }
   }
 
-  #place(path: string): { readonly directory: Directory; readonly name: string } {
+  #resolvePath(path: string): { readonly directory: Directory; readonly name: string } {
     const slash = path.lastIndexOf('/');
     const parent = slash < 0 ? '' : path.slice(0, slash);
-    return { directory: this.#directory(parent), name: path.slice(slash + 1) };
+    return { directory: this.#getDirectory(parent), name: path.slice(slash + 1) };
   }
 
   // Directories themselves are durable immediately. LIMIT: losing an entire new directory is not modeled.
-  #directory(path: string): Directory {
+  #getDirectory(path: string): Directory {
     let directory = this.#directories.get(path);
     if (directory === undefined) {
       directory = { cached: new Map(), durable: new Map(), pending: [] };
@@ -298,55 +299,55 @@ class MemoryFile implements DiskFile {
   }
 
   size(): number {
-    this.#mustBeOpen();
+    this.#assertOpen();
     return this.#inode.cached.length;
   }
 
   read(offset: number, into: Uint8Array): number {
-    this.#mustBeOpen();
-    this.#hook('read', () => this.#disk.faults.beforeRead?.(this.#path));
+    this.#assertOpen();
+    this.#runHook('read', () => this.#disk.faults.beforeRead?.(this.#path));
     const part = this.#inode.cached.subarray(offset, offset + into.length);
     into.set(part);
     return part.length;
   }
 
   write(offset: number, parts: readonly Uint8Array[]): void {
-    this.#mustBeOpen();
+    this.#assertOpen();
     let length = 0;
     for (const part of parts) length += part.length;
     if (length === 0) return;
-    this.#hook('write', () => this.#disk.faults.beforeWrite?.(this.#path, length));
-    this.#disk.mustHaveSpace(this.#path, offset + length - this.#inode.cached.length);
+    this.#runHook('write', () => this.#disk.faults.beforeWrite?.(this.#path, length));
+    this.#disk.assertSpace(this.#path, offset + length - this.#inode.cached.length);
     const bytes = new Uint8Array(length);
     let at = 0;
     for (const part of parts) {
       bytes.set(part, at);
       at += part.length;
     }
-    this.#change({ kind: 'write', offset, bytes });
+    this.#recordChange({ kind: 'write', offset, bytes });
   }
 
   sync(): void {
-    this.#mustBeOpen();
+    this.#assertOpen();
     this.#disk.syncInode(this.#path, this.#inode);
   }
 
   truncate(bytes: number): void {
-    this.#mustBeOpen();
-    this.#change({ kind: 'truncate', bytes });
+    this.#assertOpen();
+    this.#recordChange({ kind: 'truncate', bytes });
   }
 
   close(): void {
-    this.#mustBeOpen();
+    this.#assertOpen();
     this.#isOpen = false;
   }
 
-  #change(change: Change): void {
+  #recordChange(change: Change): void {
     this.#inode.pending.push(change);
     this.#inode.cached = applyChange(this.#inode.cached, change);
   }
 
-  #hook(operation: string, run: () => void): void {
+  #runHook(operation: string, run: () => void): void {
     try {
       run();
     } catch (thrown) {
@@ -354,7 +355,7 @@ class MemoryFile implements DiskFile {
     }
   }
 
-  #mustBeOpen(): void {
+  #assertOpen(): void {
     invariant(this.#isOpen, 'disk.file-open');
     // A dead process cannot write, so late calls from a simulated process are rejected.
     if (!this.#isAlive())
@@ -362,7 +363,7 @@ class MemoryFile implements DiskFile {
   }
 }
 
-function applyName(names: Map<string, Inode>, change: NameChange): void {
+function applyNameChange(names: Map<string, Inode>, change: NameChange): void {
   switch (change.kind) {
     case 'set':
       names.set(change.name, change.inode);

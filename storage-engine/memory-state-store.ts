@@ -7,14 +7,14 @@ import type { Random } from '../core/clock.ts';
 import { compareBytes } from '../core/bytes.ts';
 import type { ParleyError } from '../core/errors.ts';
 import { invariant } from '../core/invariant.ts';
-import { RING_SLOTS, ringEntry, ringRange, verifyRing } from './batch-ring.ts';
+import { RING_SLOTS, createRingEntry, ringRange, verifyRing } from './batch-ring.ts';
 import {
   STATE_RANGE_LIMIT_MAX,
   STATE_RESERVED_PREFIX,
   type StateBatch,
   type StateEntry,
   type StateHealth,
-  type StateOpening,
+  type StateOpenResult,
   type StateRange,
   type StateStore,
   type StateView,
@@ -30,7 +30,7 @@ interface StateFaults {
 
 type Operation = { readonly key: string; readonly value: Uint8Array | undefined };
 type PendingBatch = { readonly operations: readonly Operation[] };
-type Moment = {
+type Snapshot = {
   readonly names: readonly string[];
   readonly contents: ReadonlyMap<string, Uint8Array>;
 };
@@ -42,8 +42,8 @@ export class StateMedium {
   readonly #durable = new Map<string, Uint8Array>();
   #pending: PendingBatch[] = [];
   #exists = false;
-  #life = 0;
-  readonly #damaged = new Set<string>();
+  #generation = 0;
+  readonly #corrupted = new Set<string>();
   faults: StateFaults = {};
 
   get exists(): boolean {
@@ -52,7 +52,7 @@ export class StateMedium {
 
   /** The crash count. A store opened before the last crash is unusable. */
   get life(): number {
-    return this.#life;
+    return this.#generation;
   }
 
   create(): void {
@@ -60,14 +60,15 @@ export class StateMedium {
   }
 
   /** Returns all data visible to a process. The store sorts it later. */
-  contents(): Map<string, Uint8Array> {
+  getContents(): Map<string, Uint8Array> {
     const contents = new Map(this.#durable);
     for (const batch of this.#pending) applyBatch(contents, batch);
     return contents;
   }
 
   append(batch: PendingBatch): void {
-    if (this.#damaged.size > 0) for (const { key } of batch.operations) this.#damaged.delete(key);
+    if (this.#corrupted.size > 0)
+      for (const { key } of batch.operations) this.#corrupted.delete(key);
     this.#pending.push(batch);
   }
 
@@ -79,37 +80,37 @@ export class StateMedium {
 
   /** Simulates a power failure. Each unsynced batch is kept or lost independently, and the surviving batches stay in order. */
   crash(random: Random): void {
-    this.#life++;
+    this.#generation++;
     for (const batch of this.#pending) if (random.unit() < 0.5) applyBatch(this.#durable, batch);
     this.#pending = [];
   }
 
   /** Kills only the process. */
   kill(): void {
-    this.#life++;
+    this.#generation++;
   }
 
   /** Corrupts one value, so that the next read of it marks the store suspect. A later put replaces the value. */
-  damage(key: Uint8Array): void {
-    this.#damaged.add(nameOf(key));
+  corrupt(key: Uint8Array): void {
+    this.#corrupted.add(encodeKey(key));
   }
 
   /** True if the value stored under this key fails its integrity check. */
-  isDamaged(key: Uint8Array): boolean {
-    return this.#damaged.size > 0 && this.#damaged.has(nameOf(key));
+  isCorrupted(key: Uint8Array): boolean {
+    return this.#corrupted.size > 0 && this.#corrupted.has(encodeKey(key));
   }
 }
 
-interface MemoryStateStoreParts {
+interface MemoryStateStoreOptions {
   readonly medium: StateMedium;
   /** Runs the callback in a later event loop iteration, when a read or write of the medium completes. */
-  readonly later?: (run: () => void) => void;
+  readonly defer?: (run: () => void) => void;
 }
 
 export class MemoryStateStore implements StateStore {
   readonly #medium: StateMedium;
-  readonly #later: (run: () => void) => void;
-  readonly #life: number;
+  readonly #defer: (run: () => void) => void;
+  readonly #generation: number;
   #contents = new Map<string, Uint8Array>();
   #sorted: string[] = [];
   /** Keys added since the last sort. Some may already be in the sorted list. */
@@ -119,23 +120,23 @@ export class MemoryStateStore implements StateStore {
   #writes: Promise<void> = Promise.resolve();
   #lastBatch = 0;
 
-  constructor(parts: MemoryStateStoreParts) {
-    this.#medium = parts.medium;
-    this.#later = parts.later ?? queueMicrotask;
-    this.#life = parts.medium.life;
+  constructor(options: MemoryStateStoreOptions) {
+    this.#medium = options.medium;
+    this.#defer = options.defer ?? queueMicrotask;
+    this.#generation = options.medium.life;
   }
 
   get health(): StateHealth {
     return this.#health;
   }
 
-  async open(): Promise<StateOpening> {
+  async open(): Promise<StateOpenResult> {
     invariant(this.#health === 'new', 'memory-state.opened-once');
     this.#health = 'opening';
-    await this.#turn();
+    await this.#nextTick();
     const isNew = !this.#medium.exists;
     this.#medium.create();
-    this.#contents = this.#medium.contents();
+    this.#contents = this.#medium.getContents();
     this.#sorted = [...this.#contents.keys()].sort();
     this.#health = 'open';
     const { gte, lt } = ringRange();
@@ -163,11 +164,11 @@ export class MemoryStateStore implements StateStore {
 
   async getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     for (const key of keys) checkKey(key);
-    this.#mustBeOpen();
-    const found = keys.map((key) => this.#contents.get(nameOf(key)));
-    await this.#read();
+    this.#assertOpen();
+    const found = keys.map((key) => this.#contents.get(encodeKey(key)));
+    await this.#simulateRead();
     return found.map((value, i) =>
-      value === undefined ? undefined : this.#verified(keys[i] as Uint8Array, value),
+      value === undefined ? undefined : this.#verifyValue(keys[i] as Uint8Array, value),
     );
   }
 
@@ -175,15 +176,15 @@ export class MemoryStateStore implements StateStore {
     return this.#range(range);
   }
 
-  async view(): Promise<StateView> {
-    this.#mustBeOpen();
-    const moment = { names: this.#names(), contents: new Map(this.#contents) };
-    await this.#turn();
+  async openView(): Promise<StateView> {
+    this.#assertOpen();
+    const moment = { names: this.#getSortedKeys(), contents: new Map(this.#contents) };
+    await this.#nextTick();
     return { range: (range) => this.#range(range, moment), close: () => Promise.resolve() };
   }
 
   newBatch(): StateBatch {
-    this.#mustBeOpen();
+    this.#assertOpen();
     return new MemoryStateBatch((operations, sync) => this.#write(operations, sync));
   }
 
@@ -191,7 +192,7 @@ export class MemoryStateStore implements StateStore {
     let cleared = 0;
     let from = gte;
     for (;;) {
-      this.#mustBeOpen();
+      this.#assertOpen();
       const found = this.#select({ gte: from, lt, limit: CLEAR_KEYS_PER_BATCH });
       if (found.length === 0) return cleared;
       const batch = this.newBatch();
@@ -203,8 +204,8 @@ export class MemoryStateStore implements StateStore {
   }
 
   async compact(): Promise<void> {
-    this.#mustBeOpen();
-    await this.#turn();
+    this.#assertOpen();
+    await this.#nextTick();
   }
 
   #write(operations: readonly Operation[], sync: boolean): Promise<void> {
@@ -214,15 +215,15 @@ export class MemoryStateStore implements StateStore {
   }
 
   async #writeNext(operations: readonly Operation[], sync: boolean): Promise<void> {
-    this.#mustBeOpen();
+    this.#assertOpen();
     const number = this.#lastBatch + 1;
-    const ring = ringEntry(number);
-    const batch = { operations: [...operations, { key: nameOf(ring.key), value: ring.value }] };
+    const ring = createRingEntry(number);
+    const batch = { operations: [...operations, { key: encodeKey(ring.key), value: ring.value }] };
     // The batch reaches the medium before it is durable, so a crash between here and the end of the event loop
     // iteration may lose it.
     this.#medium.append(batch);
-    await this.#turn();
-    this.#mustBeAlive();
+    await this.#nextTick();
+    this.#assertAlive();
     this.#attempt(() => this.#medium.faults.beforeWrite?.(number));
     if (sync) this.#medium.sync();
     this.#lastBatch = number;
@@ -235,21 +236,24 @@ export class MemoryStateStore implements StateStore {
     }
   }
 
-  async #range(range: StateRange, moment?: Moment): Promise<StateEntry[]> {
-    this.#mustBeOpen();
+  async #range(range: StateRange, moment?: Snapshot): Promise<StateEntry[]> {
+    this.#assertOpen();
     const found = this.#select(range, moment);
-    await this.#read();
-    return found.map(({ key, value }) => ({ key, value: this.#verified(key, value) }));
+    await this.#simulateRead();
+    return found.map(({ key, value }) => ({ key, value: this.#verifyValue(key, value) }));
   }
 
-  #select(range: StateRange, moment?: Moment): StateEntry[] {
+  #select(range: StateRange, moment?: Snapshot): StateEntry[] {
     const limit = range.limit ?? STATE_RANGE_LIMIT_MAX;
     invariant(limit >= 1 && limit <= STATE_RANGE_LIMIT_MAX, 'state.range-limit', { limit });
     invariant(range.gte.length > 0 && range.lt.length > 0, 'state.range-bounds');
     if (compareBytes(range.gte, range.lt) >= 0) return [];
-    const { names, contents } = moment ?? { names: this.#names(), contents: this.#contents };
-    const from = firstAtLeast(names, nameOf(range.gte));
-    const to = firstAtLeast(names, nameOf(range.lt));
+    const { names, contents } = moment ?? {
+      names: this.#getSortedKeys(),
+      contents: this.#contents,
+    };
+    const from = lowerBound(names, encodeKey(range.gte));
+    const to = lowerBound(names, encodeKey(range.lt));
     const found: StateEntry[] = [];
     for (let i = 0; i < to - from && found.length < limit; i++) {
       const name = names[range.reverse === true ? to - 1 - i : from + i] ?? '';
@@ -260,17 +264,17 @@ export class MemoryStateStore implements StateStore {
     return found;
   }
 
-  #names(): readonly string[] {
+  #getSortedKeys(): readonly string[] {
     if (this.#added.length > 0) {
-      this.#sorted = merged(this.#sorted, this.#added.sort(), this.#contents);
+      this.#sorted = mergeSorted(this.#sorted, this.#added.sort(), this.#contents);
       this.#added = [];
     }
     return this.#sorted;
   }
 
   /** Returns a copy, so that a caller who modifies the value does not change the store. */
-  #verified(key: Uint8Array, value: Uint8Array): Uint8Array {
-    if (!this.#medium.isDamaged(key)) return value.slice();
+  #verifyValue(key: Uint8Array, value: Uint8Array): Uint8Array {
+    if (!this.#medium.isCorrupted(key)) return value.slice();
     throw this.#fail(
       storageError(
         'corrupt',
@@ -279,14 +283,14 @@ export class MemoryStateStore implements StateStore {
     );
   }
 
-  async #read(): Promise<void> {
-    await this.#turn();
-    this.#mustBeAlive();
+  async #simulateRead(): Promise<void> {
+    await this.#nextTick();
+    this.#assertAlive();
     this.#attempt(() => this.#medium.faults.beforeRead?.());
   }
 
-  #turn(): Promise<void> {
-    return new Promise((resolve) => this.#later(resolve));
+  #nextTick(): Promise<void> {
+    return new Promise((resolve) => this.#defer(resolve));
   }
 
   #attempt(run: () => void): void {
@@ -303,15 +307,16 @@ export class MemoryStateStore implements StateStore {
     return this.#error;
   }
 
-  #mustBeOpen(): void {
-    this.#mustBeAlive();
+  #assertOpen(): void {
+    this.#assertAlive();
     if (this.#error !== undefined) throw this.#error;
     if (this.#health !== 'open' && this.#health !== 'closing')
       throw storageError('closed', `the state store is ${this.#health}`);
   }
 
-  #mustBeAlive(): void {
-    if (this.#life !== this.#medium.life) throw storageError('closed', 'this process has crashed');
+  #assertAlive(): void {
+    if (this.#generation !== this.#medium.life)
+      throw storageError('closed', 'this process has crashed');
   }
 }
 
@@ -352,13 +357,13 @@ class MemoryStateBatch implements StateBatch {
     invariant(!this.#isWritten, 'state.batch-used-once');
     checkKey(key);
     invariant(key[0] !== STATE_RESERVED_PREFIX, 'state.prefix-not-reserved');
-    this.#list.push({ key: nameOf(key), value });
+    this.#list.push({ key: encodeKey(key), value });
     this.#bytes += key.length;
   }
 }
 
 /** Encodes a key as a string with one character per byte, which sorts in the same order as the bytes. */
-function nameOf(key: Uint8Array): string {
+function encodeKey(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
 }
 
@@ -370,7 +375,7 @@ function applyBatch(contents: Map<string, Uint8Array>, batch: PendingBatch): voi
 }
 
 /** Merges two sorted lists, dropping duplicates and keys that no longer exist. */
-function merged(
+function mergeSorted(
   a: readonly string[],
   b: readonly string[],
   present: ReadonlyMap<string, unknown>,
@@ -390,7 +395,7 @@ function merged(
   return out;
 }
 
-function firstAtLeast(names: readonly string[], name: string): number {
+function lowerBound(names: readonly string[], name: string): number {
   let low = 0;
   let high = names.length;
   while (low < high) {

@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { invariant } from '../core/invariant.ts';
 import type { Disk, DiskFile, DiskSpace } from './contract.ts';
-import { diskError, errnoOf } from './storage-error.ts';
+import { diskError, getErrno } from './storage-error.ts';
 
 /** The size of each write when a file is prepared. */
 const PREPARE_SLICE_BYTES: number = 1 << 20;
@@ -21,7 +21,7 @@ export class NodeDisk implements Disk {
   }
 
   open(name: string, options: { readonly create?: boolean } = {}): DiskFile {
-    const full = this.#full(name);
+    const full = this.#resolvePath(name);
     try {
       return new NodeFile(full, fs.openSync(full, options.create === true ? 'wx+' : 'r+', 0o600));
     } catch (thrown) {
@@ -30,17 +30,17 @@ export class NodeDisk implements Disk {
   }
 
   list(directory: string): string[] {
-    const full = this.#full(directory);
+    const full = this.#resolvePath(directory);
     try {
       return fs.readdirSync(full).sort();
     } catch (thrown) {
-      if (errnoOf(thrown) === 'ENOENT') return [];
+      if (getErrno(thrown) === 'ENOENT') return [];
       throw diskError('list', full, thrown);
     }
   }
 
-  sizeOf(name: string): number | undefined {
-    const full = this.#full(name);
+  getSize(name: string): number | undefined {
+    const full = this.#resolvePath(name);
     try {
       return fs.statSync(full, { throwIfNoEntry: false })?.size;
     } catch (thrown) {
@@ -49,7 +49,7 @@ export class NodeDisk implements Disk {
   }
 
   makeDirectory(directory: string): void {
-    const full = this.#full(directory);
+    const full = this.#resolvePath(directory);
     try {
       const first = fs.mkdirSync(full, { recursive: true, mode: 0o700 });
       // The new directory's own entry must also survive a power failure.
@@ -60,16 +60,16 @@ export class NodeDisk implements Disk {
   }
 
   rename(from: string, to: string): void {
-    const full = this.#full(from);
+    const full = this.#resolvePath(from);
     try {
-      fs.renameSync(full, this.#full(to));
+      fs.renameSync(full, this.#resolvePath(to));
     } catch (thrown) {
       throw diskError('rename', full, thrown);
     }
   }
 
   remove(name: string): void {
-    const full = this.#full(name);
+    const full = this.#resolvePath(name);
     try {
       fs.rmSync(full, { force: true });
     } catch (thrown) {
@@ -78,7 +78,7 @@ export class NodeDisk implements Disk {
   }
 
   discard(name: string): Promise<void> {
-    const full = this.#full(name);
+    const full = this.#resolvePath(name);
     this.#discarded = this.#discarded.then(async () => {
       try {
         await fs.promises.rm(full, { force: true });
@@ -90,7 +90,7 @@ export class NodeDisk implements Disk {
   }
 
   async load(name: string, offset: number, bytes: number): Promise<Uint8Array> {
-    const full = this.#full(name);
+    const full = this.#resolvePath(name);
     try {
       const handle = await fs.promises.open(full, 'r');
       try {
@@ -111,7 +111,7 @@ export class NodeDisk implements Disk {
   }
 
   syncDirectory(directory: string): void {
-    const full = this.#full(directory);
+    const full = this.#resolvePath(directory);
     try {
       syncDirectoryAt(full);
     } catch (thrown) {
@@ -119,7 +119,7 @@ export class NodeDisk implements Disk {
     }
   }
 
-  space(): DiskSpace {
+  getSpace(): DiskSpace {
     try {
       const { bavail, blocks, bsize } = fs.statfsSync(this.#root);
       return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
@@ -133,7 +133,7 @@ export class NodeDisk implements Disk {
     bytes: number,
     piece: (left: number) => Promise<number>,
   ): Promise<void> {
-    const full = this.#full(name);
+    const full = this.#resolvePath(name);
     const temporary = `${full}.tmp`;
     try {
       const handle = await fs.promises.open(temporary, 'w', 0o600);
@@ -163,7 +163,7 @@ export class NodeDisk implements Disk {
     }
   }
 
-  #full(name: string): string {
+  #resolvePath(name: string): string {
     invariant(!name.startsWith('/') && !name.includes('..'), 'disk.path-inside', { name });
     return path.join(this.#root, name);
   }
@@ -179,7 +179,7 @@ class NodeFile implements DiskFile {
   }
 
   size(): number {
-    this.#mustBeOpen();
+    this.#assertOpen();
     try {
       return fs.fstatSync(this.#descriptor).size;
     } catch (thrown) {
@@ -188,7 +188,7 @@ class NodeFile implements DiskFile {
   }
 
   read(offset: number, into: Uint8Array): number {
-    this.#mustBeOpen();
+    this.#assertOpen();
     try {
       let done = 0;
       while (done < into.length) {
@@ -203,7 +203,7 @@ class NodeFile implements DiskFile {
   }
 
   write(offset: number, parts: readonly Uint8Array[]): void {
-    this.#mustBeOpen();
+    this.#assertOpen();
     let bytes = 0;
     for (const part of parts) bytes += part.length;
     if (bytes === 0) return;
@@ -217,7 +217,7 @@ class NodeFile implements DiskFile {
   }
 
   sync(): void {
-    this.#mustBeOpen();
+    this.#assertOpen();
     try {
       fs.fdatasyncSync(this.#descriptor);
     } catch (thrown) {
@@ -226,7 +226,7 @@ class NodeFile implements DiskFile {
   }
 
   truncate(bytes: number): void {
-    this.#mustBeOpen();
+    this.#assertOpen();
     try {
       fs.ftruncateSync(this.#descriptor, bytes);
     } catch (thrown) {
@@ -235,7 +235,7 @@ class NodeFile implements DiskFile {
   }
 
   close(): void {
-    this.#mustBeOpen();
+    this.#assertOpen();
     const descriptor = this.#descriptor;
     this.#descriptor = -1;
     try {
@@ -258,7 +258,7 @@ class NodeFile implements DiskFile {
     }
   }
 
-  #mustBeOpen(): void {
+  #assertOpen(): void {
     invariant(this.#descriptor >= 0, 'disk.file-open');
   }
 }

@@ -47,7 +47,7 @@ export function loadBinding(): OpenDatabase {
 }
 
 /** Returns a read-only transaction. Its first read fixes the snapshot for all later reads. */
-export function viewOfDatabase(database: Binding.RocksDatabase): Binding.Transaction {
+export function openView(database: Binding.RocksDatabase): Binding.Transaction {
   const view = new (load().Transaction)(database.store);
   view.getBinarySync(Buffer.of(0));
   return view;
@@ -76,7 +76,7 @@ export function lockFile(file: string): (() => void) | undefined {
 }
 
 /** The binding treats other array types as text. */
-export function bufferOf(bytes: Uint8Array): Buffer {
+export function toBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes)
     ? bytes
     : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);

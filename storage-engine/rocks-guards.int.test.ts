@@ -45,7 +45,7 @@ class FakeRocks implements Rocks {
     await this.#end('checkpoint');
   }
 
-  property(): string {
+  getProperty(): string {
     return '';
   }
 
@@ -65,9 +65,9 @@ function storeOver(root: string, openRocks: () => Rocks): RocksStateStore {
     openRocks,
     path: path.join(root, 'state'),
     keys: TEST_KEYS,
-    newDataKey: () => testDataKey('state', 1),
+    createDataKey: () => testDataKey('state', 1),
     cacheBytes: 1,
-    onTakeOver: () => undefined,
+    onMigrate: () => undefined,
   });
 }
 

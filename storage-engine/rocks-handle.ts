@@ -6,10 +6,10 @@
 import { messageOf, type ParleyError } from '../core/errors.ts';
 import { invariant } from '../core/invariant.ts';
 import type { StateEntry, StateHealth } from './contract.ts';
-import { OPEN_HERE, type OpenRocks, type Rocks, type RocksOperation } from './rocks.ts';
+import { ALREADY_OPEN, type OpenRocks, type Rocks, type RocksOperation } from './rocks.ts';
 import type { RocksOptions } from './rocks-database.ts';
 import type { RocksRange } from './rocks-reads.ts';
-import { errnoOf, storageError } from './storage-error.ts';
+import { getErrno, storageError } from './storage-error.ts';
 
 export class RocksHandle {
   readonly #openRocks: OpenRocks;
@@ -36,7 +36,7 @@ export class RocksHandle {
     try {
       this.#rocks = this.#openRocks(this.#path, options);
     } catch (thrown) {
-      throw this.fail(this.#foreign(thrown));
+      throw this.fail(this.#convertError(thrown));
     }
     this.#health = 'open';
   }
@@ -57,8 +57,8 @@ export class RocksHandle {
   }
 
   /** Throws unless the store is open. */
-  check(): void {
-    this.#open();
+  assertOpen(): void {
+    this.#requireOpen();
   }
 
   async getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
@@ -86,7 +86,7 @@ export class RocksHandle {
   /** A failed checkpoint does not affect the store, which stays usable. */
   async checkpoint(path: string): Promise<void> {
     try {
-      await this.#counted((rocks) => rocks.checkpoint(path));
+      await this.#trackCall((rocks) => rocks.checkpoint(path));
     } catch (thrown) {
       const why = messageOf(thrown);
       throw storageError(
@@ -101,30 +101,30 @@ export class RocksHandle {
   /** `close` aborts the compaction instead of waiting for it. */
   async compactRange(gte: Uint8Array, lt: Uint8Array): Promise<void> {
     try {
-      await this.#open().compactRange(gte, lt);
+      await this.#requireOpen().compactRange(gte, lt);
     } catch (thrown) {
       // Throws if the store was closed in the meantime.
-      this.#open();
-      throw this.fail(this.#foreign(thrown));
+      this.#requireOpen();
+      throw this.fail(this.#convertError(thrown));
     }
   }
 
-  property(name: string): string {
-    return this.#open().property(name);
+  getProperty(name: string): string {
+    return this.#requireOpen().getProperty(name);
   }
 
   async #run<T>(call: (rocks: Rocks) => Promise<T>): Promise<T> {
     // If the store is not open, this throws a separate error.
-    this.#open();
+    this.#requireOpen();
     try {
-      return await this.#counted(call);
+      return await this.#trackCall(call);
     } catch (thrown) {
-      throw this.fail(this.#foreign(thrown));
+      throw this.fail(this.#convertError(thrown));
     }
   }
 
-  async #counted<T>(call: (rocks: Rocks) => Promise<T>): Promise<T> {
-    const rocks = this.#open();
+  async #trackCall<T>(call: (rocks: Rocks) => Promise<T>): Promise<T> {
+    const rocks = this.#requireOpen();
     this.#inFlight++;
     try {
       return await call(rocks);
@@ -146,14 +146,14 @@ export class RocksHandle {
       await this.#rocks?.close();
     } catch (thrown) {
       // A suspect store's first error was already reported, and closing runs into it again.
-      if (this.#error === undefined) throw this.fail(this.#foreign(thrown));
+      if (this.#error === undefined) throw this.fail(this.#convertError(thrown));
     } finally {
       this.#rocks = undefined;
       this.#health = 'closed';
     }
   }
 
-  #open(): Rocks {
+  #requireOpen(): Rocks {
     if (this.#health === 'open' && this.#rocks !== undefined) return this.#rocks;
     if (this.#error !== undefined) throw this.#error;
     throw storageError('closed', `the state store in ${this.#path} is ${this.#health}`, {
@@ -165,14 +165,16 @@ export class RocksHandle {
    * Converts an error from the binding, based on its code or, failing that, on RocksDB's message. The path is stripped
    * from the message first, since it could contain the words being matched.
    */
-  #foreign(thrown: unknown): ParleyError {
+  #convertError(thrown: unknown): ParleyError {
     const file = this.#path;
     const text = messageOf(thrown);
     const words = text.replaceAll(file, '');
-    const code = errnoOf(thrown);
-    if (code === OPEN_HERE || code === 'ERR_DATABASE_LOCKED') {
+    const code = getErrno(thrown);
+    if (code === ALREADY_OPEN || code === 'ERR_DATABASE_LOCKED') {
       const owner =
-        code === OPEN_HERE ? 'is already in use by this process' : 'is in use by another process';
+        code === ALREADY_OPEN
+          ? 'is already in use by this process'
+          : 'is in use by another process';
       return storageError(
         'in_use',
         `${file} ${owner}; stop that server first, or choose another data directory`,

@@ -8,7 +8,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import type { RocksDatabase, Transaction } from '@harperfast/rocksdb-js';
 import { invariant } from '../core/invariant.ts';
 import type { StateEntry } from './contract.ts';
-import { loadBinding, viewOfDatabase } from './rocks-database.ts';
+import { loadBinding, openView } from './rocks-database.ts';
 import {
   pack,
   unpack,
@@ -16,7 +16,7 @@ import {
   type ReadRequest,
   type ReadThreadOptions,
 } from './rocks-reads.ts';
-import { errnoOf } from './storage-error.ts';
+import { getErrno } from './storage-error.ts';
 
 const PIECE_BYTES: number = 256 << 10;
 
@@ -24,7 +24,7 @@ async function getMany(database: RocksDatabase, keys: readonly Buffer[]): Promis
   return pack(await database.getManyBinary([...keys]));
 }
 
-async function range(
+async function readRange(
   database: RocksDatabase | Transaction,
   [gte, lt]: readonly Buffer[],
   { reverse, limit, values }: NonNullable<ReadRequest['range']>,
@@ -60,18 +60,22 @@ function main({ path, options }: ReadThreadOptions): void {
   invariant(port !== null, 'rocks.read-thread-has-an-owner');
   const database = loadBinding()(path, options);
   const views = new Map<number, Transaction>();
-  const read = ({ keys, range: asked, view }: ReadRequest): ArrayBuffer | Promise<ArrayBuffer> => {
+  const read = ({
+    keys,
+    range: rangeOptions,
+    view,
+  }: ReadRequest): ArrayBuffer | Promise<ArrayBuffer> => {
     if (view !== undefined) {
       views.get(view.number)?.abort();
       views.delete(view.number);
-      if (view.isOpen) views.set(view.number, viewOfDatabase(database));
+      if (view.isOpen) views.set(view.number, openView(database));
       return pack([]);
     }
     const parts = unpack(keys).filter((key) => key !== undefined);
-    if (asked === undefined) return getMany(database, parts);
-    const source = asked.view === undefined ? database : views.get(asked.view);
+    if (rangeOptions === undefined) return getMany(database, parts);
+    const source = rangeOptions.view === undefined ? database : views.get(rangeOptions.view);
     invariant(source !== undefined, 'rocks.view-is-open');
-    return range(source, parts, asked);
+    return readRange(source, parts, rangeOptions);
   };
   const answer = async (request: ReadRequest): Promise<void> => {
     const { id } = request;
@@ -80,7 +84,7 @@ function main({ path, options }: ReadThreadOptions): void {
       port.postMessage({ id, found } satisfies ReadReply, [found]);
     } catch (thrown) {
       const message = messageOf(thrown);
-      port.postMessage({ id, failed: { message, code: errnoOf(thrown) } } satisfies ReadReply);
+      port.postMessage({ id, failed: { message, code: getErrno(thrown) } } satisfies ReadReply);
     }
   };
   port.on('message', (request: ReadRequest | undefined) => {

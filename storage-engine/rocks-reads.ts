@@ -4,7 +4,7 @@
  */
 import { Worker } from 'node:worker_threads';
 import { invariant } from '../core/invariant.ts';
-import { threadFile } from '../core/thread-file.ts';
+import { resolveThreadFile } from '../core/thread-file.ts';
 import type { StateEntry } from './contract.ts';
 import type { RocksOptions } from './rocks-database.ts';
 
@@ -39,23 +39,25 @@ export type ReadReply =
   | { readonly id: number; readonly found: ArrayBuffer }
   | { readonly id: number; readonly failed: { readonly message: string; readonly code: string } };
 
-interface Waiting {
+interface PendingRead {
   readonly resolve: (found: ArrayBuffer) => void;
   readonly reject: (error: Error) => void;
 }
 
 const ABSENT = 0xffff_ffff;
 
-export class RocksReads {
+export class RocksReader {
   readonly #worker: Worker;
-  readonly #waiting = new Map<number, Waiting>();
+  readonly #pending = new Map<number, PendingRead>();
   readonly #exited: Promise<void>;
   #lastId = 0;
   #failure: Error | undefined;
 
   constructor(path: string, options: RocksOptions) {
     const workerData: ReadThreadOptions = { path, options };
-    this.#worker = new Worker(threadFile('./rocks-read-thread', import.meta.url), { workerData });
+    this.#worker = new Worker(resolveThreadFile('./rocks-read-thread', import.meta.url), {
+      workerData,
+    });
     this.#worker.on('message', (reply: ReadReply) => this.#receive(reply));
     this.#worker.on('error', (error: Error) => this.#fail(error));
     this.#exited = new Promise((resolve) => {
@@ -67,11 +69,11 @@ export class RocksReads {
   }
 
   async getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    return unpack(await this.#ask(keys, undefined));
+    return unpack(await this.#request(keys, undefined));
   }
 
   async range({ gte, lt, reverse, limit, values, view }: RocksRange): Promise<StateEntry[]> {
-    const found = unpack(await this.#ask([gte, lt], { reverse, limit, values, view }));
+    const found = unpack(await this.#request([gte, lt], { reverse, limit, values, view }));
     const entries: StateEntry[] = [];
     for (let i = 0; i < found.length; i += 2) {
       const [key, value] = [found[i], found[i + 1]];
@@ -83,7 +85,7 @@ export class RocksReads {
   }
 
   async setView(number: number, isOpen: boolean): Promise<void> {
-    await this.#ask([], undefined, { number, isOpen });
+    await this.#request([], undefined, { number, isOpen });
   }
 
   close(): Promise<void> {
@@ -91,7 +93,7 @@ export class RocksReads {
     return this.#exited;
   }
 
-  #ask(
+  #request(
     keys: readonly Uint8Array[],
     range: ReadRequest['range'],
     view?: ReadRequest['view'],
@@ -102,15 +104,15 @@ export class RocksReads {
         return;
       }
       const request: ReadRequest = { id: ++this.#lastId, keys: pack(keys), range, view };
-      this.#waiting.set(request.id, { resolve, reject });
+      this.#pending.set(request.id, { resolve, reject });
       this.#worker.postMessage(request, [request.keys]);
     });
   }
 
   #receive(reply: ReadReply): void {
-    const waiting = this.#waiting.get(reply.id);
+    const waiting = this.#pending.get(reply.id);
     invariant(waiting !== undefined, 'rocks.reply-was-asked-for');
-    this.#waiting.delete(reply.id);
+    this.#pending.delete(reply.id);
     if ('found' in reply) waiting.resolve(reply.found);
     else
       waiting.reject(Object.assign(new Error(reply.failed.message), { code: reply.failed.code }));
@@ -118,8 +120,8 @@ export class RocksReads {
 
   #fail(error: Error): void {
     this.#failure ??= error;
-    for (const { reject } of this.#waiting.values()) reject(this.#failure);
-    this.#waiting.clear();
+    for (const { reject } of this.#pending.values()) reject(this.#failure);
+    this.#pending.clear();
   }
 }
 

@@ -12,8 +12,8 @@ import { invariant } from '../core/invariant.ts';
 import {
   FLUSH_EVERY_BATCHES,
   RING_SLOTS,
-  lastBatchInLog,
-  ringEntry,
+  findLastLoggedBatch,
+  createRingEntry,
   ringRange,
   verifyRing,
 } from './batch-ring.ts';
@@ -23,20 +23,20 @@ import {
   type StateBatch,
   type StateEntry,
   type StateHealth,
-  type StateOpening,
+  type StateOpenResult,
   type StateRange,
   type StateStore,
   type StateView,
 } from './contract.ts';
-import { Opener, Sealer } from './envelope.ts';
-import { KEY_DIRECTORY, keyFileName, type DataKey, type DataKeys } from './key-ring.ts';
+import { Decryptor, Encryptor } from './envelope.ts';
+import { KEY_DIRECTORY, getKeyFileName, type DataKey, type DataKeys } from './key-ring.ts';
 import { checkKey, keyAfter } from './keys.ts';
 import { RocksHandle } from './rocks-handle.ts';
 import type { OpenRocks, RocksOperation } from './rocks.ts';
-import { takeOver } from './state-takeover.ts';
+import { migrateStateStore } from './state-takeover.ts';
 import { storageError } from './storage-error.ts';
 
-interface RocksStateStoreParts {
+interface RocksStateStoreOptions {
   /** The result of calling loadRocks on this thread. */
   readonly openRocks: OpenRocks;
   /** Absolute path of the database's own directory. */
@@ -46,10 +46,10 @@ interface RocksStateStoreParts {
    * Creates the data key for this run of the process. Only this store encrypts with that key. Called once, after
    * RocksDB's lock is acquired and its files are verified, so that a failed start does not leave a key behind.
    */
-  readonly newDataKey: () => DataKey;
+  readonly createDataKey: () => DataKey;
   readonly cacheBytes: number;
   /** Called before an older server's files are migrated, which takes as long as reading all of them. */
-  readonly onTakeOver: () => void;
+  readonly onMigrate: () => void;
 }
 
 /** Matches the second key in ` 8:516006[1 .. 505]['6A30' seq:1, type:1 .. '6A39' seq:505, type:1] …`. */
@@ -67,34 +67,34 @@ const UNFLUSHED_BATCHES_MAX: number = RING_SLOTS - 1024;
 
 export class RocksStateStore implements StateStore {
   readonly #handle: RocksHandle;
-  readonly #parts: RocksStateStoreParts;
+  readonly #options: RocksStateStoreOptions;
   readonly #path: string;
-  readonly #opener: Opener;
+  readonly #decryptor: Decryptor;
   #dataKey: DataKey | undefined;
   /** Set when the store is open. */
-  #sealer: Sealer | undefined;
+  #encryptor: Encryptor | undefined;
   #writes: Promise<void> = Promise.resolve();
-  #writesWaiting = 0;
+  #pendingWrites = 0;
   #lastBatch = 0;
   #flushedBatch = 0;
   #lastView = 0;
   #flushing: Promise<void> | undefined;
 
-  constructor(parts: RocksStateStoreParts) {
-    this.#parts = parts;
-    this.#path = parts.path;
-    this.#opener = new Opener(parts.keys);
-    this.#handle = new RocksHandle(parts.openRocks, parts.path);
+  constructor(options: RocksStateStoreOptions) {
+    this.#options = options;
+    this.#path = options.path;
+    this.#decryptor = new Decryptor(options.keys);
+    this.#handle = new RocksHandle(options.openRocks, options.path);
   }
 
   get health(): StateHealth {
     return this.#handle.health;
   }
 
-  async open(): Promise<StateOpening> {
+  async open(): Promise<StateOpenResult> {
     try {
-      await takeOver(this.#path, {
-        announce: this.#parts.onTakeOver,
+      await migrateStateStore(this.#path, {
+        onStart: this.#options.onMigrate,
         check: (copy) => this.#readAll(copy),
       });
       return await this.#open();
@@ -116,7 +116,7 @@ export class RocksStateStore implements StateStore {
     if (keys.length === 0) return [];
     const sealed = await this.#handle.getMany(keys);
     return sealed.map((value, i) =>
-      value === undefined ? undefined : this.#unseal(keys[i] as Uint8Array, value),
+      value === undefined ? undefined : this.#decrypt(keys[i] as Uint8Array, value),
     );
   }
 
@@ -124,7 +124,7 @@ export class RocksStateStore implements StateStore {
     return this.#range(range);
   }
 
-  async view(): Promise<StateView> {
+  async openView(): Promise<StateView> {
     const view = ++this.#lastView;
     await this.#handle.setView(view, true);
     return {
@@ -136,16 +136,16 @@ export class RocksStateStore implements StateStore {
   }
 
   newBatch(): StateBatch {
-    this.#handle.check();
-    invariant(this.#sealer !== undefined, 'state.opened-before-written');
-    return new RocksStateBatch(this.#sealer, (batch, sync) => this.#write(batch, sync));
+    this.#handle.assertOpen();
+    invariant(this.#encryptor !== undefined, 'state.opened-before-written');
+    return new RocksStateBatch(this.#encryptor, (batch, sync) => this.#write(batch, sync));
   }
 
   async clearRange(gte: Uint8Array, lt: Uint8Array): Promise<number> {
     let cleared = 0;
     let from = gte;
     for (;;) {
-      const found = await this.#entries({ gte: from, lt, limit: CLEAR_KEYS_PER_BATCH }, false);
+      const found = await this.#readEntries({ gte: from, lt, limit: CLEAR_KEYS_PER_BATCH }, false);
       if (found.length === 0) return cleared;
       const batch = this.newBatch();
       for (const { key } of found) batch.del(key);
@@ -163,7 +163,7 @@ export class RocksStateStore implements StateStore {
   async compact(): Promise<void> {
     await this.#handle.flush();
     let gte: Uint8Array = Uint8Array.of(0);
-    for (const last of lastKeysIn(this.#handle.property('rocksdb.sstables'))) {
+    for (const last of parseLastKeys(this.#handle.getProperty('rocksdb.sstables'))) {
       const lt = keyAfter(last);
       await this.#handle.compactRange(gte, lt);
       gte = lt;
@@ -179,30 +179,30 @@ export class RocksStateStore implements StateStore {
     await this.#handle.checkpoint(to);
   }
 
-  async #open(): Promise<StateOpening> {
+  async #open(): Promise<StateOpenResult> {
     const isNew = !fs.existsSync(path.join(this.#path, 'CURRENT'));
     fs.mkdirSync(this.#path, { recursive: true, mode: 0o700 });
     // Opening replays the logs and removes them.
     const logged = lastLoggedBatch(this.#path);
-    this.#handle.open({ cacheBytes: this.#parts.cacheBytes });
+    this.#handle.open({ cacheBytes: this.#options.cacheBytes });
     this.#checkValueFiles();
-    const ring = await this.#entries({ ...ringRange(), limit: RING_SLOTS }, true);
+    const ring = await this.#readEntries({ ...ringRange(), limit: RING_SLOTS }, true);
     this.#lastBatch = verifyRing(ring, this.#path, logged);
     // Opening replays RocksDB's log into a table file, so the log starts out empty.
     this.#flushedBatch = this.#lastBatch;
-    this.#sealer = new Sealer(this.#ownDataKey());
+    this.#encryptor = new Encryptor(this.#getDataKey());
     return { isNew, lastBatch: this.#lastBatch };
   }
 
-  #ownDataKey(): DataKey {
-    this.#dataKey ??= this.#parts.newDataKey();
+  #getDataKey(): DataKey {
+    this.#dataKey ??= this.#options.createDataKey();
     return this.#dataKey;
   }
 
   /** Opens another directory as this store would, and decrypts every value in it. */
   async #readAll(directory: string): Promise<void> {
-    const newDataKey = (): DataKey => this.#ownDataKey();
-    const store = new RocksStateStore({ ...this.#parts, path: directory, newDataKey });
+    const createDataKey = (): DataKey => this.#getDataKey();
+    const store = new RocksStateStore({ ...this.#options, path: directory, createDataKey });
     try {
       await store.#open();
       const { gte, lt } = ringRange();
@@ -223,11 +223,11 @@ export class RocksStateStore implements StateStore {
   }
 
   async #range(range: StateRange, view?: number): Promise<StateEntry[]> {
-    const sealed = await this.#entries(range, true, view);
-    return sealed.map(({ key, value }) => ({ key, value: this.#unseal(key, value) }));
+    const sealed = await this.#readEntries(range, true, view);
+    return sealed.map(({ key, value }) => ({ key, value: this.#decrypt(key, value) }));
   }
 
-  async #entries(range: StateRange, values: boolean, view?: number): Promise<StateEntry[]> {
+  async #readEntries(range: StateRange, values: boolean, view?: number): Promise<StateEntry[]> {
     const { gte, lt, reverse = false, limit = STATE_RANGE_LIMIT_MAX } = range;
     invariant(limit >= 1 && limit <= STATE_RANGE_LIMIT_MAX, 'state.range-limit', { limit });
     invariant(gte.length > 0 && lt.length > 0, 'state.range-bounds');
@@ -235,14 +235,14 @@ export class RocksStateStore implements StateStore {
     return await this.#handle.range({ gte, lt, reverse, limit, values, view });
   }
 
-  #unseal(key: Uint8Array, sealed: Uint8Array): Uint8Array {
-    const value = this.#opener.open(key, sealed);
+  #decrypt(key: Uint8Array, sealed: Uint8Array): Uint8Array {
+    const value = this.#decryptor.open(key, sealed);
     if (value !== undefined) return value;
-    const number = this.#opener.missingKey(sealed);
+    const number = this.#decryptor.findMissingKey(sealed);
     const why =
       number === undefined
         ? 'failed its integrity check and cannot be used; remove that directory'
-        : `was encrypted with a missing data key; restore ${KEY_DIRECTORY}/${keyFileName({ purpose: 'state', number })} from a backup; if that file never existed, remove that directory`;
+        : `was encrypted with a missing data key; restore ${KEY_DIRECTORY}/${getKeyFileName({ purpose: 'state', number })} from a backup; if that file never existed, remove that directory`;
     throw this.#handle.fail(
       storageError(
         'corrupt',
@@ -254,17 +254,17 @@ export class RocksStateStore implements StateStore {
 
   /** Batches are numbered and written in call order, one at a time. */
   #write(batch: RocksStateBatch, sync: boolean): Promise<void> {
-    this.#handle.check();
-    invariant(this.#writesWaiting < WRITES_MAX, 'state.writes-bounded');
-    this.#writesWaiting++;
+    this.#handle.assertOpen();
+    invariant(this.#pendingWrites < WRITES_MAX, 'state.writes-bounded');
+    this.#pendingWrites++;
     const written = this.#writes.then(() => this.#writeNext(batch, sync));
     this.#writes = written.then(
       () => {
-        this.#writesWaiting--;
+        this.#pendingWrites--;
       },
       () => {
         // The store is now suspect, so queued calls are rejected with the same error.
-        this.#writesWaiting--;
+        this.#pendingWrites--;
       },
     );
     return written;
@@ -273,7 +273,7 @@ export class RocksStateStore implements StateStore {
   async #writeNext(batch: RocksStateBatch, sync: boolean): Promise<void> {
     if (this.#lastBatch + 1 - this.#flushedBatch > UNFLUSHED_BATCHES_MAX) await this.#flushing;
     const number = this.#lastBatch + 1;
-    const ring = ringEntry(number);
+    const ring = createRingEntry(number);
     const last = { key: Buffer.from(ring.key), value: Buffer.from(ring.value) };
     await this.#handle.write([...batch.sealed, last], { sync });
     this.#lastBatch = number;
@@ -298,9 +298,9 @@ export class RocksStateStore implements StateStore {
    * may already be rewriting value files, so a file counts as missing only if it is still listed.
    */
   #checkValueFiles(): void {
-    for (const file of this.#valueFiles()) {
+    for (const file of this.#listValueFiles()) {
       const full = path.join(this.#path, file);
-      if (fs.existsSync(full) || !this.#valueFiles().includes(file)) continue;
+      if (fs.existsSync(full) || !this.#listValueFiles().includes(file)) continue;
       throw storageError(
         'corrupt',
         `${full} is missing, so the state store cannot be used; restore the file, or remove ${this.#path} and restart to rebuild it from the log, or restore a backup if the log does not go back far enough`,
@@ -309,27 +309,27 @@ export class RocksStateStore implements StateStore {
     }
   }
 
-  #valueFiles(): readonly string[] {
-    const list = this.#handle.property('rocksdb.sstables');
+  #listValueFiles(): readonly string[] {
+    const list = this.#handle.getProperty('rocksdb.sstables');
     const numbers = list.matchAll(/^blob_file_number: (\d+)/gm);
     return Array.from(numbers, ([, number = '']) => `${number.padStart(6, '0')}.blob`);
   }
 }
 
 class RocksStateBatch implements StateBatch {
-  readonly #sealer: Sealer;
+  readonly #encryptor: Encryptor;
   readonly #write: (batch: RocksStateBatch, sync: boolean) => Promise<void>;
-  readonly #sealed: RocksOperation[] = [];
+  readonly #encrypted: RocksOperation[] = [];
   #isWritten = false;
   #bytes = 0;
 
-  constructor(sealer: Sealer, write: (batch: RocksStateBatch, sync: boolean) => Promise<void>) {
-    this.#sealer = sealer;
+  constructor(sealer: Encryptor, write: (batch: RocksStateBatch, sync: boolean) => Promise<void>) {
+    this.#encryptor = sealer;
     this.#write = write;
   }
 
   get operations(): number {
-    return this.#sealed.length;
+    return this.#encrypted.length;
   }
 
   get bytes(): number {
@@ -337,16 +337,16 @@ class RocksStateBatch implements StateBatch {
   }
 
   get sealed(): readonly RocksOperation[] {
-    return this.#sealed;
+    return this.#encrypted;
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
-    const own = this.#ownKey(key);
-    this.#add(own, Buffer.from(this.#sealer.seal(own, value)));
+    const own = this.#copyKey(key);
+    this.#add(own, Buffer.from(this.#encryptor.seal(own, value)));
   }
 
   del(key: Uint8Array): void {
-    this.#add(this.#ownKey(key), undefined);
+    this.#add(this.#copyKey(key), undefined);
   }
 
   write({ sync }: { readonly sync: boolean }): Promise<void> {
@@ -356,11 +356,11 @@ class RocksStateBatch implements StateBatch {
   }
 
   #add(key: Buffer, value: Buffer | undefined): void {
-    this.#sealed.push({ key, value });
+    this.#encrypted.push({ key, value });
     this.#bytes += key.length + (value?.length ?? 0);
   }
 
-  #ownKey(key: Uint8Array): Buffer {
+  #copyKey(key: Uint8Array): Buffer {
     invariant(!this.#isWritten, 'state.batch-used-once');
     checkKey(key);
     invariant(key[0] !== STATE_RESERVED_PREFIX, 'state.prefix-not-reserved');
@@ -369,7 +369,7 @@ class RocksStateBatch implements StateBatch {
 }
 
 /** Parses RocksDB's listing of all levels and returns the last keys of the tables on the lowest level, in ascending order. */
-function lastKeysIn(list: string): Uint8Array[] {
+function parseLastKeys(list: string): Uint8Array[] {
   const levels = list.split(/^--- level/m).map((level) => [...level.matchAll(LAST_KEY)]);
   const lowest = levels.findLast((tables) => tables.length > 0) ?? [];
   return lowest.map(([, hex = '']) => Buffer.from(hex, 'hex'));
@@ -379,6 +379,6 @@ function lastLoggedBatch(directory: string): number {
   const logs = fs.readdirSync(directory).filter((name) => /^\d+\.log$/.test(name));
   return Math.max(
     0,
-    ...logs.map((log) => lastBatchInLog(fs.readFileSync(path.join(directory, log)))),
+    ...logs.map((log) => findLastLoggedBatch(fs.readFileSync(path.join(directory, log)))),
   );
 }

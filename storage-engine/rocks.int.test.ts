@@ -22,7 +22,7 @@ async function withRocks(body: (rocks: Rocks, directory: string) => Promise<void
 describe('the RocksDB binding', () => {
   it('creates a cache larger than 4 GiB at the requested size', () =>
     withRocks((rocks) => {
-      assert.equal(rocks.property('rocksdb.block-cache-capacity'), String(5 * 2 ** 30));
+      assert.equal(rocks.getProperty('rocksdb.block-cache-capacity'), String(5 * 2 ** 30));
       return Promise.resolve();
     }));
 

@@ -7,8 +7,8 @@
  */
 import type { RocksDatabase, Transaction } from '@harperfast/rocksdb-js';
 import type { StateEntry } from './contract.ts';
-import { bufferOf, loadBinding, type RocksOptions } from './rocks-database.ts';
-import { RocksReads, type RocksRange } from './rocks-reads.ts';
+import { toBuffer, loadBinding, type RocksOptions } from './rocks-database.ts';
+import { RocksReader, type RocksRange } from './rocks-reads.ts';
 
 /** A deletion has no value. */
 export interface RocksOperation {
@@ -35,7 +35,7 @@ export interface Rocks {
   /** Creates a separate database with the current contents, using hard links if the file system supports them. */
   checkpoint(path: string): Promise<void>;
   /** Returns an empty string if RocksDB does not know the property. */
-  property(name: string): string;
+  getProperty(name: string): string;
   /** No calls may be in flight except a compaction, which then rejects. */
   close(): Promise<void>;
 }
@@ -44,7 +44,7 @@ export interface Rocks {
 export type OpenRocks = (path: string, options: RocksOptions) => Rocks;
 
 /** The `code` of the error thrown to a second owner in the same process. */
-export const OPEN_HERE = 'OPEN_IN_THIS_PROCESS';
+export const ALREADY_OPEN = 'OPEN_IN_THIS_PROCESS';
 
 const OWNER = Buffer.from('owner');
 
@@ -61,35 +61,35 @@ export function loadRocks(): OpenRocks {
   return (path, options) => {
     const database = openDatabase(path, options);
     // Opening the database a second time in this process just shares it, so ownership is determined by this lock.
-    if (database.tryLock(OWNER)) return new BoundRocks(database, new RocksReads(path, options));
+    if (database.tryLock(OWNER)) return new NativeRocks(database, new RocksReader(path, options));
     database.close();
-    throw Object.assign(new Error(`${path} is open in this process`), { code: OPEN_HERE });
+    throw Object.assign(new Error(`${path} is open in this process`), { code: ALREADY_OPEN });
   };
 }
 
-class BoundRocks implements Rocks {
+class NativeRocks implements Rocks {
   readonly #database: RocksDatabase;
-  readonly #reads: RocksReads;
+  readonly #reader: RocksReader;
 
-  constructor(database: RocksDatabase, reads: RocksReads) {
+  constructor(database: RocksDatabase, reads: RocksReader) {
     this.#database = database;
-    this.#reads = reads;
+    this.#reader = reads;
   }
 
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    return this.#reads.getMany(keys);
+    return this.#reader.getMany(keys);
   }
 
   range(range: RocksRange): Promise<StateEntry[]> {
-    return this.#reads.range(range);
+    return this.#reader.range(range);
   }
 
   setView(number: number, isOpen: boolean): Promise<void> {
-    return this.#reads.setView(number, isOpen);
+    return this.#reader.setView(number, isOpen);
   }
 
   async write(operations: readonly RocksOperation[], { sync }: { sync: boolean }): Promise<void> {
-    await this.#database.transaction((transaction) => stage(transaction, operations), {
+    await this.#database.transaction((transaction) => stageBatch(transaction, operations), {
       disableSnapshot: true,
     });
     if (sync) await this.#database.syncWal();
@@ -101,7 +101,7 @@ class BoundRocks implements Rocks {
   }
 
   compactRange(gte: Uint8Array, lt: Uint8Array): Promise<void> {
-    return this.#database.compact({ start: bufferOf(gte), end: bufferOf(lt), bottommost: true });
+    return this.#database.compact({ start: toBuffer(gte), end: toBuffer(lt), bottommost: true });
   }
 
   async checkpoint(path: string): Promise<void> {
@@ -110,12 +110,12 @@ class BoundRocks implements Rocks {
     await this.#database.createCheckpoint(path);
   }
 
-  property(name: string): string {
+  getProperty(name: string): string {
     return this.#database.getDBProperty(name) ?? '';
   }
 
   async close(): Promise<void> {
-    await this.#reads.close();
+    await this.#reader.close();
     try {
       // Closing also flushes, but on the calling thread.
       await this.flush();
@@ -130,7 +130,7 @@ class BoundRocks implements Rocks {
  * batch, so the function yields to the event loop between slices. Each slice lasts as long as the preceding event loop
  * iteration, so neither can starve the other.
  */
-async function stage(
+async function stageBatch(
   transaction: Transaction,
   operations: readonly RocksOperation[],
 ): Promise<void> {

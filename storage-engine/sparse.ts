@@ -21,18 +21,19 @@ const WORD = 8;
 const RUN_MAX = 255;
 
 /** Returns the maximum encoded size, assuming a tag and a count for every word. */
-function boundOf(length: number): number {
+function maxEncodedBytes(length: number): number {
   return HEAD_BYTES + length + 2 * Math.ceil(length / WORD);
 }
 
-let space: Uint8Array = new Uint8Array(boundOf(65_536));
+let scratch: Uint8Array = new Uint8Array(maxEncodedBytes(65_536));
 
 /** The result is valid only until the next call. */
 export function encodeSparse(value: Uint8Array): Uint8Array {
   invariant((value[0] ?? 0) < SPARSE, 'sparse.version-below', () => ({ version: value[0] ?? 0 }));
   const { length } = value;
-  if (boundOf(length) > space.length) space = new Uint8Array(2 * boundOf(length));
-  const out = space;
+  if (maxEncodedBytes(length) > scratch.length)
+    scratch = new Uint8Array(2 * maxEncodedBytes(length));
+  const out = scratch;
   out[0] = SPARSE;
   out[1] = length;
   out[2] = length >>> 8;
@@ -47,7 +48,7 @@ export function encodeSparse(value: Uint8Array): Uint8Array {
     i += WORD;
     const tag = out[tagAt];
     if (tag !== 0 && tag !== 0xff) continue;
-    const run = tag === 0 ? zerosAt(value, i, whole) : fullAt(value, i, whole);
+    const run = tag === 0 ? countZeroWords(value, i, whole) : countFullWords(value, i, whole);
     out[at++] = run;
     const end = i + run * WORD;
     if (tag === 0xff) while (i < end) out[at++] = value[i++] ?? 0;
@@ -60,7 +61,7 @@ export function encodeSparse(value: Uint8Array): Uint8Array {
 /** Returns the decoded value in a new buffer. A value that is not sparse is returned as is. */
 export function decodeSparse(sparse: Uint8Array): Uint8Array {
   if (sparse[0] !== SPARSE) return sparse;
-  const value = new Uint8Array(lengthOf(sparse));
+  const value = new Uint8Array(readDecodedLength(sparse));
   const whole = value.length - (value.length % WORD);
   let at = HEAD_BYTES;
   let i = 0;
@@ -101,7 +102,7 @@ function lowestBit(bits: number): number {
 }
 
 /** Counts the consecutive all-zero words starting at `from`. */
-function zerosAt(value: Uint8Array, from: number, whole: number): number {
+function countZeroWords(value: Uint8Array, from: number, whole: number): number {
   const end = Math.min(whole, from + RUN_MAX * WORD);
   let at = from;
   while (at < end && value[at] === 0) at++;
@@ -109,7 +110,7 @@ function zerosAt(value: Uint8Array, from: number, whole: number): number {
 }
 
 /** Counts the consecutive words without a zero byte, starting at `from`. */
-function fullAt(value: Uint8Array, from: number, whole: number): number {
+function countFullWords(value: Uint8Array, from: number, whole: number): number {
   const end = Math.min(whole, from + RUN_MAX * WORD);
   let at = from;
   while (at < end && value[at] !== 0) at++;
@@ -117,7 +118,7 @@ function fullAt(value: Uint8Array, from: number, whole: number): number {
 }
 
 /** Reads the decoded length. Rejects a length that is too large for the input, since two bytes can encode at most one run of zeros. */
-function lengthOf(sparse: Uint8Array): number {
+function readDecodedLength(sparse: Uint8Array): number {
   const length = u32At(sparse, 1);
   const most = (sparse.length - HEAD_BYTES) * ((RUN_MAX + 1) * (WORD / 2)) + WORD;
   invariant(sparse.length >= HEAD_BYTES && length <= most, 'sparse.length-possible', { length });

@@ -8,9 +8,9 @@ const store = new RocksStateStore({
   openRocks: loadRocks(),
   path: process.argv[2] ?? '',
   keys: TEST_KEYS,
-  newDataKey: () => testDataKey('state', 1),
+  createDataKey: () => testDataKey('state', 1),
   cacheBytes: 8 << 20,
-  onTakeOver: () => undefined,
+  onMigrate: () => undefined,
 });
 await store.open();
 for (let i = 0; i < 10_000; i++) {

@@ -6,12 +6,12 @@ import path from 'node:path';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../core/errors.ts';
 import { seededRandom } from '../core/testing/seeded-random.ts';
-import { FLUSH_EVERY_BATCHES, RING_SLOTS, ringEntry, verifyRing } from './batch-ring.ts';
+import { FLUSH_EVERY_BATCHES, RING_SLOTS, createRingEntry, verifyRing } from './batch-ring.ts';
 import type { DataKeys } from './key-ring.ts';
 import { MemoryStateStore, StateMedium } from './memory-state-store.ts';
 import { RocksStateStore } from './rocks-state-store.ts';
 import { loadRocks, type OpenRocks, type Rocks } from './rocks.ts';
-import { stateStoreCases, type StateStoreBench } from './state-store-contract.ts';
+import { createStateStoreCases, type StateStoreFixture } from './state-store-contract.ts';
 import { TEST_KEYS, testDataKey } from './testing.ts';
 
 const openRocks = loadRocks();
@@ -21,23 +21,23 @@ const CHILD = new URL('./state-store-child.ts', import.meta.url).pathname;
 const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'latin1'));
 
 /** Creates real stores in a temporary directory, each with its own data key. */
-class RocksBench implements StateStoreBench {
+class RocksBench implements StateStoreFixture {
   readonly path: string = fs.mkdtempSync(path.join(os.tmpdir(), 'parley-state-'));
   dataKeys = 0;
 
-  make(keys: DataKeys = TEST_KEYS, over: OpenRocks = openRocks): RocksStateStore {
+  create(keys: DataKeys = TEST_KEYS, over: OpenRocks = openRocks): RocksStateStore {
     return new RocksStateStore({
       openRocks: over,
       path: path.join(this.path, 'state'),
       keys,
-      newDataKey: () => testDataKey('state', ++this.dataKeys),
+      createDataKey: () => testDataKey('state', ++this.dataKeys),
       cacheBytes: 8 << 20,
-      onTakeOver: () => undefined,
+      onMigrate: () => undefined,
     });
   }
 
   /** Flips a bit in a way that keeps RocksDB's own checksums valid. */
-  async damage(key: Uint8Array): Promise<void> {
+  async corrupt(key: Uint8Array): Promise<void> {
     const rocks = openRocks(path.join(this.path, 'state'), { cacheBytes: 8 << 20 });
     const [found] = await rocks.getMany([key]);
     const value = Buffer.from(found ?? []);
@@ -62,15 +62,15 @@ class RocksBench implements StateStoreBench {
   }
 }
 
-class MemoryBench implements StateStoreBench {
+class MemoryBench implements StateStoreFixture {
   readonly medium = new StateMedium();
 
-  make(): MemoryStateStore {
+  create(): MemoryStateStore {
     return new MemoryStateStore({ medium: this.medium });
   }
 
-  damage(key: Uint8Array): Promise<void> {
-    this.medium.damage(key);
+  corrupt(key: Uint8Array): Promise<void> {
+    this.medium.corrupt(key);
     return Promise.resolve();
   }
 
@@ -95,7 +95,7 @@ function methodsOf(rocks: Rocks): Rocks {
     flush: () => rocks.flush(),
     compactRange: (gte, lt) => rocks.compactRange(gte, lt),
     checkpoint: (to) => rocks.checkpoint(to),
-    property: (name) => rocks.property(name),
+    getProperty: (name) => rocks.getProperty(name),
     close: () => rocks.close(),
   };
 }
@@ -108,12 +108,12 @@ const isCorrupt =
     words.every((word) => error.message.includes(word));
 
 describe('state store contract: RocksDB', () => {
-  for (const { title, run } of stateStoreCases(() => Promise.resolve(new RocksBench())))
+  for (const { title, run } of createStateStoreCases(() => Promise.resolve(new RocksBench())))
     it(title, run);
 });
 
 describe('state store contract: in-memory store', () => {
-  for (const { title, run } of stateStoreCases(() => Promise.resolve(new MemoryBench())))
+  for (const { title, run } of createStateStoreCases(() => Promise.resolve(new MemoryBench())))
     it(title, run);
 });
 
@@ -131,7 +131,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
     bench: RocksBench,
     { inLog = false, valueBytes = 4096 }: { inLog?: boolean; valueBytes?: number } = {},
   ): Promise<void> => {
-    const store = bench.make();
+    const store = bench.create();
     await store.open();
     for (let i = 0; i < 200; i++) {
       const batch = store.newBatch();
@@ -157,7 +157,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
       const middle = Math.floor(content.length / 2);
       content.fill(0x5a, middle, middle + 64);
       fs.writeFileSync(log, content);
-      const store = bench.make();
+      const store = bench.create();
       await assert.rejects(store.open(), isCorrupt('incomplete', 'is missing'));
       assert.equal(store.health, 'suspect');
       await assert.rejects(store.get(bytes('j001')), isCorrupt('incomplete'));
@@ -170,7 +170,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
       const [log] = bench.files('.log');
       assert.ok(log !== undefined);
       fs.truncateSync(log, Math.floor(fs.statSync(log).size / 2));
-      const store = bench.make();
+      const store = bench.create();
       const { lastBatch } = await store.open();
       assert.ok(lastBatch > 50 && lastBatch < 150, `${lastBatch}`);
       assert.ok(
@@ -185,7 +185,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
       const [table] = bench.files('.sst');
       assert.ok(table !== undefined);
       fs.renameSync(table, `${table}.lost`);
-      const store = bench.make();
+      const store = bench.create();
       await assert.rejects(store.open(), isCorrupt(path.basename(table), 'No such file'));
       await store.close();
     }));
@@ -196,7 +196,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
       const [values] = bench.files('.blob');
       assert.ok(values !== undefined);
       fs.renameSync(values, `${values}.lost`);
-      const store = bench.make();
+      const store = bench.create();
       await assert.rejects(store.open(), isCorrupt(path.basename(values), 'missing'));
       await store.close();
     }));
@@ -207,9 +207,12 @@ describe('rocks state store: damage that RocksDB would hide', () => {
       const lists = ['blob_file_number: 999999 total_blob_count: 1\n'];
       const late: OpenRocks = (place, options) => {
         const rocks = openRocks(place, options);
-        return { ...methodsOf(rocks), property: (name) => lists.pop() ?? rocks.property(name) };
+        return {
+          ...methodsOf(rocks),
+          getProperty: (name) => lists.pop() ?? rocks.getProperty(name),
+        };
       };
-      const store = bench.make(TEST_KEYS, late);
+      const store = bench.create(TEST_KEYS, late);
       await store.open();
       assert.equal(lists.length, 0);
       await store.close();
@@ -221,7 +224,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
       const [table] = bench.files('.sst');
       assert.ok(table !== undefined);
       fs.truncateSync(table, fs.statSync(table).size - 100);
-      const store = bench.make();
+      const store = bench.create();
       await assert.rejects(store.open(), ParleyError);
       await store.close();
     }));
@@ -245,12 +248,12 @@ describe('rocks state store: damage that RocksDB would hide', () => {
 
   /** Range reads and `get` must not return the corrupted data or silently omit it. */
   const refused = async (bench: RocksBench, key: Uint8Array): Promise<void> => {
-    const byRange = bench.make();
+    const byRange = bench.create();
     await byRange.open();
     await assert.rejects(byRange.range({ gte: bytes('j'), lt: bytes('k') }), isCorrupt('mismatch'));
     assert.equal(byRange.health, 'suspect');
     await byRange.close();
-    const byKey = bench.make();
+    const byKey = bench.create();
     await byKey.open();
     await assert.rejects(byKey.get(key), isCorrupt('mismatch'));
     await byKey.close();
@@ -274,7 +277,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
 
   it('reports the conflict to a second process on the same directory', () =>
     withBench(async (bench) => {
-      const store = bench.make();
+      const store = bench.create();
       await store.open();
       const child = spawn(process.execPath, [CHILD, path.join(bench.path, 'state')]);
       let said = '';
@@ -290,9 +293,9 @@ describe('rocks state store: damage that RocksDB would hide', () => {
 
   it('rejects a second open in the same process without creating a data key', () =>
     withBench(async (bench) => {
-      const store = bench.make();
+      const store = bench.create();
       await store.open();
-      const second = bench.make();
+      const second = bench.create();
       await assert.rejects(
         second.open(),
         (error) =>
@@ -304,7 +307,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
       assert.equal(bench.dataKeys, 1);
       await put(store, 'h1');
       await store.close();
-      const third = bench.make();
+      const third = bench.create();
       await third.open();
       assert.ok((await third.get(bytes('h1'))) !== undefined);
       await third.close();
@@ -331,7 +334,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
         bench.files('').filter((file) => fs.readFileSync(file).includes(`marked ${i};`));
       assert.equal(bench.files('.sst').length, 2);
       assert.deepEqual([filesWith(500).length, filesWith(501).length], [1, 1]);
-      const store = bench.make();
+      const store = bench.create();
       await store.open();
       const batch = store.newBatch();
       batch.del(keyOf(500));
@@ -346,7 +349,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
   it('closes without waiting for all files to be rewritten', () =>
     withBench(async (bench) => {
       await filled(bench);
-      const store = bench.make();
+      const store = bench.create();
       await store.open();
       const compacted = assert.rejects(
         store.compact(),
@@ -359,12 +362,12 @@ describe('rocks state store: damage that RocksDB would hide', () => {
   it('reads values encrypted with the data keys of earlier starts', () =>
     withBench(async (bench) => {
       for (let i = 0; i < 3; i++) {
-        const store = bench.make();
+        const store = bench.create();
         await store.open();
         await put(store, `h${i}`);
         await store.close();
       }
-      const store = bench.make();
+      const store = bench.create();
       await store.open();
       const found = await store.range({ gte: bytes('h'), lt: bytes('i') });
       assert.deepEqual(
@@ -376,12 +379,12 @@ describe('rocks state store: damage that RocksDB would hide', () => {
 
   it('names the missing key file instead of reporting corruption if a data key is absent', () =>
     withBench(async (bench) => {
-      const first = bench.make();
+      const first = bench.create();
       await first.open();
       await put(first, 'h');
       await first.close();
       const keys = { find: (): undefined => undefined };
-      const store = bench.make(keys);
+      const store = bench.create(keys);
       await store.open();
       await assert.rejects(
         store.get(bytes('h')),
@@ -392,7 +395,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
 
   it('flushes the memtable every 8,192 batches, and leaves an empty log after opening', () =>
     withBench(async (bench) => {
-      const store = bench.make();
+      const store = bench.create();
       await store.open();
       const before = bench.files('.log');
       let last: Promise<void> = Promise.resolve();
@@ -406,7 +409,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
       while (bench.files('.sst').length === 0) await store.get(bytes('h'));
       assert.notDeepEqual(bench.files('.log'), before, 'RocksDB began a new log');
       await store.close();
-      const again = bench.make();
+      const again = bench.create();
       assert.equal((await again.open()).lastBatch, FLUSH_EVERY_BATCHES + 10);
       for (const log of bench.files('.log')) assert.equal(fs.statSync(log).size, 0);
       await again.close();
@@ -424,7 +427,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
         child.on('close', () => resolve());
       });
       assert.ok(acknowledged > 60);
-      const store = bench.make();
+      const store = bench.create();
       const { lastBatch } = await store.open();
       assert.ok(lastBatch >= acknowledged, `${lastBatch} of ${acknowledged}`);
       const found = await store.range({ gte: bytes('h'), lt: bytes('i') });
@@ -435,7 +438,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
 
 describe('batch ring', () => {
   const entries = (from: number, through: number) =>
-    Array.from({ length: through - from + 1 }, (_, i) => ringEntry(from + i));
+    Array.from({ length: through - from + 1 }, (_, i) => createRingEntry(from + i));
 
   it('returns the last batch of an intact ring, even after wrapping around', () => {
     assert.equal(verifyRing([], 'x'), 0);
@@ -449,7 +452,7 @@ describe('batch ring', () => {
       isCorrupt('batch 6'),
     );
     const round = entries(30_000, 30_000 + RING_SLOTS - 1);
-    round[77] = ringEntry(30_077 - RING_SLOTS);
+    round[77] = createRingEntry(30_077 - RING_SLOTS);
     assert.throws(() => verifyRing(round, 'x'), isCorrupt('batch 30077'));
     const flipped = entries(1, 5);
     flipped[2]?.value.fill(1, 1, 2);
@@ -506,7 +509,7 @@ describe('memory state store: power failures and errors', () => {
     for (let seed = 1; seed <= 40; seed++) {
       const medium = new StateMedium();
       const turns: (() => void)[] = [];
-      const store = new MemoryStateStore({ medium, later: (run) => turns.push(run) });
+      const store = new MemoryStateStore({ medium, defer: (run) => turns.push(run) });
       const opening = store.open();
       turns.shift()?.();
       await opening;

@@ -28,9 +28,9 @@ class Bench {
       openRocks: over,
       path: this.state,
       keys: TEST_KEYS,
-      newDataKey: () => testDataKey('state', ++this.dataKeys),
+      createDataKey: () => testDataKey('state', ++this.dataKeys),
       cacheBytes: 8 << 20,
-      onTakeOver: () => {
+      onMigrate: () => {
         this.announced++;
       },
     });

@@ -10,37 +10,40 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { ParleyError } from '../core/errors.ts';
-import { isWithoutHardLinks, syncDirectory } from './first-file.ts';
+import { isLinkUnsupported, syncDirectory } from './first-file.ts';
 import { lockFile } from './rocks-database.ts';
 import { storageError } from './storage-error.ts';
 
-interface TakeOver {
+interface MigrationHooks {
   /** Called before the migration starts, because the migration reads all data and can take a long time. */
-  readonly announce: () => void;
+  readonly onStart: () => void;
   /** Opens the copy, reads all of it, and closes it. If this rejects, the old files are unchanged. */
   readonly check: (copy: string) => Promise<void>;
 }
 
 /** Does nothing if the store is new or has already been migrated. */
-export async function takeOver(state: string, { announce, check }: TakeOver): Promise<void> {
-  const { copy, old } = placesOf(state);
+export async function migrateStateStore(
+  state: string,
+  { onStart, check }: MigrationHooks,
+): Promise<void> {
+  const { copy, old } = getMigrationPaths(state);
   // If the process is killed between the two renames, `state` does not exist. An older server that is started next then
   // creates an empty store.
-  if ([state, copy, old].every((place) => fs.existsSync(place))) throw begunAnew(state);
+  if ([state, copy, old].every((place) => fs.existsSync(place))) throw recreatedStoreError(state);
   // The old files were never moved, so they must have been removed manually after the process was killed. The copy may
   // therefore be incomplete.
   if (!fs.existsSync(state) && !fs.existsSync(old))
     fs.rmSync(copy, { recursive: true, force: true });
-  if (!fs.existsSync(copy) && !fs.existsSync(old) && !isOld(state)) return;
+  if (!fs.existsSync(copy) && !fs.existsSync(old) && !isLegacyFormat(state)) return;
   const unlock = lockFile(path.join(fs.existsSync(state) ? state : old, 'LOCK'));
-  if (unlock === undefined) throw inUse(state);
+  if (unlock === undefined) throw inUseError(state);
   try {
     if (!fs.existsSync(state)) fs.renameSync(fs.existsSync(copy) ? copy : old, state);
     fs.rmSync(old, { recursive: true, force: true });
     fs.rmSync(copy, { recursive: true, force: true });
-    if (!isOld(state)) return;
-    announce();
-    await makeCopy(state, check);
+    if (!isLegacyFormat(state)) return;
+    onStart();
+    await createCopy(state, check);
     fs.renameSync(state, old);
     fs.renameSync(copy, state);
     syncDirectory(path.dirname(state));
@@ -50,54 +53,54 @@ export async function takeOver(state: string, { announce, check }: TakeOver): Pr
   }
 }
 
-async function makeCopy(state: string, check: TakeOver['check']): Promise<void> {
-  const { copy } = placesOf(state);
-  const before = describe(state);
+async function createCopy(state: string, check: MigrationHooks['check']): Promise<void> {
+  const { copy } = getMigrationPaths(state);
+  const before = fingerprint(state);
   try {
     fs.mkdirSync(copy, { mode: 0o700 });
-    for (const name of filesOf(state)) {
+    for (const name of listFiles(state)) {
       const [from, to] = [path.join(state, name), path.join(copy, name)];
       // A hard link to RocksDB's lock file shares its lock, so the copy cannot be opened while an older server is still
       // running.
-      if (name === 'LOCK' || name.endsWith('.sst')) link(from, to);
+      if (name === 'LOCK' || name.endsWith('.sst')) linkOrCopy(from, to);
       else copyFile(from, to);
     }
     await check(copy);
     // RocksDB's lock was not held during the copy, so check that the files have not changed.
-    if (describe(state) !== before) throw inUse(state);
+    if (fingerprint(state) !== before) throw inUseError(state);
     syncDirectory(copy);
   } catch (thrown) {
     fs.rmSync(copy, { recursive: true, force: true });
-    throw thrown instanceof ParleyError ? saidOf(state, thrown) : thrown;
+    throw thrown instanceof ParleyError ? toStoreError(state, thrown) : thrown;
   }
 }
 
-function placesOf(state: string): { readonly copy: string; readonly old: string } {
+function getMigrationPaths(state: string): { readonly copy: string; readonly old: string } {
   return { copy: `${state}.new`, old: `${state}.old` };
 }
 
 /** RocksDB records its version in the options file that it writes on every open. */
-function isOld(state: string): boolean {
-  const newest = filesOf(state).findLast((name) => /^OPTIONS-\d+$/.test(name));
+function isLegacyFormat(state: string): boolean {
+  const newest = listFiles(state).findLast((name) => /^OPTIONS-\d+$/.test(name));
   if (newest === undefined) return false;
   const options = fs.readFileSync(path.join(state, newest), 'utf8');
   return Number(/^ *rocksdb_version=(\d+)/m.exec(options)?.[1]) < 11;
 }
 
-function describe(directory: string): string {
-  const sizes = filesOf(directory).map((name) => fs.statSync(path.join(directory, name)).size);
-  return [...filesOf(directory), ...sizes].join(' ');
+function fingerprint(directory: string): string {
+  const sizes = listFiles(directory).map((name) => fs.statSync(path.join(directory, name)).size);
+  return [...listFiles(directory), ...sizes].join(' ');
 }
 
-function filesOf(directory: string): string[] {
+function listFiles(directory: string): string[] {
   return fs.existsSync(directory) ? fs.readdirSync(directory).sort() : [];
 }
 
-function link(from: string, to: string): void {
+function linkOrCopy(from: string, to: string): void {
   try {
     fs.linkSync(from, to);
   } catch (thrown) {
-    if (!isWithoutHardLinks(thrown)) throw thrown;
+    if (!isLinkUnsupported(thrown)) throw thrown;
     copyFile(from, to);
   }
 }
@@ -112,7 +115,7 @@ function copyFile(from: string, to: string): void {
   }
 }
 
-function inUse(state: string): ParleyError {
+function inUseError(state: string): ParleyError {
   return storageError(
     'in_use',
     `${state} is in use by another process; stop that server first, or choose another data directory`,
@@ -120,8 +123,8 @@ function inUse(state: string): ParleyError {
   );
 }
 
-function begunAnew(state: string): ParleyError {
-  const { copy, old } = placesOf(state);
+function recreatedStoreError(state: string): ParleyError {
+  const { copy, old } = getMigrationPaths(state);
   return storageError(
     'io',
     `${state} was created by an older server after an interrupted upgrade, which left the messages in ${copy}; move ${state} elsewhere and start again or, to keep it, remove ${copy} and ${old}`,
@@ -130,8 +133,8 @@ function begunAnew(state: string): ParleyError {
 }
 
 /** Rewrites an error about the copy, which no longer exists, as an error about the store. */
-function saidOf(state: string, error: ParleyError): ParleyError {
-  const message = error.message.replaceAll(placesOf(state).copy, state);
+function toStoreError(state: string, error: ParleyError): ParleyError {
+  const message = error.message.replaceAll(getMigrationPaths(state).copy, state);
   return new ParleyError(
     error.reason,
     message,

@@ -20,7 +20,7 @@ export function storageError(
 /** Converts an operating system error on `path` at the point where it is caught. */
 export function diskError(operation: string, path: string, cause: unknown): ParleyError {
   if (cause instanceof ParleyError) return cause;
-  const code = errnoOf(cause);
+  const code = getErrno(cause);
   if (code === 'ENOSPC' || code === 'EDQUOT')
     return storageError(
       'disk_full',
@@ -40,7 +40,7 @@ export function isDiskFull(thrown: unknown): boolean {
   return thrown instanceof ParleyError && thrown.details['problem'] === 'disk_full';
 }
 
-export function errnoOf(cause: unknown): string {
+export function getErrno(cause: unknown): string {
   return cause instanceof Error && 'code' in cause && typeof cause.code === 'string'
     ? cause.code
     : 'unknown';

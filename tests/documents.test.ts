@@ -4,9 +4,9 @@ import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
-import { METHOD_TABLE, methodNamed } from '../gateways/methods.ts';
+import { METHOD_TABLE, getMethod } from '../gateways/methods.ts';
 import { RouteTable } from '../gateways/rest/routes.ts';
-import { codecOf } from '../proto/codec.ts';
+import { getCodec } from '../proto/codec.ts';
 import { ClientFrameSchema, ServerFrameSchema } from '../proto/gen/parley/client/v1/session_pb.ts';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
@@ -67,7 +67,7 @@ describe('documents', () => {
 
   it('show only API fields in requests, responses and frames', () => {
     const routes = new RouteTable();
-    const frames = { '>': codecOf(ClientFrameSchema), '<': codecOf(ServerFrameSchema) };
+    const frames = { '>': getCodec(ClientFrameSchema), '<': getCodec(ServerFrameSchema) };
     let count = 0;
     for (const name of globSync('docs/{build/protocol*,reference/api}.md', { cwd: ROOT })) {
       const page = readFileSync(join(ROOT, name), 'utf8');
@@ -75,10 +75,10 @@ describe('documents', () => {
         const [, verb = '', path = ''] = /^(\w+) ([^\s?]+)/.exec(request) ?? [];
         const match = routes.match(verb, path);
         if (match === undefined) continue;
-        const { input, output } = methodNamed(match.route.method);
+        const { input, output } = getMethod(match.route.method);
         const body = request.indexOf('\n{');
         if (body >= 0 && Number(status) < 400)
-          input.fromJson(match.route.shape(shown(request.slice(body))));
+          input.fromJson(match.route.toRequest(shown(request.slice(body))));
         if (answer !== '' && Number(status) < 400) output.fromJson(shown(answer));
         count++;
       }

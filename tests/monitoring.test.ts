@@ -14,7 +14,7 @@ const PART = /_(?:bucket|count|sum)$/;
 const read = (path: string): string => readFileSync(`${ROOT}${path}`, 'utf8');
 
 /** The reference is generated from the metric definitions, and `npm run check` verifies that it is current. */
-function told(): ReadonlySet<string> {
+function collectMetricNames(): ReadonlySet<string> {
   const process = new Registry();
   collectDefaultMetrics({ register: process, prefix: 'parley_process_' });
   const rows = read('docs/reference/metrics.md').matchAll(/^\| `(parley_\w+)`/gm);
@@ -25,7 +25,7 @@ function told(): ReadonlySet<string> {
 }
 
 describe('monitoring', () => {
-  const known = told();
+  const known = collectMetricNames();
 
   for (const file of ['alerts.yml', 'alerts.test.yml', 'well.json', 'slow.json'])
     it(`${file} references only metrics that exist`, () => {

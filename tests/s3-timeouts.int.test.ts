@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { after, before, describe, it } from 'mocha';
-import { S3Place } from '../services/backup/adapters/s3-place.ts';
+import { S3Storage } from '../services/backup/adapters/s3-place.ts';
 import { S3Store } from '../services/media/adapters/s3-store.ts';
 
 const TIMEOUT_MS = 50;
@@ -48,13 +48,13 @@ describe('a bucket that never responds', () => {
     });
     const file = { key: 'stalled', uploadId: 'id', sizeBytes: 100 };
     await assert.rejects(buffer(store.read(file)), isTimeout);
-    await assert.rejects(store.received(file), isTimeout);
+    await assert.rejects(store.listParts(file), isTimeout);
   });
 
   it('fails a backup instead of blocking it', async () => {
     const credentials = { accessKeyId: 'key', secretAccessKey: 'secret', sessionToken: '' };
     const location = { endpoint: `http://${host}`, region: 'us-east-1', bucket: 'b', folder: '' };
-    const place = new S3Place({ ...credentials, ...location }, 'backups', TIMEOUT_MS);
+    const place = new S3Storage({ ...credentials, ...location }, 'backups', TIMEOUT_MS);
     await assert.rejects(place.write('part', Uint8Array.of(1)), isTimeout);
     await assert.rejects(place.read('stalled'), isTimeout);
   });

@@ -5,8 +5,8 @@
 import { readFileSync } from 'node:fs';
 import type { ProtoComments } from './references/proto-comments.ts';
 
-export function apiTextsModule(header: string, { methods, types }: ProtoComments): string {
-  const texts = [...[...methods].map(summarize), ...textsOfPlainCalls(), ...types];
+export function generateApiTexts(header: string, { methods, types }: ProtoComments): string {
+  const texts = [...[...methods].map(summarize), ...readPlainCallDocs(), ...types];
   const lines = texts.map(([name, text]) => `${name}: ${text}`);
   return `/** ${header} */
 
@@ -24,24 +24,24 @@ export const API_TEXTS: ReadonlyMap<string, string> = new Map(
 `;
 }
 
-type Text = readonly [name: string, text: string];
+type Description = readonly [name: string, text: string];
 
 /** Returns the first paragraph, without a final sentence that introduces a table. */
-function summarize([name, comment]: Text): Text {
+function summarize([name, comment]: Description): Description {
   const [paragraph = ''] = comment.split('\n\n');
-  return [name, inOneLine(paragraph).replace(/ ?[^.]*:$/, '')];
+  return [name, toOneLine(paragraph).replace(/ ?[^.]*:$/, '')];
 }
 
-function textsOfPlainCalls(): Text[] {
+function readPlainCallDocs(): Description[] {
   const page = readFileSync('docs/build/rest-api.md', 'utf8');
   const rows = page.matchAll(/^\| (`[A-Z]+ \/.*`) \| .* \| (.*) \|$/gm);
   return [...rows].flatMap(([, calls = '', text = '']) =>
-    [...calls.matchAll(/`(.*?)`/g)].map(([, call = '']): Text => [call, inOneLine(text)]),
+    [...calls.matchAll(/`(.*?)`/g)].map(([, call = '']): Description => [call, toOneLine(text)]),
   );
 }
 
 /** Links point to other pages, so text that consists only of a link is dropped. */
-function inOneLine(markdown: string): string {
+function toOneLine(markdown: string): string {
   return markdown
     .replaceAll(/\s+/g, ' ')
     .replaceAll(/ \(\[[^\]]*\]\([^)]*\)\)| ?(?<![^.] )\[[^\]]*\]\([^)]*\)\./g, '')

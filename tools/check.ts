@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { contentDifferences, readFolder } from './folder-content.ts';
+import { diffContents, readFolder } from './folder-content.ts';
 import { RELEASES } from './releases.ts';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
@@ -44,7 +44,7 @@ async function checkFormat(): Promise<string> {
 async function checkGeneratedCode(folder: string): Promise<string> {
   const problems = await runBinary('buf', ['generate', '--output', folder]);
   if (problems !== '') return problems;
-  const lines = contentDifferences(
+  const lines = diffContents(
     readFolder(join(folder, GENERATED)),
     readFolder(join(ROOT, GENERATED)),
   ).map(({ path, is }) => `${GENERATED}/${path}: ${is}\n`);

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import {
-  acceptanceCases,
-  citationsOf,
-  conformanceCases,
-  mayCite,
-  requirementRows,
-  sdkInvariants,
+  parseAcceptanceCases,
+  findCitations,
+  parseConformanceCases,
+  shouldScan,
+  parseRequirements,
+  parseSdkInvariants,
 } from './citations.ts';
 
 function cited(path: string, text: string): string[] {
-  return citationsOf(path, text).map(({ what, title }) => `${what} | ${title}`);
+  return findCitations(path, text).map(({ what, title }) => `${what} | ${title}`);
 }
 
 describe('citations', () => {
@@ -78,18 +78,18 @@ describe('citations', () => {
 
   it('tests, shared suites, simulations and benches may cite; product code may not', () => {
     for (const path of ['core/ids.test.ts', 'server/links/link-contract.ts', 'tests/sim/world.ts'])
-      assert.ok(mayCite(path), path);
+      assert.ok(shouldScan(path), path);
     for (const path of ['core/ids.ts', 'tools/citations.ts', 'services/identity/profiles.ts'])
-      assert.ok(!mayCite(path), path);
+      assert.ok(!shouldScan(path), path);
   });
 
   it('rows and cases are read from the documents, and prose about them is not', () => {
-    assert.deepEqual(requirementRows('# x\n- R001 Send. S1\n  R002 no\n- C1 no\n- R003 Keep.'), [
+    assert.deepEqual(parseRequirements('# x\n- R001 Send. S1\n  R002 no\n- C1 no\n- R003 Keep.'), [
       { row: 'R001', text: 'Send. S1' },
       { row: 'R003', text: 'Keep.' },
     ]);
     assert.deepEqual(
-      conformanceCases(
+      parseConformanceCases(
         '1 prose\ntext\n```\n1 both first -> one order\n2 again, the same\n```\n3 x',
       ),
       [
@@ -99,7 +99,7 @@ describe('citations', () => {
     );
     const client = '- S1 Key.\n- S12 Two.\n1. no\n## Acceptance\n1. Send: fast.\n2. Twice: once.';
     assert.deepEqual(
-      [...sdkInvariants(client), ...acceptanceCases(client)].map(({ row }) => row),
+      [...parseSdkInvariants(client), ...parseAcceptanceCases(client)].map(({ row }) => row),
       ['S1', 'S12', 'web case 1', 'web case 2'],
     );
   });

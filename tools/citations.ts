@@ -27,7 +27,7 @@ const TITLE =
 const COMMENT = /\/\*[\s\S]*?\*\/|(?<![:'"`])\/\/[^\n]*/g;
 
 /** Whether a file's titles and comments are scanned: tests, shared test suites, simulations and benchmarks. */
-export function mayCite(path: string): boolean {
+export function shouldScan(path: string): boolean {
   return (
     /(\.test|\.sim|contract)\.tsx?$/.test(path) ||
     /^(tests|bench)\/.*\.ts$/.test(path) ||
@@ -36,7 +36,7 @@ export function mayCite(path: string): boolean {
 }
 
 /** Returns all citations in one file, in order, with each pair of number and title listed once. */
-export function citationsOf(path: string, text: string): readonly Citation[] {
+export function findCitations(path: string, text: string): readonly Citation[] {
   const titles = [...text.matchAll(TITLE)].map((match) => ({
     at: match.index,
     title: (match[1] ?? match[2] ?? match[3] ?? '').replaceAll(/\\(['"`])/g, '$1'),
@@ -46,16 +46,16 @@ export function citationsOf(path: string, text: string): readonly Citation[] {
     said: match[0],
     title: titles.find(({ at }) => at > match.index)?.title ?? '',
   }));
-  const said = [...titles.map(({ at, title }) => ({ at, said: title, title })), ...comments];
-  const found = said
+  const passages = [...titles.map(({ at, title }) => ({ at, said: title, title })), ...comments];
+  const found = passages
     .toSorted((a, b) => a.at - b.at)
-    .flatMap((item) => citedIn(path, item.said).map((what) => ({ what, title: item.title })));
+    .flatMap((item) => findCitedIds(path, item.said).map((what) => ({ what, title: item.title })));
   const once = new Map(found.map((citation) => [`${citation.what}\0${citation.title}`, citation]));
   return [...once.values()];
 }
 
 /** Returns the number and text of each requirement (`- R001 text`), in order. */
-export function requirementRows(document: string): readonly RequirementRow[] {
+export function parseRequirements(document: string): readonly RequirementRow[] {
   return [...document.matchAll(/^- (R\d{3}) (.+)$/gm)].map(([, row = '', text = '']) => ({
     row,
     text,
@@ -63,7 +63,7 @@ export function requirementRows(document: string): readonly RequirementRow[] {
 }
 
 /** Returns the conformance cases (`17 given, when -> then`, in the document's first code fence), in order. */
-export function conformanceCases(document: string): readonly RequirementRow[] {
+export function parseConformanceCases(document: string): readonly RequirementRow[] {
   const [, list = ''] = /^```\n([\s\S]*?)^```/m.exec(document) ?? [];
   return [...list.matchAll(/^(\d+) (.+)$/gm)].map(([, number = '', text = '']) => ({
     row: `case ${number}`,
@@ -72,7 +72,7 @@ export function conformanceCases(document: string): readonly RequirementRow[] {
 }
 
 /** Acceptance cases of the web client (`5. Server kill …`, under `## Acceptance`), in order. */
-export function acceptanceCases(document: string): readonly RequirementRow[] {
+export function parseAcceptanceCases(document: string): readonly RequirementRow[] {
   const list = document.slice(document.search(/^## Acceptance/m));
   return [...list.matchAll(/^(\d+)\. (.+)$/gm)].map(([, number = '', text = '']) => ({
     row: `web case ${number}`,
@@ -81,25 +81,25 @@ export function acceptanceCases(document: string): readonly RequirementRow[] {
 }
 
 /** The SDK's invariants (`- S4 Clearing the draft …`), in order. */
-export function sdkInvariants(document: string): readonly RequirementRow[] {
+export function parseSdkInvariants(document: string): readonly RequirementRow[] {
   return [...document.matchAll(/^- (S\d{1,2}) (.+)$/gm)].map(([, row = '', text = '']) => ({
     row,
     text,
   }));
 }
 
-function citedIn(path: string, said: string): string[] {
+function findCitedIds(path: string, passages: string): string[] {
   const isBrowser = /^(clients\/web|tests\/browser)\//.test(path);
   const isClient = isBrowser || /^(clients|tests)\//.test(path);
-  const rows = [...said.matchAll(ROWS)].flatMap(([, from, through]) =>
+  const rows = [...passages.matchAll(ROWS)].flatMap(([, from, through]) =>
     range(Number(from), Number(through ?? from)).map((n) => `R${String(n).padStart(3, '0')}`),
   );
-  const cases = [...said.matchAll(CASES)].flatMap(([, web, list = '']) =>
-    numbers(list).map((n) => `${web !== undefined || isBrowser ? 'web ' : ''}case ${n}`),
+  const cases = [...passages.matchAll(CASES)].flatMap(([, web, list = '']) =>
+    parseNumberList(list).map((n) => `${web !== undefined || isBrowser ? 'web ' : ''}case ${n}`),
   );
   const invariants = !isClient
     ? []
-    : [...said.matchAll(INVARIANTS)]
+    : [...passages.matchAll(INVARIANTS)]
         .flatMap(([, from, through]) => range(Number(from), Number(through ?? from)))
         .filter((n) => n >= 1 && n <= INVARIANT_LAST)
         .map((n) => `S${n}`);
@@ -107,7 +107,7 @@ function citedIn(path: string, said: string): string[] {
 }
 
 /** `1–4, 6 and 8` → 1 2 3 4 6 8. */
-function numbers(list: string): number[] {
+function parseNumberList(list: string): number[] {
   return list
     .split(/,|and/)
     .map((part) => part.trim().split(/\s*[–-]\s*/))

@@ -7,27 +7,27 @@ import { createAuth } from '@parley/sdk/auth';
 import { nodeWebSocket } from '@parley/sdk/node';
 
 const PASSWORD = 'correct horse';
-type Line = readonly [from: Person, text: string];
-interface Person {
+type Line = readonly [from: DemoUser, text: string];
+interface DemoUser {
   readonly id: string;
   readonly client: Client;
 }
 
 const url = process.argv[2] ?? 'http://127.0.0.1:8080';
 const transports = [await nodeWebSocket()];
-const jo = await join('jomarsh', 'Jo Marsh');
-const ana = await join('ana', 'Ana Ruiz');
-const ivo = await join('ivo', 'Ivo Petrović');
-const noor = await join('noor', 'נור אלון');
-const yuki = await join('yuki', '結城 ゆき');
+const jo = await createUser('jomarsh', 'Jo Marsh');
+const ana = await createUser('ana', 'Ana Ruiz');
+const ivo = await createUser('ivo', 'Ivo Petrović');
+const noor = await createUser('noor', 'נור אלון');
+const yuki = await createUser('yuki', '結城 ゆき');
 
-await talkWithJo(yuki, [[yuki, '写真をありがとう！とてもきれい。']]);
-await talkWithJo(noor, [
+await chatWithJo(yuki, [[yuki, '写真をありがとう！とてもきれい。']]);
+await chatWithJo(noor, [
   [jo, 'Did the parts for the winch come?'],
   [noor, 'כן, הכול הגיע אתמול: 12 חלקים, כולל Harken 40.2 החדש.'],
 ]);
 const crew = jo.client.createGroup({ name: 'Crew 48', members: [ana.id, ivo.id, noor.id] });
-await talk(
+await sendLines(
   ({ client }) => client.conversation(crew.id),
   [
     [jo, 'Who takes the early watch on Friday?'],
@@ -35,7 +35,7 @@ await talk(
     [ivo, 'Wind north-west, 4 to 5, later 6. We reef before the point.'],
   ],
 );
-await talkWithJo(ana, [
+await chatWithJo(ana, [
   [ana, 'The harbour office wants the tide tables: https://charts.example/north-channel'],
   [ana, '🙄'],
   [jo, 'The gauge at the pier broke in March, so I must compute them.\n\nGive me until noon.'],
@@ -43,7 +43,7 @@ await talkWithJo(ana, [
 await Promise.all([jo, ana, ivo, noor, yuki].map(({ client }) => client.stop()));
 process.stdout.write(`Open ${url} and sign in as jomarsh, password: ${PASSWORD}\n`);
 
-async function join(username: string, displayName: string): Promise<Person> {
+async function createUser(username: string, displayName: string): Promise<DemoUser> {
   const auth = createAuth({ url });
   const { userId } = await auth.signUp({ username, displayName, password: PASSWORD });
   const client = createClient({
@@ -56,11 +56,14 @@ async function join(username: string, displayName: string): Promise<Person> {
   return { id: userId, client };
 }
 
-function talkWithJo(other: Person, lines: readonly Line[]): Promise<void> {
-  return talk((from) => from.client.direct(from === jo ? other.id : jo.id), lines);
+function chatWithJo(other: DemoUser, lines: readonly Line[]): Promise<void> {
+  return sendLines((from) => from.client.direct(from === jo ? other.id : jo.id), lines);
 }
 
 /** Sends the lines sequentially, so that everyone sees them in this order. */
-async function talk(at: (from: Person) => Conversation, lines: readonly Line[]): Promise<void> {
+async function sendLines(
+  at: (from: DemoUser) => Conversation,
+  lines: readonly Line[],
+): Promise<void> {
   for (const [from, body] of lines) await at(from).send({ text: { body } }).accepted;
 }

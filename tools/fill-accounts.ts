@@ -4,14 +4,14 @@
  * encrypted names, a device, a session and an audit log entry. It is not possible to sign in to these accounts.
  */
 import { encodeId, encodeUuid, newRawId } from '../core/ids.ts';
-import { databaseOf, keyWrapOf } from '../server/accounts/accounts.ts';
+import { findRunningDatabase, createKeyWrap } from '../server/accounts/accounts.ts';
 import { loadConfig } from '../server/config/config.ts';
 import { REAL_RANDOM } from '../services/system/real-time.ts';
 import { PgAuditStore } from '../services/audit/pg-audit-store.ts';
 import { Database } from '../services/database/database.ts';
-import { sealedForm } from '../services/identity/adapters/names-form.ts';
-import { Sealing } from '../services/identity/adapters/sealing.ts';
-import type { Sealer } from '../services/database/sealer.ts';
+import { toEncryptedColumns } from '../services/identity/adapters/names-form.ts';
+import { NameEncryption } from '../services/identity/adapters/sealing.ts';
+import type { FieldCipher } from '../services/database/sealer.ts';
 
 const AT_ONCE = 2000;
 const GIVEN_NAMES = ['Ana', 'Bo', 'Chiara', 'Dmitri', 'Eun-ji', 'Farid', 'Greta'];
@@ -30,13 +30,17 @@ const INSERT = `with made as (
     created_at, last_seen_at)
   select user_id, user_id, user_id, 0, now(), now() + interval '1 day', now() + interval '1 day', now(), now() from made`;
 
-async function add(database: Database, sealer: Sealer, numbers: readonly number[]): Promise<void> {
+async function insertAccounts(
+  database: Database,
+  sealer: FieldCipher,
+  numbers: readonly number[],
+): Promise<void> {
   const timeMs = Date.now();
   const people = numbers.map((number) => {
     const raw = newRawId(timeMs, (bytes) => REAL_RANDOM.bytes(bytes));
     const displayName = `${GIVEN_NAMES[number % GIVEN_NAMES.length]} ${FAMILY_NAMES[number % FAMILY_NAMES.length]}`;
     const names = { username: `person${number}`, displayName, pictureUrl: '', statusText: '' };
-    const [key, sealed, beginnings] = sealedForm(sealer, encodeUuid(raw), names).slice(-3);
+    const [key, sealed, beginnings] = toEncryptedColumns(sealer, encodeUuid(raw), names).slice(-3);
     return { raw, key, sealed, beginnings: `{${String(beginnings)}}` };
   });
   await database.session((session) =>
@@ -56,18 +60,18 @@ async function add(database: Database, sealer: Sealer, numbers: readonly number[
 const [dataDir = '', count = ''] = process.argv.slice(2);
 const env = { PARLEY_DATA_DIR: dataDir };
 const { config } = loadConfig({ flags: [], env, workingDir: process.cwd(), readText: () => '' });
-const target = databaseOf(config);
+const target = findRunningDatabase(config);
 if (target === undefined || !/^\d+$/.test(count))
   throw new TypeError('specify the data directory of a running server and the number of accounts');
 const database = new Database({ target, poolMax: 1 });
 try {
   const found = await database.session((session) => session.run('select 1 from users limit 1'));
   if (found.length > 0) throw new TypeError('that server already has accounts');
-  const sealing = new Sealing(database);
-  await sealing.open(keyWrapOf(config));
+  const sealing = new NameEncryption(database);
+  await sealing.open(createKeyWrap(config));
   for (let first = 0; first < Number(count); first += AT_ONCE) {
     const length = Math.min(AT_ONCE, Number(count) - first);
-    await add(
+    await insertAccounts(
       database,
       sealing.sealer,
       Array.from({ length }, (_, i) => first + i),

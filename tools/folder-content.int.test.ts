@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'mocha';
-import { contentDifferences, readFolder } from './folder-content.ts';
+import { diffContents, readFolder } from './folder-content.ts';
 
 describe('generated folders', () => {
   it('are equal if their content matches, regardless of file order', () => {
@@ -11,7 +11,7 @@ describe('generated folders', () => {
       ['a.ts', '1'],
       ['b/c.ts', '2'],
     ]);
-    assert.deepEqual(contentDifferences(made, new Map([...made].reverse())), []);
+    assert.deepEqual(diffContents(made, new Map([...made].reverse())), []);
   });
 
   it('report each missing, extra or outdated file once, in order', () => {
@@ -23,7 +23,7 @@ describe('generated folders', () => {
       ['old.ts', '1'],
       ['changed.ts', '3'],
     ]);
-    assert.deepEqual(contentDifferences(made, committed), [
+    assert.deepEqual(diffContents(made, committed), [
       { path: 'changed.ts', is: 'not current' },
       { path: 'new.ts', is: 'missing' },
       { path: 'old.ts', is: 'left over' },

@@ -1,7 +1,7 @@
 /** Compares two directories by content, to check a generator's output against what is committed. */
 import { readFileSync, readdirSync } from 'node:fs';
 import { join, posix } from 'node:path';
-import { codeOf } from '../core/errors.ts';
+import { getErrorCode } from '../core/errors.ts';
 
 interface Difference {
   /** Relative to the directories, with forward slashes. */
@@ -22,13 +22,13 @@ export function readFolder(folder: string): ReadonlyMap<string, string> {
   try {
     walk('');
   } catch (thrown) {
-    if (codeOf(thrown) !== 'ENOENT') throw thrown;
+    if (getErrorCode(thrown) !== 'ENOENT') throw thrown;
   }
   return found;
 }
 
 /** Returns the changes needed to make `committed` equal to `made`, sorted by path. */
-export function contentDifferences(
+export function diffContents(
   made: ReadonlyMap<string, string>,
   committed: ReadonlyMap<string, string>,
 ): readonly Difference[] {

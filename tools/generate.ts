@@ -7,8 +7,8 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { getOption } from '@bufbuild/protobuf';
 import { reasons, type ReasonRule } from '../proto/gen/parley/v1/options_pb.ts';
-import { configDocument } from '../server/config/config-document.ts';
-import { apiTextsModule } from './api-texts.ts';
+import { renderConfigDocument } from '../server/config/config-document.ts';
+import { generateApiTexts } from './api-texts.ts';
 import { cliDocument } from './references/cli.ts';
 import { metricsDocument } from './references/metrics.ts';
 import { readProtoComments } from './references/proto-comments.ts';
@@ -17,7 +17,7 @@ const API_TEXTS_HEADER =
   'Generated from proto/ and docs/build/rest-api.md by `npm run generate`; do not edit.';
 const HEADER = 'Generated from proto/parley/v1/errors.proto by `npm run generate`; do not edit.';
 
-function reasonsModule(rules: readonly ReasonRule[]): string {
+function generateReasonsModule(rules: readonly ReasonRule[]): string {
   const codes = [...new Set(rules.map((rule) => rule.code))];
   // Web clients load this table with their first page, and function calls are half as long as object literals.
   const rows = rules.map(({ reason, code, http, retry, close }) => {
@@ -56,11 +56,11 @@ function rule(code: Code, http: number, retry: Retry, close = 0): ReasonRule {
 }
 
 /** The clients do not import any server code, but must process names and text the same way. */
-function copyOf(path: string): string {
+function generateCopy(path: string): string {
   return `// Copied from ${path} by \`npm run generate\`; do not edit.\n${readFileSync(path, 'utf8')}`;
 }
 
-function errorsDocument(rules: readonly ReasonRule[]): string {
+function generateErrorsDocument(rules: readonly ReasonRule[]): string {
   const rows = rules.map((rule) => {
     const close = rule.close === 0 ? '' : String(rule.close);
     return `| ${rule.reason} | ${rule.code} | ${rule.http} | ${rule.retry} | ${close} | ${rule.doc} |`;
@@ -95,24 +95,24 @@ async function main(): Promise<void> {
   const comments = readProtoComments();
   const rules = getOption(file_parley_v1_errors, reasons);
   const outputs = new Map([
-    ['core/reasons.ts', reasonsModule(rules)],
-    ['clients/sdk/src/protocol/reasons.ts', reasonsModule(rules)],
-    ['clients/sdk/src/protocol/search-words.ts', copyOf('core/search-words.ts')],
-    ['clients/sdk/src/protocol/message-query.ts', copyOf('core/message-query.ts')],
-    ['clients/sdk/src/protocol/message-words.ts', copyOf('core/message-words.ts')],
-    ['clients/sdk/src/protocol/texts.ts', copyOf('core/texts.ts')],
-    ['clients/web/src/text/texts.ts', copyOf('core/texts.ts')],
-    ['clients/web/src/media/animated-image.ts', copyOf('core/animated-image.ts')],
-    ['clients/web/src/media/location-metadata.ts', copyOf('core/location-metadata.ts')],
-    ['clients/sdk/src/protocol/emoji-forms.ts', copyOf('core/emoji-forms.ts')],
-    ['clients/web/src/text/emoji-forms.ts', copyOf('core/emoji-forms.ts')],
-    ['clients/web/src/markup/parser.ts', copyOf('core/markup/parser.ts')],
-    ['docs/reference/errors.md', errorsDocument(rules)],
-    ['docs/reference/configuration.md', configDocument()],
+    ['core/reasons.ts', generateReasonsModule(rules)],
+    ['clients/sdk/src/protocol/reasons.ts', generateReasonsModule(rules)],
+    ['clients/sdk/src/protocol/search-words.ts', generateCopy('core/search-words.ts')],
+    ['clients/sdk/src/protocol/message-query.ts', generateCopy('core/message-query.ts')],
+    ['clients/sdk/src/protocol/message-words.ts', generateCopy('core/message-words.ts')],
+    ['clients/sdk/src/protocol/texts.ts', generateCopy('core/texts.ts')],
+    ['clients/web/src/text/texts.ts', generateCopy('core/texts.ts')],
+    ['clients/web/src/media/animated-image.ts', generateCopy('core/animated-image.ts')],
+    ['clients/web/src/media/location-metadata.ts', generateCopy('core/location-metadata.ts')],
+    ['clients/sdk/src/protocol/emoji-forms.ts', generateCopy('core/emoji-forms.ts')],
+    ['clients/web/src/text/emoji-forms.ts', generateCopy('core/emoji-forms.ts')],
+    ['clients/web/src/markup/parser.ts', generateCopy('core/markup/parser.ts')],
+    ['docs/reference/errors.md', generateErrorsDocument(rules)],
+    ['docs/reference/configuration.md', renderConfigDocument()],
     ['docs/reference/api.md', apiDocument(comments)],
     ['docs/reference/cli.md', cliDocument(createProgram())],
     ['docs/reference/metrics.md', metricsDocument()],
-    ['gateways/rest/api-texts.ts', apiTextsModule(API_TEXTS_HEADER, comments)],
+    ['gateways/rest/api-texts.ts', generateApiTexts(API_TEXTS_HEADER, comments)],
   ]);
   for (const [path, text] of outputs) {
     if (!check) writeFileSync(path, text);

@@ -10,34 +10,34 @@ import { FILLING } from './surroundings.ts';
 const MARKS_PERIOD_MS = 100;
 
 export interface DeviceEvents {
-  readonly ready: () => void;
+  readonly onReady: () => void;
   /** Called when a send is committed. */
-  readonly answered: () => void;
+  readonly onCommit: () => void;
 }
 
 export class Device {
-  readonly #line: Line;
+  readonly #transport: Line;
   readonly #events: DeviceEvents;
   readonly #outboxId = crypto.randomUUID();
   readonly #sentAt = new Map<number, number>();
-  readonly #numbers = new Map<string, number>();
+  readonly #clientSeqs = new Map<string, number>();
   readonly #heads = new Map<string, number>();
-  readonly #marks = new Map<string, number>();
-  readonly #marksTimer: number;
+  readonly #markers = new Map<string, number>();
+  readonly #markersTimer: number;
   #nextId = HELLO_ID + 1;
   #epoch = 0;
 
   constructor(open: OpenLine, token: string, events: DeviceEvents) {
     this.#events = events;
-    this.#line = open(token, (frame) => this.#frame(frame));
-    this.#marksTimer = setInterval(() => this.#report(), MARKS_PERIOD_MS);
+    this.#transport = open(token, (frame) => this.#onFrame(frame));
+    this.#markersTimer = setInterval(() => this.#reportMarkers(), MARKS_PERIOD_MS);
   }
 
   send(to: string): void {
     const id = this.#nextId++;
-    const after = this.#numbers.get(to) ?? 0;
+    const after = this.#clientSeqs.get(to) ?? 0;
     const clientSeq = after + 1;
-    this.#numbers.set(to, clientSeq);
+    this.#clientSeqs.set(to, clientSeq);
     const now = Date.now();
     this.#sentAt.set(id, now);
     const send = {
@@ -48,30 +48,30 @@ export class Device {
       clientMessageId: crypto.randomUUID(),
       body: { message: { text: { body: `${now} ${FILLING}` } } },
     };
-    this.#line.tell({ id, send });
+    this.#transport.send({ id, send });
   }
 
   /** Groups of 100 or more members send message bodies only to devices that have the group in focus. */
   focus(conversation: string): void {
-    this.#line.tell({ focus: { conversations: [conversation] } });
+    this.#transport.send({ focus: { conversations: [conversation] } });
   }
 
   close(): void {
-    clearInterval(this.#marksTimer);
-    this.#line.close();
+    clearInterval(this.#markersTimer);
+    this.#transport.close();
   }
 
-  #frame(frame: ServerFrame): void {
+  #onFrame(frame: ServerFrame): void {
     if (frame.ready !== undefined) {
       this.#epoch = Number(frame.ready.epoch ?? 0);
-      this.#events.ready();
-    } else if (frame.commit !== undefined || frame.error !== undefined) this.#answered(frame);
-    else if (frame.ping !== undefined) this.#line.tell({ pong: {} });
+      this.#events.onReady();
+    } else if (frame.commit !== undefined || frame.error !== undefined) this.#onResponse(frame);
+    else if (frame.ping !== undefined) this.#transport.send({ pong: {} });
     for (const item of frame.rows?.items ?? [])
-      for (const row of item.rows) this.#row(item.conversationId, row);
+      for (const row of item.rows) this.#onRow(item.conversationId, row);
   }
 
-  #answered(frame: ServerFrame): void {
+  #onResponse(frame: ServerFrame): void {
     const id = Number(frame.id ?? 0);
     const sentAt = this.#sentAt.get(id);
     if (sentAt === undefined) return;
@@ -79,32 +79,32 @@ export class Device {
     if (frame.commit !== undefined) {
       ackMs.add(Date.now() - sentAt);
       sends.add(1);
-      this.#events.answered();
+      this.#events.onCommit();
     } else refused(frame.error?.reason ?? '');
   }
 
-  #row(conversation: string, row: Row): void {
+  #onRow(conversation: string, row: Row): void {
     const sequence = Number(row.sequence ?? 0);
     const head = this.#heads.get(conversation) ?? 0;
     if (sequence <= head) duplicates.add(1);
     // Sequences are contiguous within a conversation, so a jump without a gap frame means that rows were lost.
     else if (head > 0 && sequence !== head + 1) disorder.add(1);
     this.#heads.set(conversation, Math.max(head, sequence));
-    this.#marks.set(conversation, sequence);
+    this.#markers.set(conversation, sequence);
     const sentAt = Number.parseInt(row.body?.message?.text?.body ?? '', 10);
     if (Number.isNaN(sentAt)) return;
     deliveries.add(1);
     endToEndMs.add(Date.now() - sentAt);
   }
 
-  #report(): void {
-    if (this.#marks.size === 0) return;
-    const delivered = [...this.#marks].map(([conversationId, sequence]) => ({
+  #reportMarkers(): void {
+    if (this.#markers.size === 0) return;
+    const delivered = [...this.#markers].map(([conversationId, sequence]) => ({
       conversationId,
       epoch: this.#epoch,
       sequence,
     }));
-    this.#marks.clear();
-    this.#line.tell({ receipt: { delivered } });
+    this.#markers.clear();
+    this.#transport.send({ receipt: { delivered } });
   }
 }

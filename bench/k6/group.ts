@@ -50,8 +50,8 @@ export default function members({ url, users, conversation }: Prepared): void {
     .filter((_, i) => i % HOLDERS === holder)
     .map((user) => {
       const device: Device = new Device(webSocketLine(url), user.accessToken, {
-        ready: () => device.focus(conversation),
-        answered: () => undefined,
+        onReady: () => device.focus(conversation),
+        onCommit: () => undefined,
       });
       return device;
     });

@@ -9,7 +9,7 @@ client.load(['../../proto'], 'parley/client/v1/session.proto');
 
 let isConnected = false;
 
-export const grpcLine: OpenLine = (token, heard) => {
+export const grpcLine: OpenLine = (token, onFrame) => {
   // Each virtual user has one client, and each of its connections is a stream on that client.
   if (!isConnected) {
     client.connect(URL_BASE.replace(/^https?:\/\//, ''), {
@@ -22,14 +22,14 @@ export const grpcLine: OpenLine = (token, heard) => {
   stream.on('data', (frame) => {
     // k6 represents missing message fields as null.
     const there = Object.entries(frame).filter(([, value]) => value !== null);
-    heard(Object.fromEntries(there) as ServerFrame);
+    onFrame(Object.fromEntries(there) as ServerFrame);
   });
   stream.on('error', (error) => {
     if (!isOver) refused((error as GrpcError).message);
   });
   stream.write({ id: HELLO_ID, hello: { token, push: 'full' } });
   return {
-    tell: (frame) => stream.write(frame),
+    send: (frame) => stream.write(frame),
     close: () => {
       isOver = true;
       stream.write({ bye: {} });

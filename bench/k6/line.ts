@@ -18,11 +18,11 @@ export interface ServerFrame {
 }
 
 export interface Line {
-  tell(frame: object): void;
+  send(frame: object): void;
   close(): void;
 }
 
 /** Connects with the given access token and sends the hello frame. */
-export type OpenLine = (token: string, heard: (frame: ServerFrame) => void) => Line;
+export type OpenLine = (token: string, onFrame: (frame: ServerFrame) => void) => Line;
 
 export const HELLO_ID = 1;

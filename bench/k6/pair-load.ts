@@ -50,8 +50,8 @@ export function talkInPairs(open: OpenLine, { users }: Prepared): void {
   const more = (): void => {
     if (Date.now() < until) sender.send(`direct:${to.userId}`);
   };
-  const sender = new Device(open, from.accessToken, { ready: start, answered: more });
-  const receiver = new Device(open, to.accessToken, { ready: start, answered: () => undefined });
+  const sender = new Device(open, from.accessToken, { onReady: start, onCommit: more });
+  const receiver = new Device(open, to.accessToken, { onReady: start, onCommit: () => undefined });
   setTimeout(
     () => {
       sender.close();

@@ -15,50 +15,50 @@ interface Answer extends ServerFrame {
   readonly reason?: string;
 }
 
-export const pollLine: OpenLine = (token, heard) => {
+export const pollLine: OpenLine = (token, onFrame) => {
   let connectionId = '';
-  let told: object[] = [];
+  let queued: object[] = [];
   let isSubmitting = false;
   let isOver = false;
-  const ask = async (what: string, body: object): Promise<Answer> => {
+  const post = async (what: string, body: object): Promise<Answer> => {
     const headers = { 'content-type': 'application/json', authorization: `Bearer ${token}` };
     const url = `${URL_BASE}/v1/session:${what}`;
     const response = await http.asyncRequest('POST', url, JSON.stringify(body), { headers });
     const answer = response.json() as unknown as Answer;
     // After we close the session, any pending poll fails with an unknown-session error.
     if (response.status !== 200 && !isOver) refused(answer.reason ?? response.status_text);
-    for (const frame of answer.frames ?? []) heard(frame);
+    for (const frame of answer.frames ?? []) onFrame(frame);
     return answer;
   };
   const submit = async (): Promise<void> => {
     if (isSubmitting || connectionId === '') return;
     isSubmitting = true;
-    while (told.length > 0) {
-      const frames = told;
-      told = [];
-      await ask('submit', { connectionId, frames });
+    while (queued.length > 0) {
+      const frames = queued;
+      queued = [];
+      await post('submit', { connectionId, frames });
     }
     isSubmitting = false;
   };
   const follow = async (): Promise<void> => {
-    const opened = await ask('open', { id: HELLO_ID, hello: { push: 'full' } });
+    const opened = await post('open', { id: HELLO_ID, hello: { push: 'full' } });
     connectionId = opened.ready?.connectionId ?? '';
-    heard(opened);
+    onFrame(opened);
     void submit();
     let after = 0;
     while (!isOver)
-      after = (await ask('poll', { connectionId, after, waitMs: WAIT_MS })).last ?? after;
+      after = (await post('poll', { connectionId, after, waitMs: WAIT_MS })).last ?? after;
   };
-  const tell = (frame: object): void => {
-    told.push(frame);
+  const send = (frame: object): void => {
+    queued.push(frame);
     void submit();
   };
   void follow();
   return {
-    tell,
+    send,
     close: () => {
       isOver = true;
-      tell({ bye: {} });
+      send({ bye: {} });
     },
   };
 };

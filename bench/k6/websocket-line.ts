@@ -7,23 +7,23 @@ const PROTOCOL = 'parley.v1.json';
 const OPEN = 1;
 
 export function webSocketLine(url: string): OpenLine {
-  return (token, heard) => {
+  return (token, onFrame) => {
     // k6 accepts a list of subprotocols, but its type declarations do not allow it.
     const socket = new WebSocket(url, [PROTOCOL] as unknown as null);
-    const tell = (frame: object): void => {
+    const send = (frame: object): void => {
       if (socket.readyState === OPEN) socket.send(JSON.stringify(frame));
     };
-    socket.onopen = () => tell({ id: HELLO_ID, hello: { token, push: 'full' } });
+    socket.onopen = () => send({ id: HELLO_ID, hello: { token, push: 'full' } });
     socket.onmessage = (event) => {
       if (typeof event?.data !== 'string') return;
       const frames = JSON.parse(event.data) as ServerFrame | readonly ServerFrame[];
       for (const frame of Array.isArray(frames) ? (frames as readonly ServerFrame[]) : [frames])
-        heard(frame as ServerFrame);
+        onFrame(frame as ServerFrame);
     };
     return {
-      tell,
+      send,
       close: () => {
-        tell({ bye: {} });
+        send({ bye: {} });
         socket.close();
       },
     };

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { hex } from '../../core/bytes.ts';
 import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
-import type { AccountApplied, DirectoryPage } from './contract.ts';
+import type { AccountApplyResult, DirectoryPage } from './contract.ts';
 import { DirectoryMachine } from './account-machine.ts';
 
 function id(number: number, space = 1): Uint8Array {
@@ -42,14 +42,14 @@ class Accounts {
     this.machine.load(USER, []);
   }
 
-  apply(command: Uint8Array): AccountApplied {
+  apply(command: Uint8Array): AccountApplyResult {
     return this.machine.apply(++this.index, command);
   }
 
   flush(): number {
     const pages = this.machine.takeDirty();
     for (const page of pages) this.stored.set(page.page, page);
-    this.machine.flushed();
+    this.machine.onFlushed();
     return pages.length;
   }
 
@@ -146,10 +146,10 @@ describe('an account', () => {
     machine.takeDirty();
     assert.equal(machine.evict(USER), false, 'what was taken is not durable yet');
     accounts.apply(membership(id(2, 3), 1, true));
-    machine.flushed();
+    machine.onFlushed();
     assert.equal(machine.evict(USER), false);
     assert.equal(machine.takeDirty().length, 2);
-    machine.flushed();
+    machine.onFlushed();
     assert.equal(machine.evict(USER), true);
     assert.equal(machine.isResident(USER), false);
   });
@@ -159,7 +159,7 @@ describe('an account', () => {
     for (let i = 1; i <= 3; i++) machine.load(id(i), []);
     machine.view(id(1));
     const order: string[] = [];
-    machine.eachEvictable((user) => order.push(hex(user)) < 2);
+    machine.forEachEvictable((user) => order.push(hex(user)) < 2);
     assert.deepEqual(order, [hex(id(2)), hex(id(3))]);
   });
 

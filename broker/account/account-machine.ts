@@ -8,7 +8,7 @@ import { COMMAND_KIND } from '../../core/command.ts';
 import { decodeCommand } from '../../core/command-codec.ts';
 import { invariant } from '../../core/invariant.ts';
 import type {
-  AccountApplied,
+  AccountApplyResult,
   AccountMachine,
   DirectoryPage,
   DirectoryView,
@@ -45,7 +45,7 @@ export class DirectoryMachine implements AccountMachine {
     if (this.#accounts.has(key)) return;
     const account = {
       user: user.slice(),
-      directory: Directory.of(pages),
+      directory: Directory.fromPages(pages),
       pins: 0,
       changed: new Set<number>(),
       taken: new Set<number>(),
@@ -62,13 +62,13 @@ export class DirectoryMachine implements AccountMachine {
     return true;
   }
 
-  eachEvictable(each: (user: Uint8Array) => boolean): void {
+  forEachEvictable(each: (user: Uint8Array) => boolean): void {
     for (const account of this.#accounts.values())
       if (isEvictable(account) && !each(account.user)) return;
   }
 
   pin(user: Uint8Array): void {
-    this.#use(user).pins += 1;
+    this.#touch(user).pins += 1;
   }
 
   unpin(user: Uint8Array): void {
@@ -76,21 +76,21 @@ export class DirectoryMachine implements AccountMachine {
     if (account !== undefined && account.pins > 0) account.pins -= 1;
   }
 
-  apply(index: number, bytes: Uint8Array): AccountApplied {
+  apply(index: number, bytes: Uint8Array): AccountApplyResult {
     const command = decodeCommand(bytes);
-    const account = this.#use(command.key);
+    const account = this.#touch(command.key);
     const { directory } = account;
     const user = account.user.slice();
     if (command.kind === COMMAND_KIND.accountSessionRevoked) {
       if (!directory.revoke(command.session)) return { is: 'none' };
-      this.#changedPage(account, 0);
+      this.#markPageDirty(account, 0);
       const session = command.session.slice();
       const { accountSequence } = directory;
       return { is: 'session-revoked', user, session, accountSequence };
     }
     if (command.kind === COMMAND_KIND.accountForgotten) {
-      const pages = directory.forget();
-      for (let page = 0; page < pages; page++) this.#changedPage(account, page);
+      const pages = directory.erase();
+      for (let page = 0; page < pages; page++) this.#markPageDirty(account, page);
       return { is: 'none' };
     }
     invariant(command.kind === COMMAND_KIND.accountMembership, 'account.command-is-for-it', {
@@ -98,10 +98,10 @@ export class DirectoryMachine implements AccountMachine {
       index,
     });
     const { conversation, sequence, joined } = command;
-    const page = directory.fold(conversation, sequence, joined);
+    const page = directory.applyMembership(conversation, sequence, joined);
     if (page === undefined) return { is: 'none' };
-    this.#changedPage(account, 0);
-    this.#changedPage(account, page);
+    this.#markPageDirty(account, 0);
+    this.#markPageDirty(account, page);
     return {
       is: joined ? 'joined' : 'left',
       user,
@@ -112,7 +112,7 @@ export class DirectoryMachine implements AccountMachine {
   }
 
   view(user: Uint8Array): DirectoryView | undefined {
-    return this.isResident(user) ? this.#use(user).directory : undefined;
+    return this.isResident(user) ? this.#touch(user).directory : undefined;
   }
 
   takeDirty(): readonly DirtyDirectoryPage[] {
@@ -129,13 +129,13 @@ export class DirectoryMachine implements AccountMachine {
     return pages;
   }
 
-  flushed(): void {
+  onFlushed(): void {
     for (const account of this.#taken) account.taken.clear();
     this.#taken.clear();
   }
 
   /** Returns the resident account and marks it as most recently used. */
-  #use(user: Uint8Array): Account {
+  #touch(user: Uint8Array): Account {
     const key = hex(user);
     const account = this.#accounts.get(key);
     invariant(account !== undefined, 'account.resident-when-used');
@@ -144,7 +144,7 @@ export class DirectoryMachine implements AccountMachine {
     return account;
   }
 
-  #changedPage(account: Account, page: number): void {
+  #markPageDirty(account: Account, page: number): void {
     account.changed.add(page);
     this.#changed.add(account);
   }

@@ -15,7 +15,7 @@ export interface DirtyDirectoryPage extends DirectoryPage {
   readonly user: Uint8Array;
 }
 
-export type AccountApplied =
+export type AccountApplyResult =
   | { readonly is: 'none' }
   | {
       readonly is: 'joined' | 'left';
@@ -47,13 +47,13 @@ export interface AccountMachine {
   isResident(user: Uint8Array): boolean;
   load(user: Uint8Array, pages: readonly DirectoryPage[]): void;
   evict(user: Uint8Array): boolean;
-  eachEvictable(each: (user: Uint8Array) => boolean): void;
+  forEachEvictable(each: (user: Uint8Array) => boolean): void;
   /** Keeps a resident user in memory until `unpin` is called. In this state machine, `apply` does not unpin. */
   pin(user: Uint8Array): void;
   unpin(user: Uint8Array): void;
   /** Applies an account command (accountMembership, accountSessionRevoked, accountForgotten). */
-  apply(index: number, command: Uint8Array): AccountApplied;
+  apply(index: number, command: Uint8Array): AccountApplyResult;
   view(user: Uint8Array): DirectoryView | undefined;
   takeDirty(): readonly DirtyDirectoryPage[];
-  flushed(): void;
+  onFlushed(): void;
 }

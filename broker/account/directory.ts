@@ -12,7 +12,7 @@
  * LIMIT: finding an entry requires a search (30 µs for 10,000 entries), but memberships rarely change. Entries for
  * conversations that the user has left are retained, so that a replayed older join is still recognized as stale.
  */
-import { EMPTY, readU53, viewOf, writeU53 } from '../../core/bytes.ts';
+import { EMPTY, readU53, toDataView, writeU53 } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { DirectoryPage, DirectoryView } from './contract.ts';
 
@@ -30,12 +30,12 @@ export class Directory implements DirectoryView {
   #accountSequence = 0;
   #count = 0;
   #entries: Uint8Array = new Uint8Array(ENTRIES_AT_FIRST * ENTRY_BYTES);
-  #view: DataView = viewOf(this.#entries);
+  #view: DataView = toDataView(this.#entries);
   /** Oldest first. */
   #revoked: { readonly session: Uint8Array; readonly accountSequence: number }[] = [];
 
   /** Reads stored pages. A user with an empty account log has no pages. */
-  static of(pages: readonly DirectoryPage[]): Directory {
+  static fromPages(pages: readonly DirectoryPage[]): Directory {
     const directory = new Directory();
     const head = pages.find((page) => page.page === 0);
     if (head === undefined) {
@@ -65,7 +65,7 @@ export class Directory implements DirectoryView {
    * Applies a join or leave. The highest row number wins, and duplicates have no effect. Returns the page that changed
    * (in addition to the head), or undefined if nothing changed.
    */
-  fold(conversation: Uint8Array, sequence: number, joined: boolean): number | undefined {
+  applyMembership(conversation: Uint8Array, sequence: number, joined: boolean): number | undefined {
     const found = this.#find(conversation);
     if (found >= 0 && this.#sequenceAt(found) >= sequence) return undefined;
     this.#accountSequence += 1;
@@ -87,7 +87,7 @@ export class Directory implements DirectoryView {
   }
 
   /** Erases the account. Returns the previous page count, including the head. All of those pages are now empty. */
-  forget(): number {
+  erase(): number {
     const pages = Math.ceil(this.#count / PAGE_ENTRIES) + 1;
     this.#accountSequence = 0;
     this.#count = 0;
@@ -121,7 +121,7 @@ export class Directory implements DirectoryView {
     if (count <= 0) return EMPTY;
     const bytes = new Uint8Array(PAGE_FIXED_BYTES + count * ENTRY_BYTES);
     bytes[0] = DIRECTORY_VERSION;
-    viewOf(bytes).setUint16(2, count, true);
+    toDataView(bytes).setUint16(2, count, true);
     const from = first * ENTRY_BYTES;
     bytes.set(this.#entries.subarray(from, from + count * ENTRY_BYTES), PAGE_FIXED_BYTES);
     return bytes;
@@ -129,7 +129,7 @@ export class Directory implements DirectoryView {
 
   #encodeHead(): Uint8Array {
     const bytes = new Uint8Array(HEAD_FIXED_BYTES + this.#revoked.length * REVOKED_BYTES);
-    const view = viewOf(bytes);
+    const view = toDataView(bytes);
     bytes[0] = DIRECTORY_VERSION;
     bytes[1] = this.#revoked.length;
     view.setUint32(4, this.#count, true);
@@ -146,7 +146,7 @@ export class Directory implements DirectoryView {
     invariant(value[0] === DIRECTORY_VERSION, 'directory.version-known', {
       version: value[0] ?? 0,
     });
-    const view = viewOf(value);
+    const view = toDataView(value);
     const revoked = value[1] ?? 0;
     invariant(
       value.length === HEAD_FIXED_BYTES + revoked * REVOKED_BYTES && revoked <= REVOKED_MAX,
@@ -168,7 +168,7 @@ export class Directory implements DirectoryView {
     invariant(value[0] === DIRECTORY_VERSION, 'directory.version-known', {
       version: value[0] ?? 0,
     });
-    const count = viewOf(value).getUint16(2, true);
+    const count = toDataView(value).getUint16(2, true);
     invariant(
       value.length === PAGE_FIXED_BYTES + count * ENTRY_BYTES && count <= PAGE_ENTRIES,
       'directory.page-length',
@@ -198,7 +198,7 @@ export class Directory implements DirectoryView {
     const grown = new Uint8Array(Math.max(bytes, this.#entries.length * 2));
     grown.set(this.#entries);
     this.#entries = grown;
-    this.#view = viewOf(grown);
+    this.#view = toDataView(grown);
   }
 
   #collect(wants: (isOpen: boolean, accountSequence: number) => boolean): Uint8Array {

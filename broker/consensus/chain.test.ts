@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { hex } from '../../core/bytes.ts';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
-import { decodeRecord, encodeRecord, fitOf, type ChainRecord } from './chain.ts';
-import { decodeKeeper, encodeKeeper, firstTermOf } from './keeper.ts';
+import { decodeRecord, encodeRecord, classifyRecord, type ChainRecord } from './chain.ts';
+import { decodeBackend, encodeBackend, getFirstTerm } from './keeper.ts';
 import type { Entry } from './message.ts';
 import { Raft } from './raft.ts';
 import { RAFT_LIMITS } from './contract.ts';
 
-const FIRST = firstTermOf(1) + 1;
-const MOVE = encodeKeeper({ era: 1, url: 'k://h', position: 7 });
+const FIRST = getFirstTerm(1) + 1;
+const MOVE = encodeBackend({ era: 1, url: 'k://h', position: 7 });
 
 function entry(index: number, term: number, payload: Uint8Array = Uint8Array.of(1)): Entry {
   const kind = payload === MOVE ? 'claim' : 'command';
@@ -39,22 +39,25 @@ function replica(terms: readonly number[], commit: number): Raft {
 describe('the record chain in a log engine', () => {
   it('is continued only by a record that follows the committed entry', () => {
     const { log } = replica([FIRST, FIRST + 1, FIRST + 1], 4);
-    assert.equal(fitOf(record([4, FIRST + 1], FIRST + 1), log), 'continues');
-    assert.equal(fitOf(record([4, FIRST + 1], FIRST + 2), log), 'continues');
+    assert.equal(classifyRecord(record([4, FIRST + 1], FIRST + 1), log), 'continues');
+    assert.equal(classifyRecord(record([4, FIRST + 1], FIRST + 2), log), 'continues');
     // A duplicate, a claim that arrived too late, and a long record from the previous owner.
-    assert.equal(fitOf(record([3, FIRST], FIRST + 1), log), 'ignored');
-    assert.equal(fitOf(record([3, FIRST], FIRST + 2), log), 'ignored');
-    assert.equal(fitOf(record([3, FIRST], FIRST, 5), log), 'ignored');
-    assert.equal(fitOf(record([5, FIRST + 1], FIRST + 1), log), 'gap');
+    assert.equal(classifyRecord(record([3, FIRST], FIRST + 1), log), 'ignored');
+    assert.equal(classifyRecord(record([3, FIRST], FIRST + 2), log), 'ignored');
+    assert.equal(classifyRecord(record([3, FIRST], FIRST, 5), log), 'ignored');
+    assert.equal(classifyRecord(record([5, FIRST + 1], FIRST + 1), log), 'gap');
   });
 
   it('is continued by a record that a leader has already partly sent', () => {
-    assert.equal(fitOf(record([3, FIRST], FIRST, 3), replica([FIRST, FIRST], 4).log), 'continues');
+    assert.equal(
+      classifyRecord(record([3, FIRST], FIRST, 3), replica([FIRST, FIRST], 4).log),
+      'continues',
+    );
   });
 
   it('proves with its first claim that the move is committed, if the move matches the local one', () => {
-    assert.equal(fitOf(record([2, 1], FIRST), replica([], 1).log), 'continues');
-    assert.equal(fitOf(record([2, 2], FIRST), replica([], 1).log), 'gap');
+    assert.equal(classifyRecord(record([2, 1], FIRST), replica([], 1).log), 'continues');
+    assert.equal(classifyRecord(record([2, 2], FIRST), replica([], 1).log), 'gap');
   });
 
   it('starts right after the move, so a leader elected in the meantime commits nothing further', () => {
@@ -79,6 +82,6 @@ describe('the record chain in a log engine', () => {
     );
     assert.deepEqual(decodeRecord(encodeRecord(claim)), claim);
     assert.equal(hex(MOVE), 'c101010000000700000000000000050000006b3a2f2f68');
-    assert.deepEqual(decodeKeeper(MOVE), { era: 1, url: 'k://h', position: 7 });
+    assert.deepEqual(decodeBackend(MOVE), { era: 1, url: 'k://h', position: 7 });
   });
 });

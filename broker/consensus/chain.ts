@@ -10,18 +10,18 @@
 import { ByteReader, ByteWriter } from '../../core/bytes.ts';
 import type { Index, Term } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import type { LogPlace } from './contract.ts';
-import { eraOf } from './keeper.ts';
+import type { EntryId } from './contract.ts';
+import { getEra } from './keeper.ts';
 import type { Entry, EntryKind } from './message.ts';
 import type { RaftLog } from './raft-log.ts';
 
 const VERSION = 1;
 const KINDS: readonly EntryKind[] = ['claim', 'command', 'config'];
 const HEAD_BYTES = 40;
-export const ENTRY_HEAD_BYTES = 5;
+export const ENTRY_HEADER_BYTES = 5;
 
 export interface ChainRecord {
-  readonly previous: LogPlace;
+  readonly previous: EntryId;
   /** Greater than the term of `previous` in a claim, otherwise equal to it. */
   readonly term: Term;
   /** A random ID that lets a replica recognize its own claim and distinguish it from a claim made before a restart. */
@@ -31,11 +31,11 @@ export interface ChainRecord {
 }
 
 /** continues: the record's entries come next in the log. gap: the record follows a committed entry that is missing locally. */
-export type Fit = 'continues' | 'ignored' | 'gap';
+export type RecordFit = 'continues' | 'ignored' | 'gap';
 
 /** Encodes a record in the format that engines store, before encryption at rest. */
 export function encodeRecord({ previous, term, writer, entries }: ChainRecord): Uint8Array {
-  const bytes = entries.reduce((sum, { payload }) => sum + ENTRY_HEAD_BYTES + payload.length, 0);
+  const bytes = entries.reduce((sum, { payload }) => sum + ENTRY_HEADER_BYTES + payload.length, 0);
   const out = new ByteWriter(HEAD_BYTES + bytes).u8(VERSION);
   out.u53(previous.index).u53(previous.term).u53(term).u53(writer).u32(entries.length);
   for (const { kind, payload } of entries) out.u8(KINDS.indexOf(kind)).bytes(payload);
@@ -62,7 +62,7 @@ export function isClaim({ previous, term }: ChainRecord): boolean {
   return term > previous.term;
 }
 
-export function lastIndexOf({ previous, entries }: ChainRecord): Index {
+export function getLastIndex({ previous, entries }: ChainRecord): Index {
   return (previous.index + entries.length) as Index;
 }
 
@@ -70,15 +70,15 @@ export function lastIndexOf({ previous, entries }: ChainRecord): Index {
  * Determines how a record from the engine's era relates to a log. The reader delivers records in engine order and has
  * not skipped any record that continues the committed part of this log.
  */
-export function fitOf(record: ChainRecord, log: RaftLog): Fit {
+export function classifyRecord(record: ChainRecord, log: RaftLog): RecordFit {
   const { previous, term } = record;
   const { commit } = log;
   if (previous.index > commit) {
     // The first claim of an era proves that the move is committed, even if this replica has not learned that yet.
-    const isFirst = eraOf(previous.term) < eraOf(term);
+    const isFirst = getEra(previous.term) < getEra(term);
     return isFirst && log.termAt(previous.index) === previous.term ? 'continues' : 'gap';
   }
-  if (lastIndexOf(record) <= commit) return 'ignored';
+  if (getLastIndex(record) <= commit) return 'ignored';
   // A leader may have sent only part of the record.
   const follows = previous.index === commit ? previous.term : term;
   return log.termAt(commit) === follows ? 'continues' : 'ignored';

@@ -5,12 +5,12 @@ import {
   ConfigurationHistory,
   decodeConfiguration,
   encodeConfiguration,
-  firstStep,
+  computeFirstStep,
   isJoint,
   isWellFormed,
   lastStep,
-  membersOf,
-  votersOf,
+  getMembers,
+  getVoters,
 } from './configuration.ts';
 import type { Configuration, Entry } from './message.ts';
 
@@ -63,23 +63,23 @@ describe('configuration', () => {
   });
 
   it('goes through a joint step if and only if the voters change', () => {
-    const joint = firstStep(of([1, 2, 3]), { voters: ids(5, 4, 1), learners: [] });
+    const joint = computeFirstStep(of([1, 2, 3]), { voters: ids(5, 4, 1), learners: [] });
     assert.deepEqual(joint, of([1, 4, 5], [1, 2, 3]));
     assert.ok(isJoint(joint));
     assert.deepEqual(lastStep(joint), of([1, 4, 5]));
-    const learner = firstStep(of([1, 2, 3]), { voters: ids(3, 2, 1), learners: ids(4) });
+    const learner = computeFirstStep(of([1, 2, 3]), { voters: ids(3, 2, 1), learners: ids(4) });
     assert.deepEqual(learner, of([1, 2, 3], [], [4]));
   });
 
   it('does not start a second change while joint', () => {
-    assert.throws(() => firstStep(of([1], [2]), { voters: ids(3), learners: [] }), {
+    assert.throws(() => computeFirstStep(of([1], [2]), { voters: ids(3), learners: [] }), {
       rule: 'configuration.one-change-at-a-time',
     });
   });
 
   it('lists each member once, and lists a voter being demoted to learner as a voter', () => {
-    assert.deepEqual(membersOf(of([3, 1], [1, 2], [2, 9])), ids(1, 2, 3, 9));
-    assert.deepEqual(votersOf(of([3, 1], [1, 2], [2, 9])), ids(1, 2, 3));
+    assert.deepEqual(getMembers(of([3, 1], [1, 2], [2, 9])), ids(1, 2, 3, 9));
+    assert.deepEqual(getVoters(of([3, 1], [1, 2], [2, 9])), ids(1, 2, 3));
   });
 
   it('requires at least one voter and no duplicate ids', () => {

@@ -22,12 +22,12 @@ export function isVoter(configuration: Configuration, id: ReplicaId): boolean {
 }
 
 /** Returns all replicas that receive the log, deduplicated and sorted by ID. */
-export function membersOf(configuration: Configuration): ReplicaId[] {
+export function getMembers(configuration: Configuration): ReplicaId[] {
   const { voters, outgoing, learners } = configuration;
   return [...new Set([...voters, ...outgoing, ...learners])].sort((a, b) => a - b);
 }
 
-export function votersOf(configuration: Configuration): ReplicaId[] {
+export function getVoters(configuration: Configuration): ReplicaId[] {
   return [...new Set([...configuration.voters, ...configuration.outgoing])].sort((a, b) => a - b);
 }
 
@@ -47,11 +47,14 @@ export function isWellFormed(target: ConfigurationTarget): boolean {
  * Returns the first step from `current` to `target`. This is a joint configuration if the voters change. Otherwise it
  * is the target itself, because learners do not vote.
  */
-export function firstStep(current: Configuration, target: ConfigurationTarget): Configuration {
+export function computeFirstStep(
+  current: Configuration,
+  target: ConfigurationTarget,
+): Configuration {
   invariant(!isJoint(current), 'configuration.one-change-at-a-time');
-  const voters = sorted(target.voters);
+  const voters = sortIds(target.voters);
   const changes = !isSame(voters, current.voters);
-  return { voters, outgoing: changes ? current.voters : [], learners: sorted(target.learners) };
+  return { voters, outgoing: changes ? current.voters : [], learners: sortIds(target.learners) };
 }
 
 /** The configuration that follows a joint one. */
@@ -62,8 +65,8 @@ export function lastStep(joint: Configuration): Configuration {
 
 export function isSameTarget(current: Configuration, target: ConfigurationTarget): boolean {
   return (
-    isSame(current.voters, sorted(target.voters)) &&
-    isSame(current.learners, sorted(target.learners))
+    isSame(current.voters, sortIds(target.voters)) &&
+    isSame(current.learners, sortIds(target.learners))
   );
 }
 
@@ -161,7 +164,7 @@ export class ConfigurationHistory {
   }
 }
 
-function sorted(ids: readonly ReplicaId[]): ReplicaId[] {
+function sortIds(ids: readonly ReplicaId[]): ReplicaId[] {
   return [...ids].sort((a, b) => a - b);
 }
 

@@ -167,7 +167,7 @@ export interface Transition {
 }
 
 /** Identifies one entry in a shard. No two entries have the same term and index. */
-export interface LogPlace {
+export interface EntryId {
   readonly term: Term;
   readonly index: Index;
 }
@@ -178,7 +178,7 @@ export interface Effects {
    * The last stored entry to keep. Term and index are both 0 if the whole log is dropped. Later entries are dropped
    * before `append` is written.
    */
-  readonly truncateTo: LogPlace | undefined;
+  readonly truncateTo: EntryId | undefined;
   readonly append: readonly Entry[];
   /**
    * Activates the staged state and writes this descriptor in one atomic batch. The entire stored log is dropped, and
@@ -308,14 +308,14 @@ export interface RaftCore {
   /** Reports that the writes for this token and all earlier tokens are durable. */
   persisted(token: PersistToken): void;
   /** Reports that everything up to `index` is applied. An index lower than the previous one is ignored. */
-  applied(index: Index): void;
+  reportApplied(index: Index): void;
   /**
    * Discards entries at or below `index`, which must be applied and durable locally. A follower that still needs them
    * receives a snapshot.
    */
   compact(index: Index): void;
   /** Reports whether a snapshot message reached the follower or failed to send. */
-  snapshotStatus(follower: ReplicaId, ok: boolean): void;
+  reportSnapshot(follower: ReplicaId, ok: boolean): void;
   /** Reports that messages to the follower may have been lost. The leader then sends one append and waits for the response. */
   reportUnreachable(follower: ReplicaId): void;
   /**

@@ -10,8 +10,8 @@ export class DiskHealth {
    * responded promptly for the same number of ticks.
    */
   readonly #ticksMax: number;
-  #waited = 0;
-  #healthy = 0;
+  #waitedTicks = 0;
+  #healthyTicks = 0;
   #isStalled = false;
 
   constructor(ticksMax: number) {
@@ -23,14 +23,14 @@ export class DiskHealth {
     return this.#isStalled;
   }
 
-  progressed(): void {
-    this.#waited = 0;
+  recordProgress(): void {
+    this.#waitedTicks = 0;
   }
 
   tick(isWaiting: boolean): void {
-    this.#waited = isWaiting ? this.#waited + 1 : 0;
-    this.#healthy = this.#waited <= 1 ? this.#healthy + 1 : 0;
-    if (this.#waited >= this.#ticksMax) this.#isStalled = true;
-    else if (this.#healthy >= this.#ticksMax) this.#isStalled = false;
+    this.#waitedTicks = isWaiting ? this.#waitedTicks + 1 : 0;
+    this.#healthyTicks = this.#waitedTicks <= 1 ? this.#healthyTicks + 1 : 0;
+    if (this.#waitedTicks >= this.#ticksMax) this.#isStalled = true;
+    else if (this.#healthyTicks >= this.#ticksMax) this.#isStalled = false;
   }
 }

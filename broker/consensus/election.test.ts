@@ -25,14 +25,14 @@ describe('election', () => {
     assert.equal(election.isLeaseHeld, true);
     election.tick();
     assert.equal(election.isLeaseHeld, false);
-    election.heard();
+    election.resetElapsed();
     assert.equal(election.isLeaseHeld, true);
   });
 
   it('starts in rank order after a hint, two ticks apart', () => {
     const due = [0, 1, 2].map((rank) => {
       const election = new Election(10, () => 0);
-      election.hasten(rank);
+      election.shortenTimeout(rank);
       return ticksUntilDue(election);
     });
     assert.deepEqual(due, [1, 3, 5]);
@@ -41,9 +41,9 @@ describe('election', () => {
   it('counts only the first response from each voter', () => {
     const voters = [1, 2, 3] as ReplicaId[];
     const election = new Election(10, () => 0);
-    election.record(1 as ReplicaId, true);
-    election.record(2 as ReplicaId, false);
-    election.record(2 as ReplicaId, true);
-    assert.equal(election.outcome({ voters, outgoing: [], learners: [] }), 'pending');
+    election.recordVote(1 as ReplicaId, true);
+    election.recordVote(2 as ReplicaId, false);
+    election.recordVote(2 as ReplicaId, true);
+    assert.equal(election.getOutcome({ voters, outgoing: [], learners: [] }), 'pending');
   });
 });

@@ -6,7 +6,7 @@
 import { invariant } from '../../core/invariant.ts';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
 import type { Configuration, PreVoteRequest, VoteRequest } from './message.ts';
-import { type VoteOutcome, voteOutcome } from './quorum.ts';
+import { type VoteOutcome, tallyVotes } from './quorum.ts';
 
 /**
  * When the leader's connection closes, all followers notice at the same time. They start elections this many ticks
@@ -38,7 +38,7 @@ export class Election {
   }
 
   /** Called after hearing from the leader or granting a vote to a candidate. */
-  heard(): void {
+  resetElapsed(): void {
     this.#elapsed = 0;
   }
 
@@ -59,13 +59,13 @@ export class Election {
   }
 
   /** Shortens the timeout. Rank 0 campaigns on the next tick, and each higher rank waits another STAGGER_TICKS. */
-  hasten(rank: number): void {
+  shortenTimeout(rank: number): void {
     invariant(rank >= 0, 'election.rank-positive', { rank });
     this.#timeout = Math.min(this.#timeout, 1 + rank * STAGGER_TICKS);
     this.#elapsed = 0;
   }
 
-  record(from: ReplicaId, isGranted: boolean): void {
+  recordVote(from: ReplicaId, isGranted: boolean): void {
     // Only the first response counts. A second response is either a duplicate or belongs to an earlier campaign.
     if (!this.#votes.has(from)) this.#votes.set(from, isGranted);
   }
@@ -74,13 +74,13 @@ export class Election {
     return this.#votes.has(id);
   }
 
-  outcome(configuration: Configuration): VoteOutcome {
-    return voteOutcome(configuration, this.#votes);
+  getOutcome(configuration: Configuration): VoteOutcome {
+    return tallyVotes(configuration, this.#votes);
   }
 }
 
 /** The state that determines how this replica votes. */
-interface Voter {
+interface VoterState {
   readonly term: Term;
   readonly vote: ReplicaId;
   readonly leader: ReplicaId;
@@ -91,7 +91,7 @@ interface Voter {
  * A replica votes at most once per term, and only for a candidate whose log is at least as up to date as its own. A
  * pre-vote is not binding, so for a later term only the logs are compared.
  */
-export function mayGrant(voter: Voter, request: VoteRequest | PreVoteRequest): boolean {
+export function canGrantVote(voter: VoterState, request: VoteRequest | PreVoteRequest): boolean {
   invariant(request.term >= voter.term, 'election.request-not-stale');
   const isFree =
     voter.vote === request.from ||

@@ -19,7 +19,7 @@ describe('follower progress', () => {
   it('probes with one append at a time until the follower responds', () => {
     const follower = probing(5);
     assert.equal(follower.isPaused, false);
-    follower.sent(at(9), 10);
+    follower.recordAppend(at(9), 10);
     assert.equal(follower.isPaused, true);
     assert.equal(follower.next, 5);
     follower.acknowledged(at(9), at(1));
@@ -29,25 +29,25 @@ describe('follower progress', () => {
 
   it('pipelines appends up to a count or byte limit', () => {
     const byCount = replicating(4);
-    for (const last of [5, 6, 7]) byCount.sent(at(last), 1);
+    for (const last of [5, 6, 7]) byCount.recordAppend(at(last), 1);
     assert.ok(byCount.isFull && byCount.isPaused);
     byCount.acknowledged(at(6), at(1));
     assert.ok(!byCount.isFull && !byCount.isPaused);
     const byBytes = replicating(4);
-    byBytes.sent(at(5), 100);
+    byBytes.recordAppend(at(5), 100);
     assert.ok(byBytes.isFull && byBytes.isPaused);
   });
 
   it('allows one more append after a heartbeat response when the window is full', () => {
     const follower = replicating(4);
-    for (const last of [5, 6, 7]) follower.sent(at(last), 1);
+    for (const last of [5, 6, 7]) follower.recordAppend(at(last), 1);
     follower.resume();
     assert.ok(follower.isFull && !follower.isPaused);
   });
 
   it('falls back to the acknowledged index after a rejection, and ignores a stale rejection', () => {
     const follower = replicating(4);
-    follower.sent(at(9), 1);
+    follower.recordAppend(at(9), 1);
     assert.equal(follower.rejected(at(4), at(2)), false);
     assert.equal(follower.rejected(at(9), at(4)), true);
     assert.deepEqual([follower.state, follower.next, follower.match], ['probe', 5, 4]);
@@ -64,19 +64,19 @@ describe('follower progress', () => {
 
   it('sends nothing during a snapshot, then resumes after it or from the previous position', () => {
     const sent = replicating(4);
-    sent.sendsSnapshot(at(30));
+    sent.beginSnapshot(at(30));
     assert.ok(sent.isPaused);
-    sent.snapshotEnded(true);
+    sent.endSnapshot(true);
     assert.deepEqual([sent.state, sent.next, sent.isPaused], ['probe', 31, true]);
     const failed = replicating(4);
-    failed.sendsSnapshot(at(30));
-    failed.snapshotEnded(false);
+    failed.beginSnapshot(at(30));
+    failed.endSnapshot(false);
     assert.deepEqual([failed.state, failed.next], ['probe', 5]);
   });
 
   it('abandons the snapshot as soon as the follower reaches entries that are still in the log', () => {
     const follower = replicating(4);
-    follower.sendsSnapshot(at(30));
+    follower.beginSnapshot(at(30));
     follower.acknowledged(at(10), at(20));
     assert.equal(follower.state, 'snapshot');
     follower.acknowledged(at(19), at(20));

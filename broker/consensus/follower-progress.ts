@@ -72,13 +72,13 @@ export class FollowerProgress {
   }
 
   /** Called after each quorum check by the leader. */
-  checked(): void {
+  onQuorumCheck(): void {
     this.#wasActive = this.isActive;
     this.isActive = false;
   }
 
   /** Records a sent append. `last` is its last index, or the preceding entry's index if the append is empty. */
-  sent(last: Index, bytes: number): void {
+  recordAppend(last: Index, bytes: number): void {
     invariant(this.#state !== 'snapshot', 'progress.no-append-beside-snapshot');
     invariant(last >= this.#next - 1, 'progress.sends-from-next', () => ({ last }));
     if (this.#state === 'probe') {
@@ -103,11 +103,11 @@ export class FollowerProgress {
     const isNews = index > this.#match;
     if (isNews) this.#match = index;
     if (this.#next <= this.#match) this.#next = (this.#match + 1) as Index;
-    this.#free(index);
+    this.#freeInflight(index);
     if (isNews || this.#state !== 'replicate') this.#isPaused = false;
     // Once the follower's log reaches the leader's first entry, it no longer needs a snapshot.
     const isReachable = this.#state !== 'snapshot' || this.#match + 1 >= first;
-    if (this.#state !== 'replicate' && isReachable && index >= this.#match) this.#replicate();
+    if (this.#state !== 'replicate' && isReachable && index >= this.#match) this.#becomeReplicate();
     invariant(this.#match < this.#next, 'progress.match-below-next', () => ({ index }));
     return isNews;
   }
@@ -137,14 +137,14 @@ export class FollowerProgress {
     this.#enter('probe');
   }
 
-  sendsSnapshot(index: Index): void {
+  beginSnapshot(index: Index): void {
     invariant(this.#state !== 'snapshot', 'progress.one-snapshot-at-a-time');
     invariant(index >= this.#match, 'progress.snapshot-not-below-match', () => ({ index }));
     this.#enter('snapshot');
     this.#pendingSnapshot = index;
   }
 
-  snapshotEnded(ok: boolean): void {
+  endSnapshot(ok: boolean): void {
     if (this.#state !== 'snapshot') return;
     if (!ok) this.#pendingSnapshot = 0 as Index;
     this.probe();
@@ -158,7 +158,7 @@ export class FollowerProgress {
     this.#isPaused = false;
   }
 
-  #replicate(): void {
+  #becomeReplicate(): void {
     this.#next = (this.#match + 1) as Index;
     this.#enter('replicate');
   }
@@ -171,7 +171,7 @@ export class FollowerProgress {
     this.#inflightBytes = 0;
   }
 
-  #free(through: Index): void {
+  #freeInflight(through: Index): void {
     let count = 0;
     for (const append of this.#inflight) {
       if (append.last > through) break;

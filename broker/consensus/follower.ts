@@ -19,7 +19,7 @@ export function receiveAppend(log: RaftLog, append: AppendRequest): AppendReply 
   const { previousIndex, previousTerm, entries } = append;
   if (previousIndex < log.commit) return acknowledgement(append, log.commit);
   if (log.termAt(previousIndex) !== previousTerm) {
-    const { index: hintIndex, term: hintTerm } = log.lastAgreement(previousIndex, previousTerm);
+    const { index: hintIndex, term: hintTerm } = log.findLastMatch(previousIndex, previousTerm);
     const rejectedIndex = previousIndex;
     return { ...replyTo(append), kind: 'append-rejection', rejectedIndex, hintIndex, hintTerm };
   }

@@ -7,22 +7,22 @@
 import { ByteReader, ByteWriter } from '../../core/bytes.ts';
 import type { Index, Term } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import type { Entry, Keeper, SnapshotDescriptor } from './message.ts';
+import type { Entry, LogBackend, SnapshotDescriptor } from './message.ts';
 
 const TERMS_PER_ERA = 1_000_000_000;
 /** A keeper entry looks like an ordinary claim entry to other code. The second byte distinguishes the two. */
 const CLAIM_BYTE = 0xc1;
-const KEEPER_BYTE = 1;
+const BACKEND_BYTE = 1;
 
 /** The keeper of a log that has never been moved. */
-export const OWN_REPLICAS: Keeper = Object.freeze({ era: 0, url: '', position: 0 });
+export const NATIVE_BACKEND: LogBackend = Object.freeze({ era: 0, url: '', position: 0 });
 
-export function eraOf(term: number): number {
+export function getEra(term: number): number {
   return Math.floor(term / TERMS_PER_ERA);
 }
 
 /** The first term of an era never has a leader. The era's first leader uses the next term. */
-export function firstTermOf(era: number): Term {
+export function getFirstTerm(era: number): Term {
   return (era * TERMS_PER_ERA) as Term;
 }
 
@@ -31,37 +31,37 @@ export function isEngineEra(era: number): boolean {
 }
 
 export function isEngineTerm(term: number): boolean {
-  return term >= TERMS_PER_ERA && isEngineEra(eraOf(term));
+  return term >= TERMS_PER_ERA && isEngineEra(getEra(term));
 }
 
 /** Encodes the payload of a move, or of a marker within an era. This is an on-disk format. */
-export function encodeKeeper({ era, url, position }: Keeper): Uint8Array {
-  const out = new ByteWriter(64).u8(CLAIM_BYTE).u8(KEEPER_BYTE);
+export function encodeBackend({ era, url, position }: LogBackend): Uint8Array {
+  const out = new ByteWriter(64).u8(CLAIM_BYTE).u8(BACKEND_BYTE);
   return out.u32(era).u53(position).text(url).finish();
 }
 
-export function decodeKeeper(payload: Uint8Array): Keeper {
-  invariant(payload[0] === CLAIM_BYTE && payload[1] === KEEPER_BYTE, 'keeper.payload-known');
+export function decodeBackend(payload: Uint8Array): LogBackend {
+  invariant(payload[0] === CLAIM_BYTE && payload[1] === BACKEND_BYTE, 'keeper.payload-known');
   const input = new ByteReader(payload, 2);
   return { era: input.u32(), position: input.u53(), url: input.text() };
 }
 
 interface Step {
   readonly index: Index;
-  readonly keeper: Keeper;
+  readonly keeper: LogBackend;
 }
 
 /** The keepers recorded in a log, oldest first. The first is the keeper at the log's base. */
-export class KeeperHistory {
+export class BackendHistory {
   readonly #steps: Step[];
 
   constructor(base: SnapshotDescriptor) {
-    this.#steps = [{ index: base.index, keeper: base.keeper ?? OWN_REPLICAS }];
+    this.#steps = [{ index: base.index, keeper: base.keeper ?? NATIVE_BACKEND }];
   }
 
   /** The latest keeper, which may not be committed yet. */
-  get current(): Keeper {
-    return this.#steps.at(-1)?.keeper ?? OWN_REPLICAS;
+  get current(): LogBackend {
+    return this.#steps.at(-1)?.keeper ?? NATIVE_BACKEND;
   }
 
   /** The index of the entry that records the current keeper, or the log's base index. */
@@ -69,34 +69,34 @@ export class KeeperHistory {
     return this.#steps.at(-1)?.index ?? 0;
   }
 
-  at(index: number): Keeper {
+  at(index: number): LogBackend {
     const found = this.#steps.findLast((step) => step.index <= index);
     invariant(found !== undefined, 'keeper.index-in-log', { index });
     return found.keeper;
   }
 
   /** Returns the index of the move that ends this term's era, or Infinity if the log has no such move. */
-  endOf(term: number): number {
+  findEraEnd(term: number): number {
     if (this.current.era === 0) return Infinity;
-    return this.#steps.find(({ keeper }) => keeper.era > eraOf(term))?.index ?? Infinity;
+    return this.#steps.find(({ keeper: backend }) => backend.era > getEra(term))?.index ?? Infinity;
   }
 
   /**
    * A replica may campaign in an era only if it knows that the start of that era is committed. Earlier entries were not
    * committed by majority, so a majority vote would not exclude a candidate that is missing entries.
    */
-  mayElect(term: number, commit: number): boolean {
+  canElect(term: number, commit: number): boolean {
     const { era } = this.at(commit);
-    return era === eraOf(term) && !isEngineEra(era);
+    return era === getEra(term) && !isEngineEra(era);
   }
 
   /** Accepts any entry of kind `claim`. */
   append({ index, term, payload }: Entry): void {
     // For a new log, the first entry determines the initial keeper, regardless of which keeper this replica expected.
-    if (index === 1 && eraOf(term) === 0)
-      this.#steps[0] = { index: 0 as Index, keeper: OWN_REPLICAS };
-    if (payload[0] === CLAIM_BYTE && payload[1] === KEEPER_BYTE)
-      this.#steps.push({ index, keeper: decodeKeeper(payload) });
+    if (index === 1 && getEra(term) === 0)
+      this.#steps[0] = { index: 0 as Index, keeper: NATIVE_BACKEND };
+    if (payload[0] === CLAIM_BYTE && payload[1] === BACKEND_BYTE)
+      this.#steps.push({ index, keeper: decodeBackend(payload) });
   }
 
   truncateFrom(index: number): void {

@@ -7,13 +7,13 @@ import { invariant } from '../../core/invariant.ts';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
 import {
   encodeConfiguration,
-  firstStep,
+  computeFirstStep,
   isJoint,
   isSameTarget,
   isVoter,
   isWellFormed,
   lastStep,
-  membersOf,
+  getMembers,
 } from './configuration.ts';
 import type {
   ConfigurationTarget,
@@ -34,7 +34,7 @@ import type {
   HeartbeatReply,
 } from './message.ts';
 import type { OutgoingMessages } from './outgoing-messages.ts';
-import { isQuorum, quorumValue } from './quorum.ts';
+import { isQuorum, computeQuorumValue } from './quorum.ts';
 import type { RaftLog } from './raft-log.ts';
 import { type PendingRead, ReadIndexQueue } from './read-index.ts';
 
@@ -46,7 +46,7 @@ interface LeadershipOptions {
   readonly log: RaftLog;
   readonly messages: OutgoingMessages;
   /** Called with the reads that a quorum has confirmed. */
-  readonly released: (reads: readonly PendingRead[]) => void;
+  readonly onReadsReleased: (reads: readonly PendingRead[]) => void;
 }
 
 export class Leadership {
@@ -55,7 +55,7 @@ export class Leadership {
   readonly #settings: RaftSettings;
   readonly #log: RaftLog;
   readonly #messages: OutgoingMessages;
-  readonly #released: (reads: readonly PendingRead[]) => void;
+  readonly #onReadsReleased: (reads: readonly PendingRead[]) => void;
   readonly #reads: ReadIndexQueue;
   /**
    * The index of the term's first entry. The leader does not respond to requests, reject them or serve reads until this
@@ -68,13 +68,13 @@ export class Leadership {
   #heartbeatElapsed = 0;
   #electionElapsed = 0;
 
-  constructor({ settings, term, log, messages, released }: LeadershipOptions) {
+  constructor({ settings, term, log, messages, onReadsReleased }: LeadershipOptions) {
     this.#id = settings.id;
     this.#term = term;
     this.#settings = settings;
     this.#log = log;
     this.#messages = messages;
-    this.#released = released;
+    this.#onReadsReleased = onReadsReleased;
     this.#reads = new ReadIndexQueue(settings.id);
     this.#claimIndex = (log.last + 1) as Index;
   }
@@ -82,7 +82,7 @@ export class Leadership {
   /** Appends the claim entry, because entries from earlier terms can only commit together with an entry from this term. */
   begin(): void {
     invariant(this.#log.lastTerm < this.#term, 'replica.claim-is-first-of-its-term');
-    this.#followConfiguration();
+    this.#syncFollowers();
     this.#append('claim', this.#settings.claimPayload);
     this.#broadcast();
   }
@@ -104,7 +104,7 @@ export class Leadership {
     return isSettled && !isVoter(configuration, this.#id);
   }
 
-  statuses(): FollowerStatus[] {
+  getStatuses(): FollowerStatus[] {
     return [...this.#followers.values()].map((follower) => follower.status());
   }
 
@@ -136,7 +136,7 @@ export class Leadership {
     if (isSameTarget(current, target)) return this.#refuse('unchanged');
     const newVoters = target.voters.filter((id) => !current.voters.includes(id));
     if (!newVoters.every((id) => this.#isCaughtUp(id))) return this.#refuse('not_caught_up');
-    const index = this.#reconfigure(firstStep(current, target));
+    const index = this.#reconfigure(computeFirstStep(current, target));
     return { ok: true, term: this.#term, index };
   }
 
@@ -166,11 +166,11 @@ export class Leadership {
     if (!isVoter(this.#log.configuration, id)) return;
     this.#electionElapsed = 0;
     this.#transferee = id;
-    if (!this.#handOver(follower)) this.#send(follower, true);
+    if (!this.#tryTransfer(follower)) this.#send(follower, true);
   }
 
-  snapshotEnded(id: ReplicaId, ok: boolean): void {
-    this.#followers.get(id)?.snapshotEnded(ok);
+  endSnapshot(id: ReplicaId, ok: boolean): void {
+    this.#followers.get(id)?.endSnapshot(ok);
   }
 
   /**
@@ -179,7 +179,7 @@ export class Leadership {
    * follower may have helped to commit. Those replicas will not vote for a candidate that lacks the claim, so an
    * election that relied on the follower's lost vote can no longer succeed.
    */
-  forget(id: ReplicaId): Index {
+  resetFollower(id: ReplicaId): Index {
     if (this.#followers.has(id)) {
       const next = (this.#log.last + 1) as Index;
       const options = { limits: this.#settings.limits, isActive: true };
@@ -192,12 +192,12 @@ export class Leadership {
   }
 
   /** Appends an entry that records the log's keeper. */
-  nameKeeper(payload: Uint8Array): void {
+  recordBackend(payload: Uint8Array): void {
     this.#append('claim', payload);
     this.#broadcast();
   }
 
-  unreachable(id: ReplicaId): void {
+  reportUnreachable(id: ReplicaId): void {
     const follower = this.#followers.get(id);
     if (follower?.state === 'replicate') follower.probe();
   }
@@ -233,11 +233,11 @@ export class Leadership {
     follower.isActive = true;
     switch (reply.kind) {
       case 'append-reply':
-        this.#acknowledged(follower, reply.index);
+        this.#onAcknowledged(follower, reply.index);
         this.#leaveJoint();
         return;
       case 'append-rejection': {
-        const agreement = this.#log.lastAgreement(reply.hintIndex, reply.hintTerm);
+        const agreement = this.#log.findLastMatch(reply.hintIndex, reply.hintTerm);
         if (follower.rejected(reply.rejectedIndex, agreement.index)) this.#send(follower, true);
         return;
       }
@@ -251,14 +251,14 @@ export class Leadership {
     }
   }
 
-  #acknowledged(follower: FollowerProgress, index: Index): void {
+  #onAcknowledged(follower: FollowerProgress, index: Index): void {
     invariant(index <= this.#log.last, 'replication.acknowledged-within-log', () => ({ index }));
     const wasPaused = follower.isPaused;
     if (follower.acknowledged(index, this.#log.first)) this.#advanceCommit();
     if (wasPaused) this.#send(follower, true);
     // Each iteration sends at least one entry or stops, so the loop is bounded by the log's length.
     while (this.#send(follower, false));
-    this.#handOver(follower);
+    this.#tryTransfer(follower);
   }
 
   /**
@@ -269,27 +269,27 @@ export class Leadership {
    */
   #advanceCommit(): void {
     if (isEngineTerm(this.#term)) return;
-    const held = quorumValue(this.#log.configuration, (id) =>
+    const held = computeQuorumValue(this.#log.configuration, (id) =>
       id === this.#id ? this.#log.persisted : (this.#followers.get(id)?.match ?? 0),
     ) as Index;
     invariant(held <= this.#log.last, 'replication.quorum-within-log', () => ({ held }));
     if (held <= this.#log.commit || this.#log.termAt(held) !== this.#term) return;
     invariant(held >= this.#claimIndex, 'replication.claim-commits-first', () => ({ held }));
-    this.#log.commitTo(Math.min(held, this.#log.keepers.endOf(this.#term)) as Index);
+    this.#log.commitTo(Math.min(held, this.#log.keepers.findEraEnd(this.#term)) as Index);
   }
 
   /** Returns true if a quorum has responded since the last call, or if the log is managed by an engine instead of a quorum. */
   #checkQuorum(): boolean {
-    const isHeard = isQuorum(
+    const isQuorumActive = isQuorum(
       this.#log.configuration,
       (id) => id === this.#id || this.#followers.get(id)?.isActive === true,
     );
-    for (const follower of this.#followers.values()) follower.checked();
-    return isHeard || isEngineTerm(this.#term);
+    for (const follower of this.#followers.values()) follower.onQuorumCheck();
+    return isQuorumActive || isEngineTerm(this.#term);
   }
 
   /** Tells the transfer target to start an election once it has fully caught up. */
-  #handOver(follower: FollowerProgress): boolean {
+  #tryTransfer(follower: FollowerProgress): boolean {
     if (follower.id !== this.#transferee || follower.match !== this.#log.last) return false;
     const { id: to } = follower;
     this.#messages.send({ kind: 'timeout-now', from: this.#id, to, term: this.#term });
@@ -298,7 +298,7 @@ export class Leadership {
 
   #releaseReads(): void {
     const reads = this.#reads.release(this.#log.configuration);
-    if (reads.length > 0) this.#released(reads);
+    if (reads.length > 0) this.#onReadsReleased(reads);
   }
 
   // ---- membership
@@ -313,7 +313,7 @@ export class Leadership {
   #reconfigure(configuration: Configuration): Index {
     invariant(this.#log.configurationIndex <= this.#log.commit, 'replica.one-change-at-a-time');
     const index = this.#append('config', encodeConfiguration(configuration));
-    this.#followConfiguration();
+    this.#syncFollowers();
     this.#broadcast();
     return index;
   }
@@ -326,11 +326,11 @@ export class Leadership {
   }
 
   /** Starts probing new members and drops the state of removed members. */
-  #followConfiguration(): void {
+  #syncFollowers(): void {
     const kept = this.#followers;
     this.#followers = new Map();
     const next = (this.#log.last + 1) as Index;
-    for (const id of membersOf(this.#log.configuration)) {
+    for (const id of getMembers(this.#log.configuration)) {
       if (id === this.#id) continue;
       // Treat a new member as active. Otherwise the leader could lose its quorum before the member first responds.
       const options = { limits: this.#settings.limits, isActive: true };
@@ -390,7 +390,7 @@ export class Leadership {
       entries,
       commit: this.#log.commit,
     });
-    follower.sent((previousIndex + entries.length) as Index, bytesOf(entries));
+    follower.recordAppend((previousIndex + entries.length) as Index, sumPayloadBytes(entries));
     return true;
   }
 
@@ -398,7 +398,7 @@ export class Leadership {
     // A snapshot stream to an unresponsive follower would just hang.
     if (!follower.isActive) return false;
     const snapshot = this.#log.snapshotAt(this.#log.appliedIndex);
-    follower.sendsSnapshot(snapshot.index);
+    follower.beginSnapshot(snapshot.index);
     const { id: to } = follower;
     this.#messages.send({ kind: 'snapshot', from: this.#id, to, term: this.#term, snapshot });
     return true;
@@ -409,7 +409,7 @@ export class Leadership {
   }
 }
 
-function bytesOf(entries: readonly Entry[]): number {
+function sumPayloadBytes(entries: readonly Entry[]): number {
   let bytes = 0;
   for (const entry of entries) bytes += entry.payload.length;
   return bytes;

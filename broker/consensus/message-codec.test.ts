@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
-import { appendBytes, decodeMessage, encodeMessage, writeAppend } from './message-codec.ts';
+import { getAppendSize, decodeMessage, encodeMessage, writeAppend } from './message-codec.ts';
 import type { Message } from './message.ts';
 
 const envelope = { from: 1 as ReplicaId, to: (2 ** 40) as ReplicaId, term: 7 as Term };
@@ -70,7 +70,7 @@ describe('messages between replicas', () => {
   it('encode an append at its reported length, identically at any position', () => {
     for (const message of EVERY_KIND) {
       if (message.kind !== 'append') continue;
-      const place = new Uint8Array(appendBytes(message));
+      const place = new Uint8Array(getAppendSize(message));
       writeAppend(message, place);
       assert.deepEqual(place, encodeMessage(message));
     }

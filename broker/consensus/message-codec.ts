@@ -32,20 +32,20 @@ const KINDS = [
 const ENTRY_KINDS = ['command', 'claim', 'config'] as const satisfies readonly EntryKind[];
 
 export function encodeMessage(message: Message): Uint8Array {
-  return written(message, new ByteWriter(sizeOf(message))).finish();
+  return writeMessage(message, new ByteWriter(computeSize(message))).finish();
 }
 
 /** Returns the encoded size of an append, so that it can be written directly into the send buffer. */
-export function appendBytes(append: AppendRequest): number {
-  return sizeOf(append);
+export function getAppendSize(append: AppendRequest): number {
+  return computeSize(append);
 }
 
 export function writeAppend(append: AppendRequest, into: Uint8Array): void {
-  written(append, new ByteWriter(into));
+  writeMessage(append, new ByteWriter(into));
 }
 
-function written(message: Message, writer: ByteWriter): ByteWriter {
-  writer.u8(VERSION).u8(KINDS.indexOf(message.kind)).u8(flagOf(message));
+function writeMessage(message: Message, writer: ByteWriter): ByteWriter {
+  writer.u8(VERSION).u8(KINDS.indexOf(message.kind)).u8(encodeFlag(message));
   writer.u53(message.from).u53(message.to).u53(message.term);
   writeBody(writer, message);
   return writer;
@@ -68,7 +68,7 @@ export function decodeMessage(bytes: Uint8Array, copy: Copy = (own) => own.slice
   }
 }
 
-function sizeOf(message: Message): number {
+function computeSize(message: Message): number {
   if (message.kind !== 'append') return 128;
   return message.entries.reduce(
     (sum, { payload }) => sum + ENTRY_HEADER_BYTES + payload.length,
@@ -76,7 +76,7 @@ function sizeOf(message: Message): number {
   );
 }
 
-function flagOf(message: Message): number {
+function encodeFlag(message: Message): number {
   switch (message.kind) {
     case 'pre-vote-reply':
     case 'vote-reply':
@@ -155,13 +155,17 @@ export type Copy = (bytes: Uint8Array) => Uint8Array;
 
 type Envelope = Pick<Message, 'from' | 'to' | 'term'>;
 
-interface Head {
+interface MessageHeader {
   readonly kind: Message['kind'];
   readonly flag: boolean;
   readonly envelope: Envelope;
 }
 
-function readBody(reader: ByteReader, { kind, flag, envelope }: Head, copy: Copy): Message {
+function readBody(
+  reader: ByteReader,
+  { kind, flag, envelope }: MessageHeader,
+  copy: Copy,
+): Message {
   const index = (): Index => reader.u53() as Index;
   const term = (): Term => reader.u53() as Term;
   switch (kind) {

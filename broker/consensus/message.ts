@@ -31,7 +31,7 @@ export interface Configuration {
 }
 
 /** Identifies the system that stores a shard's log (keeper.ts). */
-export interface Keeper {
+export interface LogBackend {
   /** Even: the shard's own replicas. Odd: an engine. */
   readonly era: number;
   /** The engine's URL, including the password. */
@@ -46,7 +46,7 @@ export interface SnapshotDescriptor {
   readonly term: Term;
   readonly configuration: Configuration;
   /** Absent if the log has never been moved. */
-  readonly keeper?: Keeper;
+  readonly keeper?: LogBackend;
 }
 
 /**

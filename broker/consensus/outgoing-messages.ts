@@ -12,7 +12,7 @@ export class OutgoingMessages {
   }
 
   send(message: Message): void {
-    if (isPromise(message)) this.#sendAfterPersist.push(message);
+    if (requiresPersist(message)) this.#sendAfterPersist.push(message);
     else this.#sendNow.push(message);
   }
 
@@ -37,7 +37,7 @@ export class OutgoingMessages {
  * durable. A vote request is also a promise because it describes the candidate's log. Otherwise, a candidate could
  * crash and then be elected on the basis of a log that no longer exists.
  */
-function isPromise(message: Message): boolean {
+function requiresPersist(message: Message): boolean {
   switch (message.kind) {
     case 'vote':
     case 'append-reply':

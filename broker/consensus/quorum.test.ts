@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ReplicaId } from '../../core/ids.ts';
 import type { Configuration } from './message.ts';
-import { isQuorum, quorumValue, voteOutcome } from './quorum.ts';
+import { isQuorum, computeQuorumValue, tallyVotes } from './quorum.ts';
 
 const ids = (...numbers: number[]): ReplicaId[] => numbers as ReplicaId[];
 const of = (voters: number[], outgoing: number[] = [], learners: number[] = []): Configuration => ({
@@ -20,7 +20,7 @@ describe('quorum', () => {
     for (let n = 1; n <= 7; n++) {
       const voters = Array.from({ length: n }, (_, i) => i + 1);
       for (let have = 0; have <= n; have++) {
-        const reached = quorumValue(of(voters), (id) => (id <= have ? 5 : 2));
+        const reached = computeQuorumValue(of(voters), (id) => (id <= have ? 5 : 2));
         assert.equal(reached, have > n / 2 ? 5 : 2, `${have} of ${n}`);
       }
     }
@@ -28,9 +28,9 @@ describe('quorum', () => {
 
   it('requires a separate majority in each half of a joint configuration', () => {
     const joint = of([1, 4, 5], [1, 2, 3]);
-    assert.equal(quorumValue(joint, held({ 1: 9, 4: 9, 5: 9 })), 0);
-    assert.equal(quorumValue(joint, held({ 1: 9, 2: 9, 3: 9 })), 0);
-    assert.equal(quorumValue(joint, held({ 1: 9, 2: 8, 5: 7 })), 7);
+    assert.equal(computeQuorumValue(joint, held({ 1: 9, 4: 9, 5: 9 })), 0);
+    assert.equal(computeQuorumValue(joint, held({ 1: 9, 2: 9, 3: 9 })), 0);
+    assert.equal(computeQuorumValue(joint, held({ 1: 9, 2: 8, 5: 7 })), 7);
   });
 
   it('ignores learners', () => {
@@ -47,9 +47,9 @@ describe('quorum', () => {
   it('decides an election as soon as the missing votes cannot change the result', () => {
     const votes = (entries: [number, boolean][]): Map<ReplicaId, boolean> =>
       new Map(entries as [ReplicaId, boolean][]);
-    assert.equal(voteOutcome(of([1, 2, 3]), votes([[1, true]])), 'pending');
+    assert.equal(tallyVotes(of([1, 2, 3]), votes([[1, true]])), 'pending');
     assert.equal(
-      voteOutcome(
+      tallyVotes(
         of([1, 2, 3]),
         votes([
           [1, true],
@@ -59,7 +59,7 @@ describe('quorum', () => {
       'won',
     );
     assert.equal(
-      voteOutcome(
+      tallyVotes(
         of([1, 2, 3]),
         votes([
           [2, false],
@@ -69,7 +69,7 @@ describe('quorum', () => {
       'lost',
     );
     assert.equal(
-      voteOutcome(
+      tallyVotes(
         of([1, 2, 3, 4]),
         votes([
           [1, true],
@@ -79,7 +79,7 @@ describe('quorum', () => {
       'pending',
     );
     assert.equal(
-      voteOutcome(
+      tallyVotes(
         of([1, 2, 3, 4]),
         votes([
           [3, false],
@@ -89,7 +89,7 @@ describe('quorum', () => {
       'lost',
     );
     assert.equal(
-      voteOutcome(
+      tallyVotes(
         of([1], [2]),
         votes([
           [1, true],
@@ -101,6 +101,6 @@ describe('quorum', () => {
   });
 
   it('does not exist without voters', () => {
-    assert.throws(() => quorumValue(of([]), () => 1), { rule: 'quorum.has-voters' });
+    assert.throws(() => computeQuorumValue(of([]), () => 1), { rule: 'quorum.has-voters' });
   });
 });

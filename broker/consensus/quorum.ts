@@ -6,7 +6,7 @@ import type { Configuration } from './message.ts';
 export type VoteOutcome = 'won' | 'lost' | 'pending';
 
 /** Returns the highest value that a quorum has reached. `valueOf` returns the value for one voter. */
-export function quorumValue(
+export function computeQuorumValue(
   configuration: Configuration,
   valueOf: (id: ReplicaId) => number,
 ): number {
@@ -17,11 +17,11 @@ export function quorumValue(
 }
 
 export function isQuorum(configuration: Configuration, has: (id: ReplicaId) => boolean): boolean {
-  return quorumValue(configuration, (id) => (has(id) ? 1 : 0)) === 1;
+  return computeQuorumValue(configuration, (id) => (has(id) ? 1 : 0)) === 1;
 }
 
 /** An election is lost as soon as a quorum is impossible even with all outstanding votes. */
-export function voteOutcome(
+export function tallyVotes(
   configuration: Configuration,
   votes: ReadonlyMap<ReplicaId, boolean>,
 ): VoteOutcome {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
 import type { Entry } from './message.ts';
-import { newShard } from './proof/simulated-replica.ts';
+import { createInitialState } from './proof/simulated-replica.ts';
 import { RaftLog } from './raft-log.ts';
 
 const at = (index: number): Index => index as Index;
@@ -12,7 +12,7 @@ const entry = (index: number, term: number, bytes = 1): Entry => ({
   kind: 'command',
   payload: new Uint8Array(bytes),
 });
-const blank = newShard([1 as ReplicaId]);
+const blank = createInitialState([1 as ReplicaId]);
 
 /** Returns a log with durable entries of these terms. */
 function logOf(...terms: number[]): RaftLog {
@@ -144,10 +144,10 @@ describe('raft log', () => {
 
   it('finds the last index that could match a log that ends earlier or in an older term', () => {
     const log = logOf(1, 1, 3, 3, 5);
-    assert.deepEqual(log.lastAgreement(at(5), 4 as Term), { index: 4, term: 3 });
-    assert.deepEqual(log.lastAgreement(at(4), 2 as Term), { index: 2, term: 1 });
-    assert.deepEqual(log.lastAgreement(at(9), 9 as Term), { index: 5, term: 5 });
-    assert.deepEqual(log.lastAgreement(at(3), 0 as Term), { index: 0, term: 0 });
+    assert.deepEqual(log.findLastMatch(at(5), 4 as Term), { index: 4, term: 3 });
+    assert.deepEqual(log.findLastMatch(at(4), 2 as Term), { index: 2, term: 1 });
+    assert.deepEqual(log.findLastMatch(at(9), 9 as Term), { index: 5, term: 5 });
+    assert.deepEqual(log.findLastMatch(at(3), 0 as Term), { index: 0, term: 0 });
   });
 
   it('rejects a restore with a gap, a decreasing term or fewer entries than are committed', () => {

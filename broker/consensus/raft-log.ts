@@ -9,14 +9,14 @@
 import { invariant } from '../../core/invariant.ts';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
 import { ConfigurationHistory, isVoter } from './configuration.ts';
-import type { LogPlace, RestoredReplica } from './contract.ts';
-import { KeeperHistory } from './keeper.ts';
+import type { EntryId, RestoredReplica } from './contract.ts';
+import { BackendHistory } from './keeper.ts';
 import type { Configuration, Entry, SnapshotDescriptor } from './message.ts';
 
 /** The pending disk writes. */
 interface LogWrites {
   readonly installSnapshot: SnapshotDescriptor | undefined;
-  readonly truncateTo: LogPlace | undefined;
+  readonly truncateTo: EntryId | undefined;
   readonly append: readonly Entry[];
 }
 
@@ -28,12 +28,12 @@ export class RaftLog {
   #base: Index;
   #baseTerm: Term;
   #configurations: ConfigurationHistory;
-  #keepers: KeeperHistory;
+  #backends: BackendHistory;
   /** The highest index submitted to the disk. */
   #written: Index;
   #persisted: Index;
   #commit: Index;
-  #handed: Index;
+  #applying: Index;
   #applied: Index;
   #generation = 0;
   #truncateFrom: Index | undefined;
@@ -46,11 +46,11 @@ export class RaftLog {
     this.#base = snapshot.index;
     this.#baseTerm = snapshot.term;
     this.#configurations = new ConfigurationHistory(snapshot);
-    this.#keepers = new KeeperHistory(snapshot);
+    this.#backends = new BackendHistory(snapshot);
     this.#written = this.last;
     this.#persisted = this.last;
     this.#commit = Math.max(hard.commit, applied, snapshot.index) as Index;
-    this.#handed = applied;
+    this.#applying = applied;
     this.#applied = applied;
     invariant(applied >= snapshot.index, 'log.restored-applied-above-base', { applied });
     invariant(this.#commit <= this.last, 'log.restored-holds-committed', { commit: this.#commit });
@@ -90,8 +90,8 @@ export class RaftLog {
   get configurationIndex(): Index {
     return this.#configurations.currentIndex;
   }
-  get keepers(): KeeperHistory {
-    return this.#keepers;
+  get keepers(): BackendHistory {
+    return this.#backends;
   }
 
   /**
@@ -154,7 +154,7 @@ export class RaftLog {
    * Given another log that ends at (index, term), returns the last position at which the two logs could match. The
    * result's index is at most `index`, and its term is at most `term`.
    */
-  lastAgreement(index: Index, term: Term): { index: Index; term: Term } {
+  findLastMatch(index: Index, term: Term): { index: Index; term: Term } {
     let at = Math.min(index, this.last) as Index;
     for (; at > this.#base; at = (at - 1) as Index) {
       const own = this.termAt(at);
@@ -169,7 +169,7 @@ export class RaftLog {
     this.#entries.push(entry);
     this.#uncommittedBytes += entry.payload.length;
     if (entry.kind === 'config') this.#configurations.append(entry);
-    if (entry.kind === 'claim') this.#keepers.append(entry);
+    if (entry.kind === 'claim') this.#backends.append(entry);
   }
 
   /** Drops all uncommitted entries. */
@@ -214,15 +214,15 @@ export class RaftLog {
    */
   takeCommitted(): { from: Index; to: Index } | undefined {
     const to = Math.min(this.#commit, this.#persisted) as Index;
-    if (to <= this.#handed) return undefined;
-    const from = (this.#handed + 1) as Index;
+    if (to <= this.#applying) return undefined;
+    const from = (this.#applying + 1) as Index;
     invariant(from > this.#base, 'log.handed-above-base', () => ({ from }));
-    this.#handed = to;
+    this.#applying = to;
     return { from, to };
   }
 
   appliedTo(index: Index): void {
-    invariant(index <= this.#handed, 'log.applied-was-handed', () => ({ index }));
+    invariant(index <= this.#applying, 'log.applied-was-handed', () => ({ index }));
     if (index > this.#applied) this.#applied = index;
   }
 
@@ -233,7 +233,7 @@ export class RaftLog {
         : this.#entries.slice(Math.max(0, this.#written - this.#base));
     const writes = {
       installSnapshot: this.#installSnapshot,
-      truncateTo: this.#truncateTo(),
+      truncateTo: this.#getTruncatePoint(),
       append,
     };
     invariant(
@@ -252,7 +252,7 @@ export class RaftLog {
       this.#written !== this.last ||
       this.#truncateFrom !== undefined ||
       this.#installSnapshot !== undefined ||
-      Math.min(this.#commit, this.#persisted) > this.#handed
+      Math.min(this.#commit, this.#persisted) > this.#applying
     );
   }
 
@@ -269,11 +269,11 @@ export class RaftLog {
     this.#entries = [];
     this.#base = snapshot.index;
     this.#baseTerm = snapshot.term;
-    this.#keepers = new KeeperHistory(snapshot);
+    this.#backends = new BackendHistory(snapshot);
     this.#configurations = new ConfigurationHistory(snapshot);
     this.#written = snapshot.index;
     this.#commit = snapshot.index;
-    this.#handed = snapshot.index;
+    this.#applying = snapshot.index;
     this.#applied = snapshot.index;
     this.#uncommittedBytes = 0;
     this.#generation++;
@@ -289,12 +289,12 @@ export class RaftLog {
     invariant(term !== undefined, 'log.compacts-within-log', { index });
     this.#entries = this.#entries.slice(index - this.#base);
     this.#configurations.compact(index);
-    this.#keepers.compact(index);
+    this.#backends.compact(index);
     this.#base = index;
     this.#baseTerm = term;
   }
 
-  #truncateTo(): LogPlace | undefined {
+  #getTruncatePoint(): EntryId | undefined {
     if (this.#truncateFrom === undefined) return undefined;
     const index = (this.#truncateFrom - 1) as Index;
     const term = this.termAt(index);
@@ -311,7 +311,7 @@ export class RaftLog {
       this.#uncommittedBytes -= this.entry(at).payload.length;
     this.#entries.length = from - this.#base - 1;
     this.#configurations.truncateFrom(from);
-    this.#keepers.truncateFrom(from);
+    this.#backends.truncateFrom(from);
     if (from > this.#written) return;
     // Entries already submitted to the disk are being replaced, so the completion of an earlier write must be ignored.
     this.#written = (from - 1) as Index;
@@ -327,7 +327,7 @@ export class RaftLog {
       invariant(entry.term >= previousTerm, 'log.restored-terms-rise', { index: entry.index });
       previousTerm = entry.term;
       if (entry.kind === 'config') this.#configurations.append(entry);
-      if (entry.kind === 'claim') this.#keepers.append(entry);
+      if (entry.kind === 'claim') this.#backends.append(entry);
       if (entry.index > this.#commit) this.#uncommittedBytes += entry.payload.length;
     }
     invariant(previousTerm <= term, 'log.restored-within-term', { term, last: previousTerm });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
 import { RAFT_LIMITS, type RaftLimits, type RestoredReplica } from './contract.ts';
-import { newShard } from './proof/simulated-replica.ts';
+import { createInitialState } from './proof/simulated-replica.ts';
 import { Raft } from './raft.ts';
 
 const ONE = 1 as ReplicaId;
@@ -27,13 +27,13 @@ function settle(raft: Raft): number[] {
     if (token !== undefined) raft.persisted(token);
     if (committed === undefined) continue;
     for (let at = committed.from; at <= committed.to; at = (at + 1) as Index) applied.push(at);
-    raft.applied(committed.to);
+    raft.reportApplied(committed.to);
   }
   return applied;
 }
 
 function soleLeader(limits: Partial<RaftLimits> = {}): Raft {
-  const raft = raftOf(newShard([ONE]), limits);
+  const raft = raftOf(createInitialState([ONE]), limits);
   raft.campaign();
   settle(raft);
   return raft;
@@ -41,7 +41,7 @@ function soleLeader(limits: Partial<RaftLimits> = {}): Raft {
 
 describe('raft with a single voter', () => {
   it('becomes leader after one tick and two syncs, with its claim as the first entry', () => {
-    const raft = raftOf(newShard([ONE]));
+    const raft = raftOf(createInitialState([ONE]));
     raft.tick();
     assert.deepEqual(settle(raft), [1]);
     assert.ok(raft.isReady);
@@ -98,7 +98,7 @@ describe('raft with a single voter', () => {
     const raft = soleLeader({ pendingReadsMax: 1 });
     raft.readIndex(1);
     assert.deepEqual(raft.readIndex(2), { ok: false, why: 'overloaded', leader: 1 });
-    const young = raftOf(newShard([ONE]));
+    const young = raftOf(createInitialState([ONE]));
     assert.deepEqual(young.readIndex(1), { ok: false, why: 'not_leader', leader: 0 });
     young.campaign();
     const { token } = young.take();
@@ -147,7 +147,7 @@ describe('raft with a single voter', () => {
     const raft = soleLeader();
     raft.propose([Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)]);
     settle(raft);
-    const blank = newShard([ONE]);
+    const blank = createInitialState([ONE]);
     const restarted = raftOf({
       ...blank,
       hard: { term: 1 as Term, vote: ONE, commit: 1 as Index },
@@ -162,14 +162,14 @@ describe('raft with a single voter', () => {
   });
 
   it('does not campaign while suspect', () => {
-    const raft = raftOf({ ...newShard([ONE]), isSuspect: true });
+    const raft = raftOf({ ...createInitialState([ONE]), isSuspect: true });
     for (let i = 0; i < 50; i++) raft.tick();
     raft.campaign();
     assert.equal(raft.hasEffects(), false);
   });
 
   it('waits for a slow first sync without starting a new term', () => {
-    const raft = raftOf(newShard([ONE]));
+    const raft = raftOf(createInitialState([ONE]));
     raft.tick();
     const { token } = raft.take();
     for (let i = 0; i < 50; i++) raft.tick();
@@ -183,7 +183,7 @@ describe('raft with a single voter', () => {
     const raft = soleLeader();
     raft.propose([Uint8Array.of(1)]);
     settle(raft);
-    raft.applied(1 as Index);
+    raft.reportApplied(1 as Index);
     assert.equal(raft.status().applied, 2);
   });
 
@@ -210,7 +210,7 @@ describe('raft options', () => {
       heartbeatTicks: 2,
       limits: RAFT_LIMITS,
       claimPayload: new Uint8Array(0),
-      restored: newShard([ONE]),
+      restored: createInitialState([ONE]),
     };
     assert.throws(() => new Raft({ ...options, id: 0 as ReplicaId }), {
       rule: 'replica.id-positive',

@@ -4,13 +4,13 @@
  */
 import { invariant, unreachable } from '../../core/invariant.ts';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
-import { votersOf } from './configuration.ts';
+import { getVoters } from './configuration.ts';
 import type { ConfigurationTarget, Effects, PersistToken, Role, Status } from './contract.ts';
 import type { ProposeConfResult, ProposeResult, ReadIndexResult } from './contract.ts';
 import type { RaftCore, RaftOptions, RaftSettings } from './contract.ts';
 import type { Transition, TransitionCause } from './contract.ts';
 import { DiskHealth } from './disk-health.ts';
-import { Election, mayGrant } from './election.ts';
+import { Election, canGrantVote } from './election.ts';
 import { receiveAppend, receiveHeartbeat, receiveSnapshot } from './follower.ts';
 import { Leadership } from './leadership.ts';
 import type { Ballot, Configuration, Entry, HardState, Message } from './message.ts';
@@ -45,7 +45,7 @@ export class Raft implements RaftCore {
   // Accumulated for the next `take()`.
   #transitions: readonly Transition[] = NONE;
   #releasedReads: readonly PendingRead[] = NONE;
-  #refusedReads: readonly number[] = NONE;
+  #rejectedReads: readonly number[] = NONE;
   /** The hard state most recently submitted to the disk. */
   #writtenHard: HardState;
   #tokensIssued = 0;
@@ -66,7 +66,7 @@ export class Raft implements RaftCore {
     this.#vote = restored.hard.vote;
     this.#writtenHard = restored.hard;
     // A sole voter does not wait for a leader, because no other replica can lead.
-    if (this.#isSoleVoter()) this.#election.hasten(0);
+    if (this.#isSoleVoter()) this.#election.shortenTimeout(0);
   }
 
   get role(): Role {
@@ -113,26 +113,26 @@ export class Raft implements RaftCore {
 
   forgetLeader(): void {
     if (this.#role !== 'follower' || this.#leader === NO_ID) return;
-    const left = votersOf(this.#log.configuration).filter((id) => id !== this.#leader);
+    const left = getVoters(this.#log.configuration).filter((id) => id !== this.#leader);
     const { role, term } = this;
-    this.#report({ role, term, leader: NO_ID, cause: 'leader-gone', from: NO_ID });
+    this.#reportTransition({ role, term, leader: NO_ID, cause: 'leader-gone', from: NO_ID });
     this.#leader = NO_ID;
-    this.#election.hasten(Math.max(0, left.indexOf(this.id)));
+    this.#election.shortenTimeout(Math.max(0, left.indexOf(this.id)));
   }
 
-  snapshotStatus(follower: ReplicaId, ok: boolean): void {
-    this.#leadership?.snapshotEnded(follower, ok);
+  reportSnapshot(follower: ReplicaId, ok: boolean): void {
+    this.#leadership?.endSnapshot(follower, ok);
   }
 
   reportUnreachable(follower: ReplicaId): void {
-    this.#leadership?.unreachable(follower);
+    this.#leadership?.reportUnreachable(follower);
   }
 
   forgetLog(follower: ReplicaId): Index {
-    return this.#leadership?.forget(follower) ?? (0 as Index);
+    return this.#leadership?.resetFollower(follower) ?? (0 as Index);
   }
 
-  applied(index: Index): void {
+  reportApplied(index: Index): void {
     this.#log.appliedTo(index);
   }
 
@@ -164,7 +164,7 @@ export class Raft implements RaftCore {
       uncommittedBytes: this.#log.uncommittedBytes,
       configuration: this.#log.configuration,
       transferee: this.#leadership?.transferee ?? NO_ID,
-      followers: this.#leadership?.statuses() ?? [],
+      followers: this.#leadership?.getStatuses() ?? [],
     };
   }
 
@@ -181,7 +181,7 @@ export class Raft implements RaftCore {
   }
 
   /** Sets the role without an election. The replica either becomes the leader for the term or follows the leader that contacts it in that term. */
-  decided(term: Term, role: 'leader' | 'follower'): void {
+  assumeRole(term: Term, role: 'leader' | 'follower'): void {
     if (role === 'follower') return this.#becomeFollower(term, NO_ID, 'engine');
     this.#enter({ role: 'candidate', term, leader: NO_ID, cause: 'engine', from: NO_ID });
     this.#vote = this.id;
@@ -196,9 +196,9 @@ export class Raft implements RaftCore {
       this.#log.hasWork() ||
       this.#transitions.length > 0 ||
       this.#releasedReads.length > 0 ||
-      this.#refusedReads.length > 0 ||
+      this.#rejectedReads.length > 0 ||
       this.#leadership?.wantsReadRound === true ||
-      this.#isHardNews()
+      this.#hasHardStateChanged()
     );
   }
 
@@ -206,7 +206,7 @@ export class Raft implements RaftCore {
     this.#leadership?.startReadRound();
     const writes = this.#log.takeWrites();
     const isAppending = writes.append.length > 0 || writes.installSnapshot !== undefined;
-    const hard = this.#takeHard(isAppending);
+    const hard = this.#takeHardState(isAppending);
     const messages = this.#messages.take();
     const isWriting = isAppending || hard !== undefined || writes.truncateTo !== undefined;
     const isTokenDue = isWriting || messages.sendAfterPersist.length > 0;
@@ -217,11 +217,11 @@ export class Raft implements RaftCore {
       token: isTokenDue ? this.#issueToken() : undefined,
       committed: this.#log.takeCommitted(),
       reads: this.#releasedReads,
-      refusedReads: this.#refusedReads,
+      refusedReads: this.#rejectedReads,
       transitions: this.#transitions,
     };
     this.#releasedReads = NONE;
-    this.#refusedReads = NONE;
+    this.#rejectedReads = NONE;
     this.#transitions = NONE;
     return effects;
   }
@@ -230,27 +230,27 @@ export class Raft implements RaftCore {
     invariant(token.number <= this.#tokensIssued, 'raft.token-was-issued');
     invariant(token.number > this.#tokensReturned, 'raft.token-returns-once');
     this.#tokensReturned = token.number;
-    this.#disk.progressed();
+    this.#disk.recordProgress();
     this.#log.persistedTo(token.lastIndex, token.generation);
     // Like any other vote, a candidate's own vote counts only once it is durable. Otherwise a crash could let this
     // replica start the same term twice with different entries.
     if (this.#role === 'candidate' && token.term === this.#term) {
-      this.#election.record(this.id, true);
+      this.#election.recordVote(this.id, true);
       this.#countVotes();
     }
     this.#leadership?.persisted();
     this.#resignIfRemoved();
   }
 
-  #isHardNews(): boolean {
+  #hasHardStateChanged(): boolean {
     return this.#writtenHard.term !== this.#term || this.#writtenHard.vote !== this.#vote;
   }
 
   /** A commit index change alone is not worth a sync, because the next leader resends it after a restart. */
-  #takeHard(isWriting: boolean): HardState | undefined {
+  #takeHardState(isWriting: boolean): HardState | undefined {
     const before = this.#writtenHard;
     const { commit } = this.#log;
-    if (!this.#isHardNews() && (!isWriting || before.commit === commit)) return undefined;
+    if (!this.#hasHardStateChanged() && (!isWriting || before.commit === commit)) return undefined;
     this.#writtenHard = { term: this.#term, vote: this.#vote, commit };
     invariant(before.term <= this.#term, 'raft.hard-term-rises');
     invariant(before.commit <= commit, 'raft.hard-commit-rises');
@@ -267,16 +267,16 @@ export class Raft implements RaftCore {
   tick(): void {
     this.#disk.tick(this.#tokensReturned < this.#tokensIssued);
     if (this.#leadership === undefined) {
-      if (this.#election.tick()) this.#electionTimedOut();
+      if (this.#election.tick()) this.#onElectionTimeout();
     } else if (this.#disk.isStalled && !this.#isSoleVoter()) this.#stepDown('disk-stalled');
     else if (!this.#leadership.tick()) this.#stepDown('quorum-lost');
   }
 
-  #electionTimedOut(): void {
+  #onElectionTimeout(): void {
     // This replica's own vote is not durable yet, and a new election in a later term would have to wait just as long
     // for the disk.
     if (this.#role === 'candidate' && !this.#election.hasVoteOf(this.id)) return;
-    if (this.#mayCampaign()) this.#campaign('election-timeout');
+    if (this.#canCampaign()) this.#campaign('election-timeout');
     // A learner must also forget a lost leader, or it would ignore every candidate.
     else if (this.#leader !== NO_ID) this.#stepDown('election-timeout');
   }
@@ -290,7 +290,7 @@ export class Raft implements RaftCore {
   }
 
   #becomeCandidate(cause: TransitionCause): void {
-    invariant(this.#mayCampaign(), 'replica.only-voters-stand');
+    invariant(this.#canCampaign(), 'replica.only-voters-stand');
     const term = (this.#term + 1) as Term;
     this.#enter({ role: 'candidate', term, leader: NO_ID, cause, from: NO_ID });
     this.#vote = this.id;
@@ -305,7 +305,7 @@ export class Raft implements RaftCore {
       term,
       log: this.#log,
       messages: this.#messages,
-      released: (reads) => void (this.#releasedReads = [...this.#releasedReads, ...reads]),
+      onReadsReleased: (reads) => void (this.#releasedReads = [...this.#releasedReads, ...reads]),
     });
     this.#leadership.begin();
   }
@@ -319,21 +319,21 @@ export class Raft implements RaftCore {
   #enter(transition: Transition): void {
     const { role, term, leader } = transition;
     invariant(term >= this.#term, 'replica.term-never-falls', () => ({ term, own: this.#term }));
-    this.#report(transition);
+    this.#reportTransition(transition);
     if (term !== this.#term) {
       this.#term = term;
       this.#vote = NO_ID;
       this.#messages.forgetPromises();
     }
     const abandoned = this.#leadership?.abandonReads() ?? NONE;
-    if (abandoned.length > 0) this.#refusedReads = [...this.#refusedReads, ...abandoned];
+    if (abandoned.length > 0) this.#rejectedReads = [...this.#rejectedReads, ...abandoned];
     this.#leadership = undefined;
     this.#role = role;
     this.#leader = leader;
     this.#election.restart();
   }
 
-  #report(transition: Transition): void {
+  #reportTransition(transition: Transition): void {
     const { role, term, leader } = transition;
     if (role !== this.#role || term !== this.#term || leader !== this.#leader)
       this.#transitions = [...this.#transitions, transition];
@@ -343,9 +343,9 @@ export class Raft implements RaftCore {
     if (this.#leadership?.isRemoved === true) this.#stepDown('removed');
   }
 
-  #mayCampaign(): boolean {
+  #canCampaign(): boolean {
     if (this.#isSuspect || !this.#log.mayBeLedBy(this.id)) return false;
-    if (!this.#log.keepers.mayElect(this.#term, this.#log.commit)) return false;
+    if (!this.#log.keepers.canElect(this.#term, this.#log.commit)) return false;
     return !this.#disk.isStalled || this.#isSoleVoter();
   }
 
@@ -361,11 +361,11 @@ export class Raft implements RaftCore {
    * would rejoin with a higher term and depose a healthy leader.
    */
   #campaign(cause: TransitionCause): void {
-    if (this.#role === 'leader' || !this.#mayCampaign()) return;
+    if (this.#role === 'leader' || !this.#canCampaign()) return;
     this.#campaignCause = cause;
     this.#becomePreCandidate(cause);
     this.#requestVotes({ kind: 'pre-vote', term: (this.#term + 1) as Term });
-    this.#election.record(this.id, true);
+    this.#election.recordVote(this.id, true);
     this.#countVotes();
   }
 
@@ -376,21 +376,21 @@ export class Raft implements RaftCore {
 
   #requestVotes(request: Ballot): void {
     const { last: lastIndex, lastTerm } = this.#log;
-    for (const to of votersOf(this.#log.configuration))
+    for (const to of getVoters(this.#log.configuration))
       if (to !== this.id)
         this.#messages.send({ ...request, from: this.id, to, lastIndex, lastTerm });
   }
 
   #countVotes(): void {
-    const outcome = this.#election.outcome(this.#log.configuration);
+    const outcome = this.#election.getOutcome(this.#log.configuration);
     if (outcome === 'lost') this.#stepDown('election-lost');
     else if (outcome === 'won' && this.#role === 'candidate') this.#becomeLeader();
-    else if (outcome === 'won' && this.#mayCampaign()) this.#startElection(this.#campaignCause);
+    else if (outcome === 'won' && this.#canCampaign()) this.#startElection(this.#campaignCause);
   }
 
   #onVoteRequest(request: VoteRequest | PreVoteRequest): void {
     const voter = { term: this.#term, vote: this.#vote, leader: this.#leader, log: this.#log };
-    const isGranted = mayGrant(voter, request);
+    const isGranted = canGrantVote(voter, request);
     const envelope = { from: this.id, to: request.from, isGranted };
     if (request.kind === 'pre-vote') {
       const term = isGranted ? request.term : this.#term;
@@ -400,15 +400,15 @@ export class Raft implements RaftCore {
     if (isGranted) {
       invariant(this.#role !== 'leader', 'replica.leader-votes-for-itself');
       this.#vote = request.from;
-      this.#election.heard();
+      this.#election.resetElapsed();
     }
     this.#messages.send({ ...envelope, kind: 'vote-reply', term: this.#term });
   }
 
   #onVoteReply(reply: VoteReply | PreVoteReply): void {
-    const asked = reply.kind === 'vote-reply' ? 'candidate' : 'pre-candidate';
-    if (this.#role !== asked) return;
-    this.#election.record(reply.from, reply.isGranted);
+    const expectedRole = reply.kind === 'vote-reply' ? 'candidate' : 'pre-candidate';
+    if (this.#role !== expectedRole) return;
+    this.#election.recordVote(reply.from, reply.isGranted);
     this.#countVotes();
   }
 
@@ -475,7 +475,7 @@ export class Raft implements RaftCore {
         this.#leadership?.step(message);
         return this.#resignIfRemoved();
       case 'timeout-now':
-        if (this.#role === 'follower' && this.#mayCampaign()) this.#startElection('transfer');
+        if (this.#role === 'follower' && this.#canCampaign()) this.#startElection('transfer');
         return;
       case 'stale-term':
         return; // The message carries only its term, which was handled above.
@@ -489,7 +489,7 @@ export class Raft implements RaftCore {
     const isOnly = this.#role !== 'leader' && (this.#leader === NO_ID || this.#leader === leader);
     const known = this.#leader;
     invariant(isOnly, 'replica.one-leader-per-term', () => ({ term: this.#term, known, leader }));
-    if (this.#role === 'follower' && this.#leader === leader) this.#election.heard();
+    if (this.#role === 'follower' && this.#leader === leader) this.#election.resetElapsed();
     else this.#becomeFollower(this.#term, leader, 'leader-found', leader);
   }
 

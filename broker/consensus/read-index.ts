@@ -7,7 +7,7 @@
 import { invariant } from '../../core/invariant.ts';
 import type { Index, ReplicaId } from '../../core/ids.ts';
 import type { Configuration } from './message.ts';
-import { quorumValue } from './quorum.ts';
+import { computeQuorumValue } from './quorum.ts';
 
 export interface PendingRead {
   readonly context: number;
@@ -61,7 +61,7 @@ export class ReadIndexQueue {
   /** Returns the reads from all rounds that a quorum has confirmed, oldest first. */
   release(configuration: Configuration): readonly PendingRead[] {
     if (this.#rounds.length === 0) return [];
-    const confirmed = quorumValue(configuration, (id) =>
+    const confirmed = computeQuorumValue(configuration, (id) =>
       id === this.#self ? this.#round : (this.#confirmed.get(id) ?? 0),
     );
     const released: PendingRead[] = [];

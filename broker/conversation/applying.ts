@@ -1,29 +1,29 @@
 /** The context for applying one command, and helpers that build its results. */
 import type { Reason } from '../../core/errors.ts';
-import { STAMPS_FALL_MS_MIN } from '../../core/clock.ts';
+import { CLOCK_CORRECTION_MS_MIN } from '../../core/clock.ts';
 import { NO_ID } from '../../core/command.ts';
 import { encodeFacts, type Facts } from '../../core/facts.ts';
 import { invariant } from '../../core/invariant.ts';
-import { payloadHash } from '../../core/payload-hash.ts';
+import { hashPayload } from '../../core/payload-hash.ts';
 import { encodeRow, ROW_FLAG } from '../../core/row.ts';
 import { SEQUENCE_MAX } from '../../core/ids.ts';
-import type { Answer, Applied } from './contract.ts';
+import type { CommandResult, ApplyResult } from './contract.ts';
 import type { LiveConversation } from './live-conversation.ts';
 import type { RecentIds } from './recent-ids.ts';
-import type { RowSpace } from './row-space.ts';
+import type { RowAllocator } from './row-space.ts';
 import type { ShardSettings } from './shard-settings.ts';
-import type { Targets } from './targets.ts';
+import type { TargetCache } from './targets.ts';
 
-export interface Applying {
+export interface ApplyContext {
   readonly live: LiveConversation;
-  readonly targets: Targets;
-  readonly rowSpace: RowSpace;
+  readonly targets: TargetCache;
+  readonly rowSpace: RowAllocator;
   /** Undefined until all replicas support the feature (features.ts). */
   readonly recentIds: RecentIds | undefined;
   readonly settings: ShardSettings;
   /** The index of the log entry being applied. */
   readonly index: number;
-  /** Log time: see `logTime`. */
+  /** Log time: see `computeLogTime`. */
   readonly nowMs: number;
   /** The leader's clock, which may be behind the timestamps that the leader assigns. Used for anything that depends on elapsed time. */
   readonly clockMs: number;
@@ -38,36 +38,36 @@ export interface Applying {
  * timestamp is far ahead, the clock that produced it has since been corrected, so the new timestamp is used. Otherwise
  * users would see wrong times until real time caught up.
  */
-export function logTime(lastMs: number, stampMs: number): number {
-  return lastMs - stampMs > STAMPS_FALL_MS_MIN ? stampMs : Math.max(lastMs, stampMs);
+export function computeLogTime(lastMs: number, stampMs: number): number {
+  return lastMs - stampMs > CLOCK_CORRECTION_MS_MIN ? stampMs : Math.max(lastMs, stampMs);
 }
 
 /** Returns the log time of an imported event, clamped between the conversation's last row and the command's timestamp. */
-export function importedTime(lastMs: number, originMs: number, stampMs: number): number {
+export function computeImportTime(lastMs: number, originMs: number, stampMs: number): number {
   return Math.max(lastMs, Math.min(originMs, stampMs));
 }
 
-export type Refusal = Extract<Answer, { readonly is: 'refused' }>;
+export type Rejection = Extract<CommandResult, { readonly is: 'refused' }>;
 
-export function refusal(
+export function createRejection(
   reason: Reason,
   message: string,
   details: Readonly<Record<string, string | number>> = {},
-): Refusal {
+): Rejection {
   return { is: 'refused', reason, message, details };
 }
 
-export function refused(applying: Applying, answer: Refusal): Applied {
+export function reject(applying: ApplyContext, answer: Rejection): ApplyResult {
   return { conversation: applying.conversation, answer };
 }
 
 /** The error returned when the response must not reveal whether the conversation exists. */
-export function unknownConversation(): Refusal {
-  return refusal('CONVERSATION_UNKNOWN', 'conversation not found');
+export function unknownConversationError(): Rejection {
+  return createRejection('CONVERSATION_UNKNOWN', 'conversation not found');
 }
 
 /** Succeeds without appending a row, because the conversation is already in the requested state. */
-export function unchanged(applying: Applying): Applied {
+export function noopResult(applying: ApplyContext): ApplyResult {
   const { header } = applying.live;
   return {
     conversation: applying.conversation,
@@ -76,7 +76,7 @@ export function unchanged(applying: Applying): Applied {
 }
 
 /** The success result for a command that changes registers without appending a row. */
-export function registered(applying: Applying): Answer {
+export function registerResult(applying: ApplyContext): CommandResult {
   const { live, nowMs } = applying;
   return { is: 'commit', sequence: live.header.head, timeMs: nowMs, replayed: false };
 }
@@ -86,17 +86,21 @@ export function registered(applying: Applying): Answer {
  * gaps, timestamps decrease only after a clock correction, and each countable row increments the ordinal so that counts
  * can be computed by subtraction.
  */
-export function advance(applying: Applying, countable: boolean, mentionAll: boolean): number {
+export function advanceHead(
+  applying: ApplyContext,
+  countable: boolean,
+  mentionAll: boolean,
+): number {
   const { live, nowMs, index } = applying;
   const header = live.header;
   const sequence = header.head + 1;
   invariant(sequence <= SEQUENCE_MAX, 'conversation.sequence-within', () => ({ sequence }));
   invariant(
-    nowMs === logTime(header.lastTimeMs, nowMs),
+    nowMs === computeLogTime(header.lastTimeMs, nowMs),
     'conversation.time-falls-with-its-clock-alone',
     () => ({ sequence }),
   );
-  live.noteBucket(sequence, nowMs);
+  live.recordBucket(sequence, nowMs);
   header.head = sequence;
   header.lastTimeMs = nowMs;
   header.lastIndex = index;
@@ -105,17 +109,17 @@ export function advance(applying: Applying, countable: boolean, mentionAll: bool
     header.lastMessageSequence = sequence;
     if (mentionAll) header.mentionAllOrdinal += 1;
   }
-  live.headerChanged();
+  live.markHeaderDirty();
   return sequence;
 }
 
 /** Appends a row generated by the broker. */
 export function appendFacts(
-  applying: Applying,
+  applying: ApplyContext,
   by: Uint8Array,
   facts: Facts,
 ): { readonly row: Uint8Array; readonly sequence: number } {
-  const sequence = advance(applying, false, false);
+  const sequence = advanceHead(applying, false, false);
   const { bodyKind, body } = encodeFacts(facts);
   const { header } = applying.live;
   const row = encodeRow({
@@ -131,7 +135,7 @@ export function appendFacts(
     device: NO_ID,
     outbox: NO_ID,
     clientMessageId: NO_ID,
-    payloadHash: payloadHash(applying.settings.hashKey, NO_ID, body),
+    payloadHash: hashPayload(applying.settings.hashKey, NO_ID, body),
     mentions: new Uint8Array(0),
     body,
   });
@@ -139,6 +143,6 @@ export function appendFacts(
   return { row, sequence };
 }
 
-export function committed(applying: Applying, sequence: number): Answer {
+export function commitResult(applying: ApplyContext, sequence: number): CommandResult {
   return { is: 'commit', sequence, timeMs: applying.nowMs, replayed: false };
 }

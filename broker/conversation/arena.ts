@@ -7,14 +7,14 @@
  * large groups with many mentions, senders with many outboxes). They are rare, so using objects for them is acceptable.
  */
 import { invariant } from '../../core/invariant.ts';
-import { chunkOver, type Chunk } from './packed.ts';
+import { toChunk, type Chunk } from './packed.ts';
 
 const CLASS_BITS = 25;
 const SLOT_MASK: number = 2 ** CLASS_BITS - 1;
 const CHUNK_BYTES = 256 * 1024;
 const LARGE_CLASS = 60;
 /** Size classes range from 64 bytes to 16 KiB, with four classes per power of two, so at most 20% of a block is wasted. */
-const SIZES: readonly number[] = sizeClasses(64, 16_384);
+const SIZES: readonly number[] = buildSizeClasses(64, 16_384);
 
 interface SizeClass {
   readonly bytes: number;
@@ -44,31 +44,31 @@ export class Arena {
 
   /** Allocates an uninitialized block of at least `bytes` bytes. */
   allocate(bytes: number): number {
-    const number = classOf(bytes);
+    const number = findSizeClass(bytes);
     if (number === undefined) return this.#allocateLarge(bytes);
-    const sized = this.#class(number);
+    const sized = this.#getClass(number);
     const slot = sized.free.pop() ?? sized.next++;
     invariant(slot <= SLOT_MASK, 'arena.slots-within', { slot, bytes });
     const chunk = slot >>> sized.shift;
     if (chunk === sized.chunks.length)
-      sized.chunks.push(chunkOver(new Uint8Array(sized.bytes << sized.shift)));
+      sized.chunks.push(toChunk(new Uint8Array(sized.bytes << sized.shift)));
     this.#usedBytes += sized.bytes;
     return (number + 1) * 2 ** CLASS_BITS + slot;
   }
 
   free(ref: number): void {
-    this.#usedBytes -= this.capacityOf(ref);
+    this.#usedBytes -= this.getCapacity(ref);
     const number = ref >>> CLASS_BITS;
     const slot = ref & SLOT_MASK;
     if (number !== LARGE_CLASS) {
-      this.#class(number - 1).free.push(slot);
+      this.#getClass(number - 1).free.push(slot);
       return;
     }
     this.#large[slot] = undefined;
     this.#largeFree.push(slot);
   }
 
-  chunkOf(ref: number): Chunk {
+  getChunk(ref: number): Chunk {
     const number = ref >>> CLASS_BITS;
     const slot = ref & SLOT_MASK;
     const sized = this.#classes[number - 1];
@@ -77,19 +77,19 @@ export class Arena {
     return chunk;
   }
 
-  offsetOf(ref: number): number {
+  getOffset(ref: number): number {
     const sized = this.#classes[(ref >>> CLASS_BITS) - 1];
     if (sized === undefined) return 0;
     return (ref & SLOT_MASK & ((1 << sized.shift) - 1)) * sized.bytes;
   }
 
   /** Returns the block's capacity in bytes. */
-  capacityOf(ref: number): number {
+  getCapacity(ref: number): number {
     const sized = this.#classes[(ref >>> CLASS_BITS) - 1];
-    return sized === undefined ? this.chunkOf(ref).bytes.length : sized.bytes;
+    return sized === undefined ? this.getChunk(ref).bytes.length : sized.bytes;
   }
 
-  #class(number: number): SizeClass {
+  #getClass(number: number): SizeClass {
     const sized = this.#classes[number];
     invariant(sized !== undefined, 'arena.class-known', { number });
     return sized;
@@ -98,13 +98,13 @@ export class Arena {
   #allocateLarge(bytes: number): number {
     const rounded = (Math.ceil(bytes * 1.25) + 15) & ~15;
     const slot = this.#largeFree.pop() ?? this.#large.length;
-    this.#large[slot] = chunkOver(new Uint8Array(rounded));
+    this.#large[slot] = toChunk(new Uint8Array(rounded));
     this.#usedBytes += rounded;
     return LARGE_CLASS * 2 ** CLASS_BITS + slot;
   }
 }
 
-function sizeClasses(smallest: number, largest: number): number[] {
+function buildSizeClasses(smallest: number, largest: number): number[] {
   const sizes: number[] = [];
   for (let size = smallest; size < largest; size *= 2)
     for (let step = 4; step < 8; step++) sizes.push((size * step) / 4);
@@ -113,7 +113,7 @@ function sizeClasses(smallest: number, largest: number): number[] {
 }
 
 /** Returns the number of the smallest class that fits `bytes`, or undefined if no class is large enough. */
-function classOf(bytes: number): number | undefined {
+function findSizeClass(bytes: number): number | undefined {
   const largest = SIZES[SIZES.length - 1] ?? 0;
   if (bytes > largest) return undefined;
   if (bytes <= 64) return 0;

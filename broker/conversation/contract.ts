@@ -1,7 +1,7 @@
 /**
  * The runtime's interface to the conversation state machine. The state machine is pure and synchronous: it reads only
  * resident state and the entry, never a clock, the disk or configuration outside the log. Everything a command needs
- * must be resident before the command is proposed (`needs`), and stays pinned until the command is applied.
+ * must be resident before the command is proposed (`getPrerequisites`), and stays pinned until the command is applied.
  */
 import type { Reason } from '../../core/errors.ts';
 import type { ShardSettings } from './shard-settings.ts';
@@ -30,14 +30,14 @@ export interface TargetRow {
   readonly overlay: Uint8Array;
 }
 
-export interface Needs {
+export interface Prerequisites {
   /** The conversation's units must be loaded (or known not to exist). */
   readonly conversation: boolean;
   /** The sequence of an earlier row that must be loaded, or 0 if none. */
   readonly target: number;
 }
 
-export type Answer =
+export type CommandResult =
   | {
       readonly is: 'commit';
       readonly sequence: number;
@@ -68,9 +68,9 @@ export interface RegisterChange {
 }
 
 /** All effects of applying one entry. This is the runtime's only input for storage, journaling and fan-out. */
-export interface Applied {
+export interface ApplyResult {
   readonly conversation: Uint8Array;
-  readonly answer: Answer;
+  readonly answer: CommandResult;
   /** The appended row, if one was appended (never on a replay). Owned by the receiver. */
   readonly row?: Uint8Array;
   /**
@@ -223,7 +223,7 @@ export interface ConversationView {
   /** Shard index of the last entry that changed the conversation for all members. */
   readonly lastIndex: number;
   /** Returns the shard index of the user's last marker or settings change, or 0 if none. */
-  ownChangeIndex(user: Uint8Array): number;
+  getUserChangeIndex(user: Uint8Array): number;
   /** The etag. Increases whenever a field that PATCH can modify changes. */
   readonly version: number;
   /** The number of earlier rows that have an overlay. If 0, reads can skip the overlay lookup. */
@@ -231,11 +231,11 @@ export interface ConversationView {
   /** Oldest first. Never empty. */
   readonly buckets: readonly BucketView[];
   /** Returns undefined if the user was never a member, or `left` for a former member, who has no read access. */
-  membership(user: Uint8Array): 'member' | 'left' | undefined;
+  getMembership(user: Uint8Array): 'member' | 'left' | undefined;
   me(user: Uint8Array): MyView | undefined;
   /** Returns the permanent number that identifies a user in reactions, or -1 if the user was never a member. */
-  slotOf(user: Uint8Array): number;
-  userIn(slot: number): Uint8Array;
+  findSlot(user: Uint8Array): number;
+  getUserAt(slot: number): Uint8Array;
   /** Returns the other user in a direct conversation. For notes to self, returns the same user. */
   peer(user: Uint8Array): Uint8Array | undefined;
   /** Returns a member as visible to `viewer`. Users who hide their own read receipts cannot see other users' read receipts either. */
@@ -244,13 +244,13 @@ export interface ConversationView {
    * Iterates over current members in the order they first joined. Stops when `each` returns false. `user` is a view, so
    * copy it if you retain it.
    */
-  eachMember(each: (user: Uint8Array, role: number) => boolean | undefined): void;
-  /** Like `eachMember`, but also reports whether the member's history includes the row. */
-  eachReader(sequence: number, each: (user: Uint8Array, mayRead: boolean) => void): void;
+  forEachMember(each: (user: Uint8Array, role: number) => boolean | undefined): void;
+  /** Like `forEachMember`, but also reports whether the member's history includes the row. */
+  forEachReader(sequence: number, each: (user: Uint8Array, mayRead: boolean) => void): void;
   /** Oldest first. */
-  invitations(): readonly InvitationView[];
+  listInvitations(): readonly InvitationView[];
   /** Computes receipts for the rows in [from, through] in a single pass over the members. */
-  receipts(span: ReceiptSpan): ReceiptCounter;
+  computeReceipts(span: ReceiptSpan): ReceiptCounter;
 }
 
 /** Counts rows for a marker update. Only the fixed part of each row is needed. */
@@ -266,13 +266,13 @@ export interface ConversationMachine {
    * conversation's header. Returns undefined if there are too many users or they are stored in pages, in which case the
    * units are found with a range scan.
    */
-  sendersOf(header: Uint8Array): Uint8Array | undefined;
+  listSenders(header: Uint8Array): Uint8Array | undefined;
   /** Makes the conversation resident. An empty `units` means that it does not exist. */
   load(conversation: Uint8Array, units: readonly StateUnit[]): void;
   /** Evicts a resident conversation. Returns false, without evicting, if it is pinned or dirty. */
   evict(conversation: Uint8Array): boolean;
   /** Calls `each` for conversations in least-recently-used order until it returns false. */
-  eachEvictable(each: (conversation: Uint8Array) => boolean): void;
+  forEachEvictable(each: (conversation: Uint8Array) => boolean): void;
   readonly residentCount: number;
   readonly residentBytes: number;
 
@@ -280,12 +280,12 @@ export interface ConversationMachine {
    * Returns the state that must be loaded before the command is proposed. Call it again after each load until nothing
    * is missing.
    */
-  needs(command: Uint8Array): Needs;
+  getPrerequisites(command: Uint8Array): Prerequisites;
   /**
    * Keeps the state that the command needs resident until `apply` (or `unpin`, if the command is never proposed). Every
    * command is pinned once before it is applied, including on followers and during recovery. While an edit or delete is
    * pinned, newly appended rows are retained, because the command may target a send that is still in flight
-   * (`targetIsClientSeq`) and did not have a row yet when `needs` was called.
+   * (`targetIsClientSeq`) and did not have a row yet when `getPrerequisites` was called.
    */
   pin(command: Uint8Array): void;
   unpin(command: Uint8Array): void;
@@ -293,7 +293,7 @@ export interface ConversationMachine {
   loadTarget(conversation: Uint8Array, target: TargetRow): void;
 
   /** Applies a committed entry. Throws InvariantViolation only on a fault, which stops the shard. */
-  apply(index: number, command: Uint8Array): Applied;
+  apply(index: number, command: Uint8Array): ApplyResult;
 
   /**
    * Returns the range of rows (from, to] that the leader must scan to complete a marker update before proposing it. The
@@ -301,25 +301,27 @@ export interface ConversationMachine {
    * still be completed. If the result is undefined, the update can be applied as is. An incomplete update is rejected
    * with OVERLOADED if its counts cannot be derived from the state when it is applied.
    */
-  markNeedsRows(command: Uint8Array): { readonly from: number; readonly to: number } | undefined;
+  getMarkerScanRange(
+    command: Uint8Array,
+  ): { readonly from: number; readonly to: number } | undefined;
   /**
-   * Returns a tally for the rows reported by `markNeedsRows`. Add the rows oldest first, in batches of any size.
+   * Returns a tally for the rows reported by `getMarkerScanRange`. Add the rows oldest first, in batches of any size.
    * Returns undefined if the marker update does not need any rows.
    */
   startTally(command: Uint8Array): RowTally | undefined;
   /** Returns the completed command. `tally` is undefined if no rows were needed. */
-  completeMark(command: Uint8Array, tally: RowTally | undefined): Uint8Array;
+  completeMarker(command: Uint8Array, tally: RowTally | undefined): Uint8Array;
 
   view(conversation: Uint8Array): ConversationView | undefined;
   /** Returns whether the resident conversation is on hold, which prevents permanent erasure (holds.ts). */
   isHeld(conversation: Uint8Array): boolean;
   /** Current overlay of a row, if it is resident. */
-  overlay(conversation: Uint8Array, sequence: number): Uint8Array | undefined;
+  getOverlay(conversation: Uint8Array, sequence: number): Uint8Array | undefined;
 
-  /** Returns copies of all units changed since the last call. They are considered clean once `flushed` is called. */
+  /** Returns copies of all units changed since the last call. They are considered clean once `onFlushed` is called. */
   takeDirty(): readonly DirtyUnit[];
   /** Reports that the units from the last `takeDirty` are durable and may be evicted. */
-  flushed(): void;
+  onFlushed(): void;
   /** Running crc32 of all effects so far, compared between replicas. */
   readonly effectsChecksum: number;
   /** Returns the checksum and resets it. */

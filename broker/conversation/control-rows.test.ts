@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { text, utf8 } from '../../core/bytes.ts';
-import { SEND_AT, SEND_FLAG } from '../../core/command.ts';
+import { SEND_OFFSET, SEND_FLAG } from '../../core/command.ts';
 import { ROLE } from '../../core/facts.ts';
 import { BODY_KIND, RowView } from '../../core/row.ts';
-import type { Applied } from './contract.ts';
+import type { ApplyResult } from './contract.ts';
 import { decodeOverlay } from './overlay.ts';
-import { changeReactions, reactorsOf, tallyReactions } from './reactions.ts';
+import { changeReactions, listReactors, tallyReactions } from './reactions.ts';
 import {
-  assertRefused,
+  assertRejected,
   assertReplayed,
-  Direct,
-  idOf,
-  sendCommand,
-  sequenceOf,
+  DirectFixture,
+  testId,
+  buildSendCommand,
+  getSequence,
   Shard,
 } from './test-kit.ts';
 
@@ -29,10 +29,10 @@ function remove(target: number): { bodyKind: 3; target: number } {
 
 describe('an edit', () => {
   it('is a separate row that changes the overlay of the earlier row', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     direct.send(direct.a);
     const applied = direct.send(direct.a, edit(1));
-    assert.equal(sequenceOf(applied), 2);
+    assert.equal(getSequence(applied), 2);
     assert.ok(applied.row !== undefined && applied.overlay !== undefined);
     assert.equal(new RowView(applied.row).target, 1);
     assert.equal(new RowView(applied.row).bodyKind, BODY_KIND.edit);
@@ -45,45 +45,45 @@ describe('an edit', () => {
     assert.equal(overlay.editTimeMs, direct.shard.nowMs);
     assert.equal(text(overlay.body), 'edited');
     assert.equal(direct.shard.machine.view(direct.id)?.overlayCount, 1);
-    assert.deepEqual(direct.shard.machine.overlay(direct.id, 1), applied.overlay.value);
+    assert.deepEqual(direct.shard.machine.getOverlay(direct.id, 1), applied.overlay.value);
   });
 
   it('is allowed only for the sender, within the edit window and a limited number of times (R241, CONTRACT §9 case 35)', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     direct.shard.settings({ editWindowMs: 48 * HOUR_MS, editsMax: 2 });
     const { a, b, shard } = direct;
     direct.send(a);
-    assertRefused(direct.send(b, edit(1)), 'ROLE_REQUIRED');
+    assertRejected(direct.send(b, edit(1)), 'ROLE_REQUIRED');
     shard.nowMs += 47 * HOUR_MS;
-    sequenceOf(direct.send(a, edit(1)));
-    sequenceOf(direct.send(a, edit(1)));
-    assertRefused(direct.send(a, edit(1)), 'EDIT_WINDOW_PASSED', { editsMax: 2 });
+    getSequence(direct.send(a, edit(1)));
+    getSequence(direct.send(a, edit(1)));
+    assertRejected(direct.send(a, edit(1)), 'EDIT_WINDOW_PASSED', { editsMax: 2 });
     direct.send(a);
     shard.nowMs += 49 * HOUR_MS;
-    assertRefused(direct.send(a, edit(4)), 'EDIT_WINDOW_PASSED', { editWindowMs: 48 * HOUR_MS });
+    assertRejected(direct.send(a, edit(4)), 'EDIT_WINDOW_PASSED', { editWindowMs: 48 * HOUR_MS });
     direct.send(a, remove(4));
-    assertRefused(direct.send(a, edit(4)), 'TARGET_DELETED');
+    assertRejected(direct.send(a, edit(4)), 'TARGET_DELETED');
   });
 
   it('is rejected as unknown if the target is not a message or is not visible to the caller', () => {
     const shard = new Shard();
-    const [owner, late] = [idOf(1), idOf(2)];
+    const [owner, late] = [testId(1), testId(2)];
     const { id } = shard.createGroup(owner, []);
-    shard.send({ to: id, from: owner, outbox: idOf(1, 7), clientSeq: 1 });
+    shard.send({ to: id, from: owner, outbox: testId(1, 7), clientSeq: 1 });
     shard.add(id, owner, [late]);
     const by = (from: Uint8Array, target: number) =>
-      shard.send({ to: id, from, ...edit(target), clientMessageId: idOf(target, 3) });
-    for (const target of [0, 1, 3, 4, 999]) assertRefused(by(owner, target), 'MESSAGE_UNKNOWN');
-    assertRefused(by(late, 2), 'MESSAGE_UNKNOWN');
+      shard.send({ to: id, from, ...edit(target), clientMessageId: testId(target, 3) });
+    for (const target of [0, 1, 3, 4, 999]) assertRejected(by(owner, target), 'MESSAGE_UNKNOWN');
+    assertRejected(by(late, 2), 'MESSAGE_UNKNOWN');
   });
 
   it('can target an in-flight send from the same outbox', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     const { shard, id, a, b } = direct;
-    const outbox = idOf(1, 7);
+    const outbox = testId(1, 7);
     const base = { to: id, from: a, peer: b, outbox };
-    const send = sendCommand({ ...base, clientSeq: 1, after: 0 });
-    const edits = sendCommand({
+    const send = buildSendCommand({ ...base, clientSeq: 1, after: 0 });
+    const edits = buildSendCommand({
       ...base,
       ...edit(1),
       flags: SEND_FLAG.targetIsClientSeq,
@@ -95,16 +95,16 @@ describe('an edit', () => {
     const applied = shard.commit(second);
     assert.equal(applied.overlay?.sequence, 1);
     const unknown = { ...base, ...edit(9), flags: SEND_FLAG.targetIsClientSeq };
-    assertRefused(shard.send({ ...unknown, clientSeq: 3, after: 2 }), 'MESSAGE_UNKNOWN');
+    assertRejected(shard.send({ ...unknown, clientSeq: 3, after: 2 }), 'MESSAGE_UNKNOWN');
   });
 
   it('builds on another in-flight edit of the same row, not on the loaded state', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     const { shard, id, a } = direct;
     direct.send(a);
-    const outbox = direct.outboxOf(a);
+    const outbox = direct.getOutbox(a);
     const command = (clientSeq: number) =>
-      sendCommand({ to: id, from: a, outbox, ...edit(1), clientSeq, after: clientSeq - 1 });
+      buildSendCommand({ to: id, from: a, outbox, ...edit(1), clientSeq, after: clientSeq - 1 });
     const entries = [shard.propose(command(2)), shard.propose(command(3))];
     const [, second] = entries.map((entry) => shard.commit(entry));
     assert.ok(second?.overlay !== undefined);
@@ -121,12 +121,12 @@ describe('an edit', () => {
 
 describe('a delete', () => {
   it('erases the content and edits, and lists the edit rows whose bodies are erased too (R241, CONTRACT §9 case 36)', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     direct.send(direct.a);
     direct.send(direct.a, edit(1, 'first'));
     direct.send(direct.a, edit(1, 'second'));
     const applied = direct.send(direct.a, remove(1));
-    assert.equal(sequenceOf(applied), 4);
+    assert.equal(getSequence(applied), 4);
     assert.ok(applied.overlay !== undefined);
     assert.equal(applied.overlay.erased, true);
     assert.deepEqual(applied.overlay.editSequences, [2, 3]);
@@ -138,7 +138,7 @@ describe('a delete', () => {
   });
 
   it('returns the original sequence when repeated, appends no row, and consumes its number (CONTRACT §5)', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     const { shard, a } = direct;
     direct.send(a);
     const first = direct.send(a, remove(1));
@@ -148,29 +148,29 @@ describe('a delete', () => {
     assert.equal(again.row, undefined);
     assert.equal(again.overlay, undefined);
     assertReplayed(direct.send(a, { ...remove(1), clientSeq: 3, after: 2 }), again);
-    assert.equal(sequenceOf(direct.send(a, { clientSeq: 4, after: 3 })), 3);
+    assert.equal(getSequence(direct.send(a, { clientSeq: 4, after: 3 })), 3);
   });
 
   it('is allowed for the sender, owners and admins', () => {
     const shard = new Shard();
-    const [owner, one, two] = [idOf(1), idOf(2), idOf(3)];
+    const [owner, one, two] = [testId(1), testId(2), testId(3)];
     const { id } = shard.createGroup(owner, [one, two]);
-    const outbox = idOf(1, 7);
+    const outbox = testId(1, 7);
     for (const clientSeq of [1, 2, 3])
       shard.send({ to: id, from: one, outbox, clientSeq, after: clientSeq - 1 });
     const by = (from: Uint8Array, target: number) =>
-      shard.send({ to: id, from, ...remove(target), clientMessageId: idOf(target, 3) });
-    assertRefused(by(two, 2), 'ROLE_REQUIRED');
-    sequenceOf(by(owner, 2));
+      shard.send({ to: id, from, ...remove(target), clientMessageId: testId(target, 3) });
+    assertRejected(by(two, 2), 'ROLE_REQUIRED');
+    getSequence(by(owner, 2));
     shard.setRole(id, owner, two, ROLE.admin);
-    sequenceOf(by(two, 3));
-    sequenceOf(by(one, 4));
+    getSequence(by(two, 3));
+    getSequence(by(one, 4));
   });
 
   it('is allowed only for the sender in a direct conversation', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     direct.send(direct.a);
-    assertRefused(direct.send(direct.b, remove(1)), 'ROLE_REQUIRED');
+    assertRejected(direct.send(direct.b, remove(1)), 'ROLE_REQUIRED');
   });
 });
 
@@ -182,7 +182,7 @@ function react(
   return { bodyKind: BODY_KIND.reaction, target, emoji, flags: remove ? SEND_FLAG.remove : 0 };
 }
 
-function reactionsOf(applied: Applied, slot = -1): string[] {
+function reactionsOf(applied: ApplyResult, slot = -1): string[] {
   const { rest } = decodeOverlay(applied.overlay?.value ?? assert.fail());
   return tallyReactions(rest, slot).map(
     ({ emoji, count, me }) => `${emoji}${count}${me ? '!' : ''}`,
@@ -190,8 +190,8 @@ function reactionsOf(applied: Applied, slot = -1): string[] {
 }
 
 /** Returns a direct conversation on a shard whose replicas all support every kind. */
-function talking(): Direct {
-  const direct = new Direct();
+function talking(): DirectFixture {
+  const direct = new DirectFixture();
   direct.shard.settings({});
   return direct;
 }
@@ -202,12 +202,12 @@ describe('a reaction', () => {
     const { a, b, id, shard } = direct;
     direct.send(a);
     const applied = direct.send(b, react(1, '👍'));
-    assert.equal(sequenceOf(applied), 2);
+    assert.equal(getSequence(applied), 2);
     assert.deepEqual(reactionsOf(applied), ['👍1']);
     assert.deepEqual(reactionsOf(direct.send(a, react(1, '👩🏽‍🚀'))), ['👍1', '👩🏽‍🚀1']);
     const third = direct.send(a, react(1, '👍'));
-    assert.deepEqual(reactionsOf(third, shard.machine.view(id)?.slotOf(a)), ['👍2!', '👩🏽‍🚀1!']);
-    assert.equal(shard.me(id, a).unreadCount, 0);
+    assert.deepEqual(reactionsOf(third, shard.machine.view(id)?.findSlot(a)), ['👍2!', '👩🏽‍🚀1!']);
+    assert.equal(shard.getMyView(id, a).unreadCount, 0);
     const row = new RowView(third.row ?? assert.fail());
     assert.deepEqual([row.target, row.mentionCount, text(row.body)], [1, 0, 'hello']);
     assert.equal(shard.machine.view(id)?.overlayCount, 1);
@@ -221,9 +221,9 @@ describe('a reaction', () => {
     const first = direct.send(b, react(1, '👍'));
     const again = direct.send(b, react(1, '👍'));
     assert.deepEqual([again.answer, again.row], [first.answer, undefined]);
-    assert.equal(sequenceOf(direct.send(b, react(2, '👍', true))), 2);
-    assert.equal(sequenceOf(direct.send(b, react(1, '👎', true))), 1);
-    assert.equal(sequenceOf(direct.send(b, react(1, '👍', true))), 4);
+    assert.equal(getSequence(direct.send(b, react(2, '👍', true))), 2);
+    assert.equal(getSequence(direct.send(b, react(1, '👎', true))), 1);
+    assert.equal(getSequence(direct.send(b, react(1, '👍', true))), 4);
   });
 
   it('survives an edit, is deleted with its message, and cannot be added to a deleted message', () => {
@@ -233,8 +233,8 @@ describe('a reaction', () => {
     direct.send(b, react(1, '👍'));
     assert.deepEqual(reactionsOf(direct.send(a, edit(1))), ['👍1']);
     assert.deepEqual(reactionsOf(direct.send(a, remove(1))), []);
-    assertRefused(direct.send(b, react(1, '👍')), 'TARGET_DELETED');
-    assertRefused(direct.send(b, react(2, '👍')), 'MESSAGE_UNKNOWN');
+    assertRejected(direct.send(b, react(1, '👍')), 'TARGET_DELETED');
+    assertRejected(direct.send(b, react(2, '👍')), 'MESSAGE_UNKNOWN');
   });
 
   it('is rejected from a blocked user or a former member', () => {
@@ -242,23 +242,26 @@ describe('a reaction', () => {
     const { a, b, shard } = direct;
     direct.send(a);
     shard.block(a, b, true);
-    assertRefused(direct.send(b, react(1, '👍')), 'BLOCKED');
+    assertRejected(direct.send(b, react(1, '👍')), 'BLOCKED');
     const { id } = shard.createGroup(a, [b]);
     shard.send({ to: id, from: a });
     shard.remove(id, a, b);
-    assertRefused(shard.send({ to: id, from: b, ...react(2, '👍') }), 'NOT_A_MEMBER');
-    assertRefused(shard.send({ to: id, from: idOf(9), ...react(2, '👍') }), 'CONVERSATION_UNKNOWN');
+    assertRejected(shard.send({ to: id, from: b, ...react(2, '👍') }), 'NOT_A_MEMBER');
+    assertRejected(
+      shard.send({ to: id, from: testId(9), ...react(2, '👍') }),
+      'CONVERSATION_UNKNOWN',
+    );
   });
 
   it('is limited to 20 kinds per message', () => {
     const direct = talking();
     const { a, b } = direct;
     direct.send(a);
-    for (let i = 0; i < 20; i++) sequenceOf(direct.send(b, react(1, `:${i}:`)));
-    assertRefused(direct.send(a, react(1, '👍')), 'QUOTA_EXCEEDED', { kindsMax: 20 });
-    sequenceOf(direct.send(a, react(1, ':7:')));
-    sequenceOf(direct.send(b, react(1, ':8:', true)));
-    sequenceOf(direct.send(a, react(1, '👍')));
+    for (let i = 0; i < 20; i++) getSequence(direct.send(b, react(1, `:${i}:`)));
+    assertRejected(direct.send(a, react(1, '👍')), 'QUOTA_EXCEEDED', { kindsMax: 20 });
+    getSequence(direct.send(a, react(1, ':7:')));
+    getSequence(direct.send(b, react(1, ':8:', true)));
+    getSequence(direct.send(a, react(1, '👍')));
   });
 
   it('costs one bit per member, regardless of how many react', () => {
@@ -269,7 +272,7 @@ describe('a reaction', () => {
     }
     assert.deepEqual(tallyReactions(part, 9999), [{ emoji: '👍', count: 10_000, me: true }]);
     assert.ok(part.length < 1270);
-    const who = reactorsOf(part, { from: 9998, limit: 9, emoji: '' });
+    const who = listReactors(part, { from: 9998, limit: 9, emoji: '' });
     assert.deepEqual(
       who.map(({ slot }) => slot),
       [9998, 9999],
@@ -288,69 +291,69 @@ describe('a pin', () => {
     for (let i = 0; i < 3; i++) direct.send(a);
     const pins = (): readonly number[] | undefined => shard.machine.view(id)?.pins;
     const first = direct.send(b, pin(2));
-    assert.deepEqual([sequenceOf(first), first.resourceChanged], [4, true]);
+    assert.deepEqual([getSequence(first), first.resourceChanged], [4, true]);
     direct.send(a, pin(1));
     direct.send(a, pin(3));
     const again = direct.send(a, pin(2));
     assert.deepEqual([again.answer, again.row], [first.answer, undefined]);
     assert.deepEqual(pins(), [2, 1, 3]);
     direct.send(a, pin(1, true));
-    assert.equal(sequenceOf(direct.send(a, pin(1, true))), 1);
+    assert.equal(getSequence(direct.send(a, pin(1, true))), 1);
     assert.equal(direct.send(a, remove(3)).resourceChanged, true);
     shard.restart();
     shard.load(id);
     assert.deepEqual(pins(), [2]);
-    assertRefused(direct.send(b, pin(3)), 'TARGET_DELETED');
+    assertRejected(direct.send(b, pin(3)), 'TARGET_DELETED');
   });
 
   it('is limited to a group’s owners and admins, and to 50 messages', () => {
     const { shard, a, b } = talking();
     const { id } = shard.createGroup(a, [b]);
-    const outbox = idOf(1, 7);
+    const outbox = testId(1, 7);
     for (let n = 1; n <= 51; n++)
       shard.send({ to: id, from: b, outbox, clientSeq: n, after: n - 1 });
     const by = (from: Uint8Array, target: number) =>
-      shard.send({ to: id, from, ...pin(target), clientMessageId: idOf(target, 3) });
-    assertRefused(by(b, 2), 'ROLE_REQUIRED');
-    for (let n = 1; n <= 50; n++) sequenceOf(by(a, n + 1));
-    assertRefused(by(a, 52), 'QUOTA_EXCEEDED', { pinsMax: 50 });
+      shard.send({ to: id, from, ...pin(target), clientMessageId: testId(target, 3) });
+    assertRejected(by(b, 2), 'ROLE_REQUIRED');
+    for (let n = 1; n <= 50; n++) getSequence(by(a, n + 1));
+    assertRejected(by(a, 52), 'QUOTA_EXCEEDED', { pinsMax: 50 });
   });
 });
 
 describe('kinds that are not enabled yet', () => {
   it('are rejected as not enabled, whether or not the direct conversation exists', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     for (const bodyKind of [BODY_KIND.reaction, BODY_KIND.pin, BODY_KIND.sealed])
-      assertRefused(direct.send(direct.a, { bodyKind }), 'FEATURE_DISABLED');
+      assertRejected(direct.send(direct.a, { bodyKind }), 'FEATURE_DISABLED');
     direct.send(direct.a);
     for (const bodyKind of [BODY_KIND.reaction, BODY_KIND.sealed, BODY_KIND.created])
-      assertRefused(direct.send(direct.a, { bodyKind }), 'FEATURE_DISABLED');
-    const fresh = new Direct();
-    assertRefused(fresh.send(fresh.a, remove(1)), 'MESSAGE_UNKNOWN');
+      assertRejected(direct.send(direct.a, { bodyKind }), 'FEATURE_DISABLED');
+    const fresh = new DirectFixture();
+    assertRejected(fresh.send(fresh.a, remove(1)), 'MESSAGE_UNKNOWN');
   });
 
   it('are enabled once all replicas of the shard support them', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     const { a, b, shard } = direct;
     direct.send(a);
     shard.settings({ featureLevel: 1 });
-    assertRefused(direct.send(b, react(1, '👍')), 'FEATURE_DISABLED');
+    assertRejected(direct.send(b, react(1, '👍')), 'FEATURE_DISABLED');
     shard.settings({ featureLevel: 2 });
-    sequenceOf(direct.send(b, react(1, '👍')));
+    getSequence(direct.send(b, react(1, '👍')));
   });
 
   it('include expiring messages, which replicas of older versions also reject', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     const { a, id, shard } = direct;
     shard.settings({ featureLevel: 1 });
-    const kind = sendCommand({ to: id, from: a, expireAfterS: 30 })[SEND_AT.bodyKind] ?? 0;
+    const kind = buildSendCommand({ to: id, from: a, expireAfterS: 30 })[SEND_OFFSET.bodyKind] ?? 0;
     // Older replicas would append a row for these kinds.
     const known: readonly number[] = [BODY_KIND.message, BODY_KIND.edit, BODY_KIND.delete];
     assert.ok(!known.includes(kind), `${kind}`);
     for (let i = 0; i < 2; i++) {
       // The reason must be the same, because replicas compare their results.
       for (const target of [0, 99])
-        assertRefused(direct.send(a, { expireAfterS: 30, target }), 'FEATURE_DISABLED');
+        assertRejected(direct.send(a, { expireAfterS: 30, target }), 'FEATURE_DISABLED');
       direct.send(a);
     }
     shard.settings({ featureLevel: 2 });

@@ -2,13 +2,19 @@
  * Edits, deletes and reactions are separate rows that modify an earlier row through its overlay. A delete erases the
  * content, edits and reactions, but keeps the tombstone with its fixed part and hash.
  */
-import { COMMAND_AT, SEND_FLAG } from '../../core/command.ts';
+import { COMMAND_OFFSET, SEND_FLAG } from '../../core/command.ts';
 import { ROLE } from '../../core/facts.ts';
 import { invariant } from '../../core/invariant.ts';
 import { BODY_KIND, isMessage, ROW_AT, RowView } from '../../core/row.ts';
-import { committed, refusal, refused, type Applying, type Refusal } from './applying.ts';
-import type { Applied } from './contract.ts';
-import { noteDeleted } from './deleted-unread.ts';
+import {
+  commitResult,
+  createRejection,
+  reject,
+  type ApplyContext,
+  type Rejection,
+} from './applying.ts';
+import type { ApplyResult } from './contract.ts';
+import { recordDeleted } from './deleted-unread.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import {
   decodeOverlay,
@@ -18,11 +24,11 @@ import {
   withReactions,
   type Overlay,
 } from './overlay.ts';
-import { sameIdAt } from './packed.ts';
-import { addPin, dropPin, pinnedBy, PINS_MAX } from './pins.ts';
+import { isSameIdAt } from './packed.ts';
+import { addPin, dropPin, findPinOrigin, PINS_MAX } from './pins.ts';
 import { changeReactions, REACTION_KINDS_MAX } from './reactions.ts';
-import { accept, appendSent, type Sending } from './sent-row.ts';
-import { sequenceOfNumber } from './send-window.ts';
+import { accept, appendSent, type SendContext } from './sent-row.ts';
+import { findSequence } from './send-window.ts';
 
 interface Target {
   readonly sequence: number;
@@ -31,9 +37,11 @@ interface Target {
   readonly isOwn: boolean;
 }
 
-type Control = (applying: Applying, sending: Sending) => Applied;
+type ControlHandler = (applying: ApplyContext, sending: SendContext) => ApplyResult;
 
-const CONTROLS: Partial<Record<number, { readonly apply: Control; readonly level: number }>> = {
+const CONTROLS: Partial<
+  Record<number, { readonly apply: ControlHandler; readonly level: number }>
+> = {
   [BODY_KIND.edit]: { apply: applyEdit, level: FEATURE_LEVEL.first },
   [BODY_KIND.delete]: { apply: applyDelete, level: FEATURE_LEVEL.first },
   [BODY_KIND.reaction]: { apply: applyReaction, level: FEATURE_LEVEL.rows },
@@ -46,51 +54,55 @@ export function isControlKind(bodyKind: number): boolean {
 }
 
 /** Returns the handler for a control row, or undefined if there is no handler or some replicas do not support it yet. */
-export function controlOf({ settings }: Applying, bodyKind: number): Control | undefined {
+export function findControlHandler(
+  { settings }: ApplyContext,
+  bodyKind: number,
+): ControlHandler | undefined {
   const control = CONTROLS[bodyKind];
   // The level is 0 until the shard's first settings entry.
   const level = Math.max(settings.featureLevel, FEATURE_LEVEL.first);
   return control !== undefined && control.level <= level ? control.apply : undefined;
 }
 
-function applyEdit(applying: Applying, sending: Sending): Applied {
-  const target = resolve(applying, sending);
-  if ('is' in target) return refused(applying, target);
-  const forbidden = forbidsEdit(applying, target);
-  if (forbidden !== undefined) return refused(applying, forbidden);
+function applyEdit(applying: ApplyContext, sending: SendContext): ApplyResult {
+  const target = resolveTarget(applying, sending);
+  if ('is' in target) return reject(applying, target);
+  const forbidden = checkEdit(applying, target);
+  if (forbidden !== undefined) return reject(applying, forbidden);
   const { row, sequence } = appendSent(applying, sending, target.sequence);
   const edit = { sequence, timeMs: applying.nowMs, body: sending.send.body };
   const value = encodeOverlay(withEdit(target.overlay, edit));
-  settle(applying, sending, target, { sequence, value });
+  commitOverlay(applying, sending, target, { sequence, value });
   return {
     conversation: applying.conversation,
-    answer: committed(applying, sequence),
+    answer: commitResult(applying, sequence),
     row,
     overlay: { sequence: target.sequence, value, erased: false },
   };
 }
 
-function applyDelete(applying: Applying, sending: Sending): Applied {
-  const target = resolve(applying, sending);
-  if ('is' in target) return refused(applying, target);
+function applyDelete(applying: ApplyContext, sending: SendContext): ApplyResult {
+  const target = resolveTarget(applying, sending);
+  if ('is' in target) return reject(applying, target);
   const { member } = applying.live;
-  if (!target.isOwn && !leads(member.role))
-    return refused(
+  if (!target.isOwn && !isOwnerOrAdmin(member.role))
+    return reject(
       applying,
-      refusal('ROLE_REQUIRED', 'only the sender or an admin can delete this message'),
+      createRejection('ROLE_REQUIRED', 'only the sender or an admin can delete this message'),
     );
   // A repeated delete succeeds without appending a row.
-  if (target.overlay.deleted) return answerOld(applying, sending, lastChange(target.overlay));
+  if (target.overlay.deleted)
+    return acceptUnchanged(applying, sending, getLastChange(target.overlay));
   const { row, sequence } = appendSent(applying, sending, target.sequence);
   const value = encodeOverlay(withDelete(target.overlay, sequence, applying.nowMs));
-  settle(applying, sending, target, { sequence, value });
-  noteDeleted(applying, target.row);
+  commitOverlay(applying, sending, target, { sequence, value });
+  recordDeleted(applying, target.row);
   const { dueMs } = target.row;
   return {
     ...(dueMs === 0 ? {} : { notDue: { sequence: target.sequence, dueMs } }),
     ...(dropPin(applying.live, target.sequence) ? { resourceChanged: true } : {}),
     conversation: applying.conversation,
-    answer: committed(applying, sequence),
+    answer: commitResult(applying, sequence),
     row,
     overlay: {
       sequence: target.sequence,
@@ -102,75 +114,83 @@ function applyDelete(applying: Applying, sending: Sending): Applied {
 }
 
 /** Adding a reaction that already exists, or removing one that does not, succeeds without appending a row. */
-function applyReaction(applying: Applying, sending: Sending): Applied {
-  const target = resolve(applying, sending);
-  if ('is' in target) return refused(applying, target);
+function applyReaction(applying: ApplyContext, sending: SendContext): ApplyResult {
+  const target = resolveTarget(applying, sending);
+  if ('is' in target) return reject(applying, target);
   const { overlay, row: of } = target;
-  if (overlay.deleted) return refused(applying, targetDeleted());
+  if (overlay.deleted) return reject(applying, targetDeletedError());
   const isRemoved = sending.send.has(SEND_FLAG.remove);
   const { slot } = applying.live.member;
-  const emoji = emojiOf(sending.send.mentions);
+  const emoji = unpadEmoji(sending.send.mentions);
   const reactions = changeReactions(overlay.rest, { emoji, slot, isRemoved });
   if (reactions === 'same')
     return isRemoved
-      ? answerOld(applying, sending, { sequence: of.sequence, timeMs: of.timeMs })
-      : answerOld(applying, sending, lastChange(overlay));
-  if (reactions === 'full') return refused(applying, tooManyReactionKinds());
+      ? acceptUnchanged(applying, sending, { sequence: of.sequence, timeMs: of.timeMs })
+      : acceptUnchanged(applying, sending, getLastChange(overlay));
+  if (reactions === 'full') return reject(applying, reactionKindsError());
   const { row, sequence } = appendSent(applying, sending, target.sequence);
   const change = { sequence, timeMs: applying.nowMs, reactions };
   const value = encodeOverlay(withReactions(overlay, change));
-  settle(applying, sending, target, { sequence, value });
+  commitOverlay(applying, sending, target, { sequence, value });
   return {
     conversation: applying.conversation,
-    answer: committed(applying, sequence),
+    answer: commitResult(applying, sequence),
     row,
     overlay: { sequence: target.sequence, value, erased: false },
   };
 }
 
 /** Validates an imported reaction before a slot is allocated for its sender, because a rejected command must not change any state. */
-export function forbidsFirstReaction(
-  { live, targets }: Applying,
-  { send }: Sending,
-): Refusal | undefined {
+export function checkFirstReaction(
+  { live, targets }: ApplyContext,
+  { send }: SendContext,
+): Rejection | undefined {
   const isPlain = !send.has(SEND_FLAG.remove) && !send.has(SEND_FLAG.targetIsClientSeq);
   const isStored = isPlain && send.target >= Math.max(1, live.header.firstKept);
   const target = isStored ? targets.get(live.resident, send.target) : undefined;
   if (target === undefined || !isMessage(new RowView(target.row)))
-    return refusal('MESSAGE_UNKNOWN', 'message not found');
+    return createRejection('MESSAGE_UNKNOWN', 'message not found');
   const overlay = decodeOverlay(target.overlay);
-  if (overlay.deleted) return targetDeleted();
-  const change = { emoji: emojiOf(send.mentions), slot: live.header.slotCount, isRemoved: false };
-  return changeReactions(overlay.rest, change) === 'full' ? tooManyReactionKinds() : undefined;
+  if (overlay.deleted) return targetDeletedError();
+  const change = {
+    emoji: unpadEmoji(send.mentions),
+    slot: live.header.slotCount,
+    isRemoved: false,
+  };
+  return changeReactions(overlay.rest, change) === 'full' ? reactionKindsError() : undefined;
 }
 
-function tooManyReactionKinds(): Refusal {
-  return refusal('QUOTA_EXCEEDED', 'the message has reached the limit of distinct reactions', {
-    kindsMax: REACTION_KINDS_MAX,
-  });
+function reactionKindsError(): Rejection {
+  return createRejection(
+    'QUOTA_EXCEEDED',
+    'the message has reached the limit of distinct reactions',
+    {
+      kindsMax: REACTION_KINDS_MAX,
+    },
+  );
 }
 
 /** Pins are stored on the conversation, so the message itself is not modified. */
-function applyPin(applying: Applying, sending: Sending): Applied {
-  const target = resolve(applying, sending);
-  if ('is' in target) return refused(applying, target);
+function applyPin(applying: ApplyContext, sending: SendContext): ApplyResult {
+  const target = resolveTarget(applying, sending);
+  if ('is' in target) return reject(applying, target);
   const { live, conversation } = applying;
-  if (!live.header.isDirect && !leads(live.member.role) && !applying.isImported)
-    return refused(
+  if (!live.header.isDirect && !isOwnerOrAdmin(live.member.role) && !applying.isImported)
+    return reject(
       applying,
-      refusal('ROLE_REQUIRED', 'only owners and admins can pin messages in a group'),
+      createRejection('ROLE_REQUIRED', 'only owners and admins can pin messages in a group'),
     );
-  if (target.overlay.deleted) return refused(applying, targetDeleted());
+  if (target.overlay.deleted) return reject(applying, targetDeletedError());
   const isRemoved = sending.send.has(SEND_FLAG.remove);
-  const by = pinnedBy(live.header, target.sequence);
+  const by = findPinOrigin(live.header, target.sequence);
   if ((by !== undefined) !== isRemoved) {
     const { sequence, timeMs } = by ?? target.row;
-    return answerOld(applying, sending, { sequence, timeMs });
+    return acceptUnchanged(applying, sending, { sequence, timeMs });
   }
   if (!isRemoved && live.header.pinCount >= PINS_MAX)
-    return refused(
+    return reject(
       applying,
-      refusal('QUOTA_EXCEEDED', 'the limit of pinned messages has been reached', {
+      createRejection('QUOTA_EXCEEDED', 'the limit of pinned messages has been reached', {
         pinsMax: PINS_MAX,
       }),
     );
@@ -179,21 +199,21 @@ function applyPin(applying: Applying, sending: Sending): Applied {
   if (isRemoved) dropPin(live, target.sequence);
   else addPin(live, target.sequence, { sequence, timeMs });
   accept(applying, sending, { sequence, timeMs });
-  return { conversation, answer: committed(applying, sequence), row, resourceChanged: true };
+  return { conversation, answer: commitResult(applying, sequence), row, resourceChanged: true };
 }
 
-function leads(role: number): boolean {
+function isOwnerOrAdmin(role: number): boolean {
   return role === ROLE.owner || role === ROLE.admin;
 }
 
 /** Strips the zero padding. */
-function emojiOf(filled: Uint8Array): Uint8Array {
+function unpadEmoji(filled: Uint8Array): Uint8Array {
   return filled.subarray(0, filled.findLastIndex((byte) => byte !== 0) + 1);
 }
 
-function settle(
-  applying: Applying,
-  sending: Sending,
+function commitOverlay(
+  applying: ApplyContext,
+  sending: SendContext,
   target: Target,
   change: { readonly sequence: number; readonly value: Uint8Array },
 ): void {
@@ -207,37 +227,37 @@ function settle(
  * Succeeds without appending a row, because the message is already in the requested state. The send's sequence number
  * counts as accepted.
  */
-function answerOld(
-  applying: Applying,
-  sending: Sending,
+function acceptUnchanged(
+  applying: ApplyContext,
+  sending: SendContext,
   old: { readonly sequence: number; readonly timeMs: number },
-): Applied {
+): ApplyResult {
   accept(applying, sending, old);
   const { conversation } = applying;
   return { conversation, answer: { is: 'commit', ...old, replayed: false } };
 }
 
-function lastChange({ changeSequence: sequence, changeTimeMs: timeMs }: Overlay): {
+function getLastChange({ changeSequence: sequence, changeTimeMs: timeMs }: Overlay): {
   readonly sequence: number;
   readonly timeMs: number;
 } {
   return { sequence, timeMs };
 }
 
-function targetDeleted(): Refusal {
-  return refusal('TARGET_DELETED', 'the message was deleted');
+function targetDeletedError(): Rejection {
+  return createRejection('TARGET_DELETED', 'the message was deleted');
 }
 
 /** Returns the message that the control row targets, if it exists and is visible to the caller. */
-function resolve(applying: Applying, sending: Sending): Target | Refusal {
+function resolveTarget(applying: ApplyContext, sending: SendContext): Target | Rejection {
   const { live, targets } = applying;
   const { send } = sending;
-  const unknown = refusal('MESSAGE_UNKNOWN', 'message not found');
+  const unknown = createRejection('MESSAGE_UNKNOWN', 'message not found');
   let sequence = send.target;
   if (send.has(SEND_FLAG.targetIsClientSeq))
     sequence =
       sending.hasOutbox && live.sender.ref !== 0
-        ? sequenceOfNumber(live.sender, sending.question, send.target)
+        ? findSequence(live.sender, sending.question, send.target)
         : 0;
   if (sequence < 1 || sequence > live.header.head || sequence < live.firstReadable) return unknown;
   const target = targets.get(live.resident, sequence);
@@ -247,18 +267,20 @@ function resolve(applying: Applying, sending: Sending): Target | Refusal {
   const row = new RowView(target.row);
   invariant(row.sequence === sequence, 'control-rows.target-is-the-row', { sequence });
   if (!isMessage(row)) return unknown;
-  const isOwn = sameIdAt(row.bytes, ROW_AT.sender, send.bytes, COMMAND_AT.caller);
+  const isOwn = isSameIdAt(row.bytes, ROW_AT.sender, send.bytes, COMMAND_OFFSET.caller);
   return { sequence, row, overlay: decodeOverlay(target.overlay), isOwn };
 }
 
-function forbidsEdit(applying: Applying, target: Target): Refusal | undefined {
+function checkEdit(applying: ApplyContext, target: Target): Rejection | undefined {
   const { editWindowMs, editsMax } = applying.settings;
-  if (!target.isOwn) return refusal('ROLE_REQUIRED', 'only the sender can edit a message');
-  if (target.overlay.deleted) return targetDeleted();
+  if (!target.isOwn) return createRejection('ROLE_REQUIRED', 'only the sender can edit a message');
+  if (target.overlay.deleted) return targetDeletedError();
   if (applying.nowMs - target.row.timeMs > editWindowMs && !applying.isImported)
-    return refusal('EDIT_WINDOW_PASSED', 'the message is too old to be edited', { editWindowMs });
+    return createRejection('EDIT_WINDOW_PASSED', 'the message is too old to be edited', {
+      editWindowMs,
+    });
   if (target.overlay.editCount >= editsMax)
-    return refusal('EDIT_WINDOW_PASSED', 'the message has reached the limit of edits', {
+    return createRejection('EDIT_WINDOW_PASSED', 'the message has reached the limit of edits', {
       editsMax,
     });
   return undefined;

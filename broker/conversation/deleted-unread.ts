@@ -7,7 +7,7 @@
  * If a member has more unread deleted messages than that, the older ones still count as unread.
  */
 import { ROW_FLAG, type RowView } from '../../core/row.ts';
-import type { Applying } from './applying.ts';
+import type { ApplyContext } from './applying.ts';
 import { DELETED_BYTES, type HeaderCursor } from './header.ts';
 import type { MemberCursor } from './member.ts';
 import { readU48, writeU48 } from './packed.ts';
@@ -17,41 +17,41 @@ export const DELETED_UNREAD_MAX = 256;
 const MENTIONS_ALL = 1;
 
 /** Records that the row's message was just deleted. Moves the conversation's cursors. */
-export function noteDeleted(applying: Applying, row: RowView): void {
+export function recordDeleted(applying: ApplyContext, row: RowView): void {
   const { live } = applying;
   if (!row.has(ROW_FLAG.countable)) return;
   for (let at = 0; at < row.mentions.length; at += 16) {
-    const slot = live.slotOf(row.mentions, at);
+    const slot = live.findSlot(row.mentions, at);
     if (slot >= 0) live.mentions.dropOne(slot, row.sequence);
   }
   live.mentions.uncountHidden(row.sequence);
-  const readers = slowestReaders(applying);
-  const sender = live.slotOf(row.sender, 0);
-  forget(applying, readers);
-  if (row.ordinal <= readByOthers(readers, sender)) return;
+  const readers = findSlowestReaders(applying);
+  const sender = live.findSlot(row.sender, 0);
+  pruneRead(applying, readers);
+  if (row.ordinal <= getOthersReadOrdinal(readers, sender)) return;
   const { header } = live;
-  if (header.deletedCount === DELETED_UNREAD_MAX) cut(applying, 0);
+  if (header.deletedCount === DELETED_UNREAD_MAX) removeEntry(applying, 0);
   // Keep the list sorted by ordinal, because messages can be deleted in any order.
   let place = header.deletedCount;
-  while (place > 0 && ordinalAt(header, place - 1) > row.ordinal) place--;
+  while (place > 0 && readOrdinal(header, place - 1) > row.ordinal) place--;
   live.spliceHeader(header.deletedOffset + place * DELETED_BYTES, 0, DELETED_BYTES);
   header.deletedCount += 1;
-  const at = entryAt(header, place);
+  const at = getEntryOffset(header, place);
   writeU48(header.view, at, row.ordinal);
   header.view.setUint32(at + 6, sender, true);
   header.view.setUint16(at + 10, row.has(ROW_FLAG.mentionAll) ? MENTIONS_ALL : 0, true);
 }
 
 /** Counts the deleted messages from other users after a member's read marker, and how many of those messages mentioned everyone. */
-export function deletedUnread(
+export function countDeletedUnread(
   header: HeaderCursor,
   member: MemberCursor,
 ): { readonly messages: number; readonly mentionAlls: number } {
   let messages = 0;
   let mentionAlls = 0;
   for (let i = header.deletedCount - 1; i >= 0; i--) {
-    if (ordinalAt(header, i) <= member.ordinalAtRead) break;
-    const at = entryAt(header, i);
+    if (readOrdinal(header, i) <= member.ordinalAtRead) break;
+    const at = getEntryOffset(header, i);
     if (header.view.getUint32(at + 6, true) === member.slot) continue;
     messages += 1;
     if (header.view.getUint16(at + 10, true) === MENTIONS_ALL) mentionAlls += 1;
@@ -69,12 +69,12 @@ interface SlowestReaders {
   readonly others: number;
 }
 
-function slowestReaders({ live }: Applying): SlowestReaders {
+function findSlowestReaders({ live }: ApplyContext): SlowestReaders {
   const { header, member } = live;
   const slots = header.slotCount;
   let slowest: SlowestReaders = { slot: -1, ordinal: header.ordinal, others: header.ordinal };
   for (let slot = 0; slot < slots; slot++) {
-    live.aimMember(slot);
+    live.seekMember(slot);
     const { isPresent, ordinalAtRead: ordinal } = member;
     if (!isPresent) continue;
     if (ordinal < slowest.ordinal) slowest = { slot, ordinal, others: slowest.ordinal };
@@ -84,30 +84,30 @@ function slowestReaders({ live }: Applying): SlowestReaders {
 }
 
 /** Returns the ordinal up to which all members except the sender have read. */
-function readByOthers({ slot, ordinal, others }: SlowestReaders, sender: number): number {
+function getOthersReadOrdinal({ slot, ordinal, others }: SlowestReaders, sender: number): number {
   return sender === slot ? others : ordinal;
 }
 
 /** Drops the messages that all members except the sender have read. */
-function forget(applying: Applying, readers: SlowestReaders): void {
+function pruneRead(applying: ApplyContext, readers: SlowestReaders): void {
   const { header } = applying.live;
   for (let i = header.deletedCount - 1; i >= 0; i--) {
-    const sender = header.view.getUint32(entryAt(header, i) + 6, true);
-    if (ordinalAt(header, i) <= readByOthers(readers, sender)) cut(applying, i);
+    const sender = header.view.getUint32(getEntryOffset(header, i) + 6, true);
+    if (readOrdinal(header, i) <= getOthersReadOrdinal(readers, sender)) removeEntry(applying, i);
   }
 }
 
-function cut({ live }: Applying, i: number): void {
+function removeEntry({ live }: ApplyContext, i: number): void {
   const { header } = live;
   const offset = header.deletedOffset + i * DELETED_BYTES;
   live.spliceHeader(offset, DELETED_BYTES, 0);
   header.deletedCount -= 1;
 }
 
-function ordinalAt(header: HeaderCursor, i: number): number {
-  return readU48(header.view, entryAt(header, i));
+function readOrdinal(header: HeaderCursor, i: number): number {
+  return readU48(header.view, getEntryOffset(header, i));
 }
 
-function entryAt(header: HeaderCursor, i: number): number {
+function getEntryOffset(header: HeaderCursor, i: number): number {
   return header.at + header.deletedOffset + i * DELETED_BYTES;
 }

@@ -8,20 +8,20 @@ import type { SetBlockCommand } from '../../core/command.ts';
 import { ROLE } from '../../core/facts.ts';
 import { directConversationRaw } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import { refusal, refused, registered, type Applying } from './applying.ts';
-import type { Applied, MembershipChange } from './contract.ts';
+import { createRejection, reject, registerResult, type ApplyContext } from './applying.ts';
+import type { ApplyResult, MembershipChange } from './contract.ts';
 import { FEATURE_LEVEL } from './features.ts';
-import { freezeMarks, thawMarks } from './frozen-marks.ts';
+import { freezeMarkers, unfreezeMarkers } from './frozen-marks.ts';
 import { HEADER_FLAG, HEADER_KIND } from './header.ts';
 
 /** Opens both memberships before the first row. In a direct conversation, all markers start at 0. */
-export function makeDirect(
-  applying: Applying,
+export function createDirect(
+  applying: ApplyContext,
   caller: Uint8Array,
   peer: Uint8Array,
 ): MembershipChange[] {
   const { live, nowMs } = applying;
-  if (!live.isKnown) layOut(applying, caller, peer);
+  if (!live.isKnown) initDirect(applying, caller, peer);
   live.header.createTimeMs = nowMs;
   live.header.creator = caller;
   const members: MembershipChange[] = [];
@@ -42,48 +42,51 @@ export function makeDirect(
  * Blocks or unblocks the other user. This updates a register without appending a row. The block is invisible, but sends
  * are rejected in both directions and neither user sees the other's new markers.
  */
-export function applyBlock(applying: Applying, command: SetBlockCommand): Applied {
+export function applyBlock(applying: ApplyContext, command: SetBlockCommand): ApplyResult {
   const { live } = applying;
   const { caller, peer, blocked } = command;
   if (sameBytes(caller, peer))
-    return refused(applying, refusal('BAD_FIELD', 'you cannot block yourself', { field: 'peer' }));
-  if (!sameBytes(directConversationRaw(caller, peer), applying.conversation))
-    return refused(
+    return reject(
       applying,
-      refusal('BAD_ID', 'the conversation ID does not match these two users'),
+      createRejection('BAD_FIELD', 'you cannot block yourself', { field: 'peer' }),
+    );
+  if (!sameBytes(directConversationRaw(caller, peer), applying.conversation))
+    return reject(
+      applying,
+      createRejection('BAD_ID', 'the conversation ID does not match these two users'),
     );
   const { conversation } = applying;
   if (!live.isKnown) {
     const answer = { is: 'commit', sequence: 0, timeMs: applying.nowMs, replayed: false } as const;
     if (!blocked) return { conversation, answer };
-    layOut(applying, caller, peer);
+    initDirect(applying, caller, peer);
   }
   const bit =
-    live.slotOf(caller, 0) === 0 ? HEADER_FLAG.blockedBySlot0 : HEADER_FLAG.blockedBySlot1;
+    live.findSlot(caller, 0) === 0 ? HEADER_FLAG.blockedBySlot0 : HEADER_FLAG.blockedBySlot1;
   const flags = live.header.flags;
   const wasBlocked = live.header.isBlocked;
   live.header.flags = blocked ? flags | bit : flags & ~bit;
-  live.headerChanged();
-  const moved = live.header.isBlocked === wasBlocked ? [] : turnMarks(applying);
-  const answer = registered(applying);
+  live.markHeaderDirty();
+  const moved = live.header.isBlocked === wasBlocked ? [] : toggleMarkerFreeze(applying);
+  const answer = registerResult(applying);
   if (moved.length === 0) return { conversation, answer };
   const registers = moved.map((user) => ({ user, what: 'marks' }) as const);
   return { conversation, answer, registers };
 }
 
 /** Called when the first block starts or the last block ends. Returns the users whose markers the other user has not yet seen. */
-function turnMarks({ live, settings, index }: Applying): readonly Uint8Array[] {
+function toggleMarkerFreeze({ live, settings, index }: ApplyContext): readonly Uint8Array[] {
   const { header } = live;
   if (!header.isBlocked) {
     if (!header.hasFrozen) return [];
     header.lastIndex = index;
-    return thawMarks(live);
+    return unfreezeMarkers(live);
   }
-  if (live.isCreated && settings.featureLevel >= FEATURE_LEVEL.people) freezeMarks(live);
+  if (live.isCreated && settings.featureLevel >= FEATURE_LEVEL.people) freezeMarkers(live);
   return [];
 }
 
-function layOut(applying: Applying, one: Uint8Array, other: Uint8Array): void {
+function initDirect(applying: ApplyContext, one: Uint8Array, other: Uint8Array): void {
   const { live, nowMs } = applying;
   live.create(HEADER_KIND.direct, nowMs);
   const [lower, higher] = compareBytes(one, other) <= 0 ? [one, other] : [other, one];

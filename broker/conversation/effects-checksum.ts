@@ -4,7 +4,7 @@
  */
 import { writeU48 } from './packed.ts';
 
-const TABLE: Uint32Array = crcTable();
+const TABLE: Uint32Array = buildCrcTable();
 
 export class EffectsChecksum {
   #crc: number;
@@ -26,28 +26,28 @@ export class EffectsChecksum {
     return value;
   }
 
-  bytes(bytes: Uint8Array, from = 0, to: number = bytes.length): void {
+  addBytes(bytes: Uint8Array, from = 0, to: number = bytes.length): void {
     let crc = this.#crc;
     for (let i = from; i < to; i++) crc = (TABLE[(crc ^ (bytes[i] ?? 0)) & 255] ?? 0) ^ (crc >>> 8);
     this.#crc = crc;
   }
 
   /** Adds two numbers of at most 48 bits each. */
-  numbers(a: number, b: number): void {
+  addNumbers(a: number, b: number): void {
     writeU48(this.#view, 0, a);
     writeU48(this.#view, 6, b);
-    this.bytes(this.#scratch, 0, 12);
+    this.addBytes(this.#scratch, 0, 12);
   }
 
-  text(text: string): void {
+  addText(text: string): void {
     for (let i = 0; i < text.length; i++) {
       this.#scratch[0] = text.charCodeAt(i);
-      this.bytes(this.#scratch, 0, 1);
+      this.addBytes(this.#scratch, 0, 1);
     }
   }
 }
 
-function crcTable(): Uint32Array {
+function buildCrcTable(): Uint32Array {
   return Uint32Array.from({ length: 256 }, (_, i) => {
     let crc = i;
     for (let bit = 0; bit < 8; bit++) crc = (crc & 1) === 0 ? crc >>> 1 : (crc >>> 1) ^ 0xedb88320;

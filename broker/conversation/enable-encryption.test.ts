@@ -4,9 +4,16 @@ import { SEND_FLAG } from '../../core/command.ts';
 import { ROLE } from '../../core/facts.ts';
 import { BODY_KIND } from '../../core/row.ts';
 import { FEATURE_LEVEL } from './features.ts';
-import { assertRefused, Direct, idOf, OPEN_GROUP, sequenceOf, Shard } from './test-kit.ts';
+import {
+  assertRejected,
+  DirectFixture,
+  testId,
+  OPEN_GROUP,
+  getSequence,
+  Shard,
+} from './test-kit.ts';
 
-const [OWNER, ADMIN, MEMBER, OTHER] = [idOf(1), idOf(2), idOf(3), idOf(4)];
+const [OWNER, ADMIN, MEMBER, OTHER] = [testId(1), testId(2), testId(3), testId(4)];
 const ENCRYPT = { encrypt: true } as const;
 const COMMIT = { bodyKind: BODY_KIND.sealed, flags: SEND_FLAG.mlsCommit };
 const ENCRYPTED = { bodyKind: BODY_KIND.sealed, flags: SEND_FLAG.countable };
@@ -19,16 +26,16 @@ function newShard(settings: Parameters<Shard['settings']>[0] = {}): Shard {
 
 describe('turning on encryption', () => {
   it('is allowed for either member of a DM, after which plaintext is rejected and a commit must come first', () => {
-    const chat = new Direct(newShard());
+    const chat = new DirectFixture(newShard());
     const { shard, id, a, b } = chat;
-    const earlier = sequenceOf(chat.send(a));
-    assertRefused(shard.update(id, idOf(99), ENCRYPT), 'CONVERSATION_UNKNOWN');
-    const from = sequenceOf(shard.update(id, b, ENCRYPT));
+    const earlier = getSequence(chat.send(a));
+    assertRejected(shard.update(id, testId(99), ENCRYPT), 'CONVERSATION_UNKNOWN');
+    const from = getSequence(shard.update(id, b, ENCRYPT));
     assert.equal(from, earlier + 1);
-    assertRefused(chat.send(a), 'ENCRYPTION_MISMATCH');
-    assertRefused(chat.send(a, { ...ENCRYPTED, target: 0 }), 'STALE_MLS_EPOCH');
-    const commit = sequenceOf(chat.send(a, { ...COMMIT, target: from }));
-    sequenceOf(chat.send(b, { ...ENCRYPTED, target: commit }));
+    assertRejected(chat.send(a), 'ENCRYPTION_MISMATCH');
+    assertRejected(chat.send(a, { ...ENCRYPTED, target: 0 }), 'STALE_MLS_EPOCH');
+    const commit = getSequence(chat.send(a, { ...COMMIT, target: from }));
+    getSequence(chat.send(b, { ...ENCRYPTED, target: commit }));
     assert.equal(shard.update(id, a, ENCRYPT).row, undefined, 'a second request appends nothing');
     assert.equal(shard.machine.view(id)?.encryptedFrom, from);
     const deleted = chat.send(a, { bodyKind: BODY_KIND.delete, target: earlier });
@@ -36,25 +43,25 @@ describe('turning on encryption', () => {
   });
 
   it('is rejected in a blocked DM, and until every replica supports the feature level', () => {
-    const blocked = new Direct(newShard());
+    const blocked = new DirectFixture(newShard());
     blocked.send(blocked.a);
     blocked.shard.block(blocked.b, blocked.a, true);
-    assertRefused(blocked.shard.update(blocked.id, blocked.a, ENCRYPT), 'BLOCKED');
-    const held = new Direct(newShard({ featureLevel: FEATURE_LEVEL.kept }));
+    assertRejected(blocked.shard.update(blocked.id, blocked.a, ENCRYPT), 'BLOCKED');
+    const held = new DirectFixture(newShard({ featureLevel: FEATURE_LEVEL.kept }));
     held.send(held.a);
-    assertRefused(held.shard.update(held.id, held.a, ENCRYPT), 'FEATURE_DISABLED');
-    assert.equal(sequenceOf(held.send(held.a)), 2);
+    assertRejected(held.shard.update(held.id, held.a, ENCRYPT), 'FEATURE_DISABLED');
+    assert.equal(getSequence(held.send(held.a)), 2);
   });
 
   it('needs an admin in a group, and survives other header changes and a restart', () => {
     const shard = newShard();
     const { id } = shard.createGroup(OWNER, [ADMIN, MEMBER]);
     shard.setRole(id, OWNER, ADMIN, ROLE.admin);
-    assertRefused(shard.update(id, MEMBER, ENCRYPT), 'ROLE_REQUIRED');
-    const from = sequenceOf(shard.update(id, ADMIN, ENCRYPT));
-    sequenceOf(shard.update(id, OWNER, { settings: { ...OPEN_GROUP, slowModeMs: 5 } }));
-    sequenceOf(shard.update(id, OWNER, { keepMs: 3_600_000 }));
-    const added = sequenceOf(shard.add(id, OWNER, [OTHER]));
+    assertRejected(shard.update(id, MEMBER, ENCRYPT), 'ROLE_REQUIRED');
+    const from = getSequence(shard.update(id, ADMIN, ENCRYPT));
+    getSequence(shard.update(id, OWNER, { settings: { ...OPEN_GROUP, slowModeMs: 5 } }));
+    getSequence(shard.update(id, OWNER, { keepMs: 3_600_000 }));
+    const added = getSequence(shard.add(id, OWNER, [OTHER]));
     shard.restart();
     shard.load(id);
     const view = shard.machine.view(id);
@@ -68,13 +75,13 @@ describe('turning on encryption', () => {
     const shard = newShard({ membersMax: 1_000 });
     const { id } = shard.createGroup(OWNER, [MEMBER]);
     shard.invite(id, OWNER);
-    sequenceOf(shard.accept(id, OTHER, { isGuest: true }));
-    assertRefused(shard.update(id, OWNER, ENCRYPT), 'ENCRYPTION_MISMATCH');
+    getSequence(shard.accept(id, OTHER, { isGuest: true }));
+    assertRejected(shard.update(id, OWNER, ENCRYPT), 'ENCRYPTION_MISMATCH');
     shard.remove(id, OWNER, OTHER);
-    const crowd = Array.from({ length: 349 }, (_, i) => idOf(100 + i));
-    sequenceOf(shard.add(id, OWNER, crowd));
-    assertRefused(shard.update(id, OWNER, ENCRYPT), 'GROUP_FULL');
+    const crowd = Array.from({ length: 349 }, (_, i) => testId(100 + i));
+    getSequence(shard.add(id, OWNER, crowd));
+    assertRejected(shard.update(id, OWNER, ENCRYPT), 'GROUP_FULL');
     shard.remove(id, OWNER, MEMBER);
-    sequenceOf(shard.update(id, OWNER, ENCRYPT));
+    getSequence(shard.update(id, OWNER, ENCRYPT));
   });
 });

@@ -9,8 +9,8 @@ import { BODY_KIND } from '../../core/row.ts';
 import type { StateUnit } from './contract.ts';
 import { decodeOverlay, encodeOverlay } from './overlay.ts';
 import { changeReactions } from './reactions.ts';
-import { readStoredHeader, sendersBeside } from './stored-header.ts';
-import { createConversationMachine, Direct, idOf, Shard } from './test-kit.ts';
+import { readStoredHeader, listSeparateSenders } from './stored-header.ts';
+import { createConversationMachine, DirectFixture, testId, Shard } from './test-kit.ts';
 
 /** The bytes after the version. */
 const HEADER: string = [
@@ -74,10 +74,10 @@ describe('disk formats of a conversation', () => {
       { kind: 0, page: 0, user: new Uint8Array(0), value: fromHex(`01${HEADER}`) },
       { kind: 2, page: 0, user: a, value: fromHex(SENDER) },
     ]);
-    assert.deepEqual(old.me(id, b), shard.me(id, b));
-    assert.deepEqual([...(sendersBeside(fromHex(`01${HEADER}`)) ?? [])], [...a, ...b]);
+    assert.deepEqual(old.getMyView(id, b), shard.getMyView(id, b));
+    assert.deepEqual([...(listSeparateSenders(fromHex(`01${HEADER}`)) ?? [])], [...a, ...b]);
     // A retry is recognized even without an outbox, and has no effect.
-    const repeat = old.send({ to: id, from: a, clientMessageId: idOf(3, 9) });
+    const repeat = old.send({ to: id, from: a, clientMessageId: testId(3, 9) });
     assert.equal(repeat.answer.is === 'commit' && repeat.answer.replayed, true);
     assert.deepEqual(old.flush(), []);
     old.mark(id, b, { read: 3 });
@@ -87,7 +87,7 @@ describe('disk formats of a conversation', () => {
   });
 
   it('encode a deleted unread message after the header', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     const { shard, a } = direct;
     for (let i = 0; i < 300; i++) direct.send(a, i === 299 ? { flags: SEND_FLAG.mentionAll } : {});
     direct.send(a, { bodyKind: BODY_KIND.delete, target: 300 });
@@ -102,7 +102,7 @@ describe('disk formats of a conversation', () => {
 
   it('encode an overlay as the expected bytes', () => {
     const { shard, id } = exampleOf();
-    assert.equal(hex(shard.machine.overlay(id, 1) ?? new Uint8Array(0)), OVERLAY);
+    assert.equal(hex(shard.machine.getOverlay(id, 1) ?? new Uint8Array(0)), OVERLAY);
   });
 
   it('encode reactions as the expected bytes', () => {
@@ -119,7 +119,7 @@ describe('disk formats of a conversation', () => {
   });
 
   it('encode pins after the header', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     direct.shard.settings({});
     direct.send(direct.a);
     direct.send(direct.a, { bodyKind: BODY_KIND.pin, target: 1 });
@@ -135,9 +135,9 @@ describe('disk formats of a conversation', () => {
   it('encode a description and an invitation after the pins', () => {
     const shard = new Shard();
     shard.settings({});
-    const { id } = shard.createGroup(idOf(1), [idOf(2)]);
-    shard.update(id, idOf(1), { description: 'Trip' });
-    shard.invite(id, idOf(1), { target: idOf(7), usesMax: 3, expireTimeMs: 9 });
+    const { id } = shard.createGroup(testId(1), [testId(2)]);
+    shard.update(id, testId(1), { description: 'Trip' });
+    shard.invite(id, testId(1), { target: testId(7), usesMax: 3, expireTimeMs: 9 });
     const { header } = readStoredHeader(shard.flush()[0]?.value ?? assert.fail());
     assert.equal((header[2] ?? 0) & 64, 64);
     assert.equal(
@@ -159,10 +159,10 @@ describe('disk formats of a conversation', () => {
   it('encode the key change state last in an encrypted conversation', () => {
     const shard = new Shard();
     shard.settings({});
-    const { id } = shard.createGroup(idOf(1), [idOf(2)], { isSealed: true });
+    const { id } = shard.createGroup(testId(1), [testId(2)], { isSealed: true });
     const commit = { bodyKind: BODY_KIND.sealed, flags: SEND_FLAG.mlsCommit, target: 1 };
-    shard.send({ to: id, from: idOf(1), ...commit });
-    shard.remove(id, idOf(1), idOf(2));
+    shard.send({ to: id, from: testId(1), ...commit });
+    shard.remove(id, testId(1), testId(2));
     const { header } = readStoredHeader(shard.flush()[0]?.value ?? assert.fail());
     assert.equal((header[3] ?? 0) & 8, 8);
     assert.equal(hex(header.subarray(header.length - 12)), '030000000000020000000000');
@@ -170,8 +170,8 @@ describe('disk formats of a conversation', () => {
 
   it('encode the retention period last', () => {
     const shard = new Shard();
-    const { id } = shard.createGroup(idOf(1), [idOf(2)]);
-    shard.update(id, idOf(1), { keepMs: 7 });
+    const { id } = shard.createGroup(testId(1), [testId(2)]);
+    shard.update(id, testId(1), { keepMs: 7 });
     const { header } = readStoredHeader(shard.flush()[0]?.value ?? assert.fail());
     assert.equal(hex(header.subarray(header.length - 8)), '0700000000000000');
     shard.update(id, NO_ID, { keepMs: 9 });
@@ -180,7 +180,7 @@ describe('disk formats of a conversation', () => {
   });
 
   it('encode a hidden message as an entry among its member’s mentions', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     direct.shard.settings({});
     direct.send(direct.a);
     direct.shard.hide(direct.id, direct.b, 1);
@@ -194,31 +194,31 @@ describe('disk formats of a conversation', () => {
     shard.settings({ featureLevel: 1 });
     const [unit] = shard.machine.takeDirty();
     assert.equal(hex(unit?.value ?? new Uint8Array(0)), SETTINGS);
-    assert.deepEqual(unit?.conversation, idOf(0, 5));
+    assert.deepEqual(unit?.conversation, testId(0, 5));
   });
 
   it('encode a shard’s legal holds after its settings', () => {
     const shard = new Shard();
     shard.settings({ featureLevel: 1 });
     shard.machine.takeDirty();
-    const header = { timeMs: 0, key: idOf(0, 5), caller: NO_ID };
-    shard.apply(encodeCommand({ kind: COMMAND_KIND.holds, ...header, held: idOf(3) }));
+    const header = { timeMs: 0, key: testId(0, 5), caller: NO_ID };
+    shard.apply(encodeCommand({ kind: COMMAND_KIND.holds, ...header, held: testId(3) }));
     const [unit] = shard.machine.takeDirty();
-    assert.equal(hex(unit?.value ?? new Uint8Array(0)), `${SETTINGS}10000000${hex(idOf(3))}`);
+    assert.equal(hex(unit?.value ?? new Uint8Array(0)), `${SETTINGS}10000000${hex(testId(3))}`);
   });
 
   it('encode the header and pages of a large group as the expected bytes (by SHA-256)', () => {
     const shard = new Shard();
-    const users = Array.from({ length: 70 }, (_, i) => idOf(i + 2));
-    const { id } = shard.createGroup(idOf(1), users);
+    const users = Array.from({ length: 70 }, (_, i) => testId(i + 2));
+    const { id } = shard.createGroup(testId(1), users);
     shard.send({
       to: id,
-      from: idOf(1),
-      outbox: idOf(1, 7),
+      from: testId(1),
+      outbox: testId(1, 7),
       clientSeq: 1,
-      mentions: [idOf(3), idOf(70)],
+      mentions: [testId(3), testId(70)],
     });
-    shard.mark(id, idOf(4), { read: 2 });
+    shard.mark(id, testId(4), { read: 2 });
     const units = shard.machine.takeDirty().filter((unit) => unit.kind !== 2);
     assert.deepEqual(
       units.map((unit) => [unit.kind, unit.page, unit.value.length]),
@@ -251,7 +251,7 @@ describe('disk formats of a conversation', () => {
     assert.ok(whole !== undefined);
     const cut = { ...whole, value: whole.value.subarray(0, whole.value.length - 1) };
     assert.throws(() => createConversationMachine().load(id, [cut]), InvariantViolation);
-    const sender: StateUnit = { kind: 2, page: 0, user: idOf(1), value: fromHex(SENDER) };
+    const sender: StateUnit = { kind: 2, page: 0, user: testId(1), value: fromHex(SENDER) };
     assert.throws(() => createConversationMachine().load(id, [sender]), InvariantViolation);
   });
 
@@ -263,12 +263,12 @@ describe('disk formats of a conversation', () => {
 });
 
 /** Builds a conversation that contains a mention, an edit, a send without an outbox, per-user settings and a marker. */
-function exampleOf(): Direct {
-  const direct = new Direct();
+function exampleOf(): DirectFixture {
+  const direct = new DirectFixture();
   const { shard, id, a, b } = direct;
   direct.send(a, { mentions: [b] });
   direct.send(a, { bodyKind: BODY_KIND.edit, target: 1, text: 'edit' });
-  shard.send({ to: id, from: a, clientMessageId: idOf(3, 9) });
+  shard.send({ to: id, from: a, clientMessageId: testId(3, 9) });
   shard.setMyState(id, b, { notify: 1, muteUntilMs: 9, archived: true });
   shard.mark(id, b, { delivered: 3 });
   return direct;

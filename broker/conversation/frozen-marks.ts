@@ -7,7 +7,7 @@ import { FROZEN_BYTES, HEADER_FLAG, type HeaderCursor } from './header.ts';
 import type { MemberCursor } from './member.ts';
 import { readU48, writeU48 } from './packed.ts';
 
-interface Marks {
+interface Markers {
   readonly deliveredThrough: number;
   readonly readThrough: number;
   readonly deliveredTimeMs: number;
@@ -15,7 +15,7 @@ interface Marks {
 }
 
 /** Returns the member's markers as visible to others, regardless of whether the member hides read receipts. */
-export function shownMarks(header: HeaderCursor, member: MemberCursor): Marks {
+export function getVisibleMarkers(header: HeaderCursor, member: MemberCursor): Markers {
   if (!header.hasFrozen) return member;
   const { view } = header;
   const at = header.at + header.frozenOffset + member.slot * FROZEN_BYTES;
@@ -27,11 +27,11 @@ export function shownMarks(header: HeaderCursor, member: MemberCursor): Marks {
   };
 }
 
-export function freezeMarks(live: LiveConversation): void {
+export function freezeMarkers(live: LiveConversation): void {
   const { header, member } = live;
   live.spliceHeader(header.frozenOffset, 0, header.slotCount * FROZEN_BYTES);
   for (let slot = 0; slot < header.slotCount; slot++) {
-    live.aimMember(slot);
+    live.seekMember(slot);
     const at = header.at + header.frozenOffset + slot * FROZEN_BYTES;
     writeU48(header.view, at, member.deliveredThrough);
     writeU48(header.view, at + 6, member.readThrough);
@@ -42,12 +42,12 @@ export function freezeMarks(live: LiveConversation): void {
 }
 
 /** Makes the current markers visible again. Returns the users whose markers moved while frozen. */
-export function thawMarks(live: LiveConversation): readonly Uint8Array[] {
+export function unfreezeMarkers(live: LiveConversation): readonly Uint8Array[] {
   const { header, member } = live;
   const moved: Uint8Array[] = [];
   for (let slot = 0; slot < header.slotCount; slot++) {
-    live.aimMember(slot);
-    const { deliveredThrough, readThrough } = shownMarks(header, member);
+    live.seekMember(slot);
+    const { deliveredThrough, readThrough } = getVisibleMarkers(header, member);
     if (deliveredThrough !== member.deliveredThrough || readThrough !== member.readThrough)
       moved.push(member.user.slice());
   }

@@ -36,13 +36,13 @@ export const HEADER_FIXED_BYTES = 112;
 export const BUCKET_BYTES = 16;
 export const MENTION_BYTES = 8;
 export const DELETED_BYTES = 12;
-export const MORE_BYTES = 8;
+export const EXTENSION_BYTES = 8;
 export const PIN_BYTES = 18;
 export const ABOUT_BYTES = 4;
 export const INVITATION_BYTES = 68;
 export const FROZEN_BYTES = 24;
-export const SEALED_BYTES = 12;
-export const KEPT_BYTES = 8;
+export const E2EE_BYTES = 12;
+export const RETENTION_BYTES = 8;
 export const ENCRYPTED_FROM_BYTES = 6;
 /** Rows are stored in 30-day buckets. The header lists the non-empty buckets. */
 export const BUCKET_MS: number = 30 * 24 * 3_600_000;
@@ -87,7 +87,7 @@ export class HeaderCursor {
   bytes: Uint8Array = EMPTY_CHUNK.bytes;
   at = 0;
 
-  aim(chunk: Chunk, at: number): void {
+  seek(chunk: Chunk, at: number): void {
     this.view = chunk.view;
     this.bytes = chunk.bytes;
     this.at = at;
@@ -298,7 +298,7 @@ export class HeaderCursor {
     return this.deletedOffset + this.deletedCount * DELETED_BYTES;
   }
   get aboutOffset(): number {
-    return this.moreOffset + (this.hasMore ? MORE_BYTES + this.pinCount * PIN_BYTES : 0);
+    return this.moreOffset + (this.hasMore ? EXTENSION_BYTES + this.pinCount * PIN_BYTES : 0);
   }
   get descriptionOffset(): number {
     return this.aboutOffset + ABOUT_BYTES;
@@ -350,7 +350,7 @@ export class HeaderCursor {
     this.bytes[this.at + this.keptOffset + 6] = value ? 1 : 0;
   }
   get keptOffset(): number {
-    return this.sealedOffset + (this.isSealed ? SEALED_BYTES : 0);
+    return this.sealedOffset + (this.isSealed ? E2EE_BYTES : 0);
   }
   get isEncryptedLater(): boolean {
     return (this.settings & SETTINGS_BIT.encryptedLater) !== 0;
@@ -363,7 +363,7 @@ export class HeaderCursor {
     writeU48(this.view, this.at + this.encryptedFromOffset, value);
   }
   get encryptedFromOffset(): number {
-    return this.keptOffset + (this.hasKept ? KEPT_BYTES : 0);
+    return this.keptOffset + (this.hasKept ? RETENTION_BYTES : 0);
   }
   /** The expected total length of the unit in bytes. */
   get lengthBytes(): number {
@@ -377,7 +377,7 @@ export class HeaderCursor {
 }
 
 /** The settings byte of a group. */
-export function settingsByte(settings: {
+export function encodeSettingsByte(settings: {
   readonly historyAll: boolean;
   readonly sendAdminsOnly: boolean;
   readonly addMembersToo: boolean;

@@ -4,27 +4,36 @@
  */
 import type { HideMessageCommand } from '../../core/command.ts';
 import { isMessage, ROW_FLAG, RowView } from '../../core/row.ts';
-import { refusal, refused, registered, type Applying, type Refusal } from './applying.ts';
-import type { Applied } from './contract.ts';
-import { forbidsAsStranger } from './group.ts';
+import {
+  createRejection,
+  reject,
+  registerResult,
+  type ApplyContext,
+  type Rejection,
+} from './applying.ts';
+import type { ApplyResult } from './contract.ts';
+import { checkMembership } from './group.ts';
 import { decodeOverlay } from './overlay.ts';
 
 /** LIMIT: to hide more messages, a user can clear the history up to a given message, which hides any number of messages at once. */
 export const HIDDEN_MAX = 1000;
 
-export function applyHide(applying: Applying, { caller, sequence }: HideMessageCommand): Applied {
+export function applyHide(
+  applying: ApplyContext,
+  { caller, sequence }: HideMessageCommand,
+): ApplyResult {
   const { live, conversation, index } = applying;
-  const row = forbidsAsStranger(applying, caller) ?? messageAt(applying, sequence);
-  if ('is' in row) return refused(applying, row);
+  const row = checkMembership(applying, caller) ?? resolveMessage(applying, sequence);
+  if ('is' in row) return reject(applying, row);
   const { member, mentions } = live;
   const { slot } = member;
   const user = member.user.slice();
-  const hidden = mentions.hidden(slot);
+  const hidden = mentions.listHidden(slot);
   if (sequence > member.clearedThrough && !hidden.some((each) => each.sequence === sequence)) {
     if (hidden.length >= HIDDEN_MAX)
-      return refused(
+      return reject(
         applying,
-        refusal(
+        createRejection(
           'QUOTA_EXCEEDED',
           'the limit of hidden messages has been reached: clear the history instead',
           {
@@ -33,35 +42,35 @@ export function applyHide(applying: Applying, { caller, sequence }: HideMessageC
         ),
       );
     mentions.dropOne(slot, sequence);
-    mentions.hide(slot, sequence, countsOf(applying, row));
-    live.aimMember(slot);
+    mentions.hide(slot, sequence, getRowCounts(applying, row));
+    live.seekMember(slot);
   }
   live.member.ownChangeIndex = index;
-  live.memberChanged(slot);
+  live.markMemberDirty(slot);
   return {
     conversation,
-    answer: registered(applying),
+    answer: registerResult(applying),
     registers: [{ user, what: 'settings' }],
   };
 }
 
-function messageAt({ live, targets }: Applying, sequence: number): RowView | Refusal {
+function resolveMessage({ live, targets }: ApplyContext, sequence: number): RowView | Rejection {
   const isReadable = sequence >= live.firstReadable && sequence <= live.header.head;
   const target = isReadable ? targets.get(live.resident, sequence) : undefined;
   const row = target && new RowView(target.row);
   return row !== undefined && isMessage(row)
     ? row
-    : refusal('MESSAGE_UNKNOWN', 'message not found');
+    : createRejection('MESSAGE_UNKNOWN', 'message not found');
 }
 
 /** Returns the row's contribution to the member's counts, excluding anything that the deleted-message list already subtracts. */
-function countsOf(
-  { live, targets }: Applying,
+function getRowCounts(
+  { live, targets }: ApplyContext,
   row: RowView,
 ): { readonly message: boolean; readonly mentionAll: boolean } {
   const target = targets.get(live.resident, row.sequence);
   const isDeleted = target !== undefined && decodeOverlay(target.overlay).deleted;
   const message =
-    row.has(ROW_FLAG.countable) && !isDeleted && live.slotOf(row.sender, 0) !== live.member.slot;
+    row.has(ROW_FLAG.countable) && !isDeleted && live.findSlot(row.sender, 0) !== live.member.slot;
   return { message, mentionAll: message && row.has(ROW_FLAG.mentionAll) };
 }

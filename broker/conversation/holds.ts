@@ -3,7 +3,7 @@
  * hold applies either to one conversation or to every conversation that a given user is or was a member of.
  */
 import type { LiveConversation } from './live-conversation.ts';
-import { sameIdAt } from './packed.ts';
+import { isSameIdAt } from './packed.ts';
 
 /** `held` contains concatenated raw IDs. */
 export function isHeld(
@@ -12,6 +12,6 @@ export function isHeld(
   held: Uint8Array,
 ): boolean {
   for (let at = 0; at < held.length; at += 16)
-    if (sameIdAt(held, at, conversation, 0) || live.slotOf(held, at) >= 0) return true;
+    if (isSameIdAt(held, at, conversation, 0) || live.findSlot(held, at) >= 0) return true;
   return false;
 }

@@ -42,7 +42,7 @@ export class IdTable {
     const keys = this.#keys;
     const mask = this.#mask;
     for (let at = (free + 1) & mask; this.#values[at] !== 0; at = (at + 1) & mask) {
-      const home = this.#homeAt(at);
+      const home = this.#getHomeSlot(at);
       if (((at - home) & mask) < ((at - free) & mask)) continue;
       keys.copyWithin(free * WORDS, at * WORDS, at * WORDS + WORDS);
       this.#values[free] = this.#values[at] ?? 0;
@@ -57,7 +57,7 @@ export class IdTable {
     const keys = this.#keys;
     const values = this.#values;
     const mask = this.#mask;
-    for (let at = home(id.k0, id.k1, id.k3, scope) & mask; ; at = (at + 1) & mask) {
+    for (let at = hashKey(id.k0, id.k1, id.k3, scope) & mask; ; at = (at + 1) & mask) {
       if (values[at] === 0) return at;
       const key = at * WORDS;
       if (
@@ -71,11 +71,12 @@ export class IdTable {
     }
   }
 
-  #homeAt(at: number): number {
+  #getHomeSlot(at: number): number {
     const keys = this.#keys;
     const key = at * WORDS;
     return (
-      home(keys[key] ?? 0, keys[key + 1] ?? 0, keys[key + 3] ?? 0, keys[key + 4] ?? 0) & this.#mask
+      hashKey(keys[key] ?? 0, keys[key + 1] ?? 0, keys[key + 3] ?? 0, keys[key + 4] ?? 0) &
+      this.#mask
     );
   }
 
@@ -103,7 +104,7 @@ export class IdTable {
       if (stored === 0) continue;
       const key = from * WORDS;
       let at =
-        home(keys[key] ?? 0, keys[key + 1] ?? 0, keys[key + 3] ?? 0, keys[key + 4] ?? 0) &
+        hashKey(keys[key] ?? 0, keys[key + 1] ?? 0, keys[key + 3] ?? 0, keys[key + 4] ?? 0) &
         this.#mask;
       while (this.#values[at] !== 0) at = (at + 1) & this.#mask;
       this.#keys.set(keys.subarray(key, key + WORDS), at * WORDS);
@@ -113,7 +114,7 @@ export class IdTable {
 }
 
 /** IDs end in random or hashed bits, so light mixing is enough to distribute them. */
-function home(k0: number, k1: number, k3: number, scope: number): number {
+function hashKey(k0: number, k1: number, k3: number, scope: number): number {
   const mixed =
     Math.imul(k3 ^ Math.imul(scope, 0x85ebca6b), 0x9e3779b1) ^ Math.imul(k1, 0xc2b2ae35);
   return (mixed ^ (mixed >>> 15) ^ k0) >>> 0;

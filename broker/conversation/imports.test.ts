@@ -7,24 +7,24 @@ import { ROLE } from '../../core/facts.ts';
 import { groupConversationRaw } from '../../core/ids.ts';
 import { setOriginTime } from '../../core/origin-time.ts';
 import { BODY_KIND, RowView } from '../../core/row.ts';
-import type { Applied } from './contract.ts';
+import type { ApplyResult } from './contract.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import {
-  assertRefused,
+  assertRejected,
   assertReplayed,
-  Direct,
-  idOf,
+  DirectFixture,
+  testId,
   OPEN_GROUP,
-  sendCommand,
-  sequenceOf,
+  buildSendCommand,
+  getSequence,
   Shard,
   type SendOptions,
 } from './test-kit.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const THEN_MS = 1_400_000_000_000;
-const [ANA, BOB, CLEO, DAN] = [idOf(1), idOf(2), idOf(3), idOf(4)];
-const REQUEST = idOf(1, 6);
+const [ANA, BOB, CLEO, DAN] = [testId(1), testId(2), testId(3), testId(4)];
+const REQUEST = testId(1, 6);
 const GROUP = groupConversationRaw(ANA, REQUEST);
 
 function shardWithSettings(): Shard {
@@ -43,7 +43,7 @@ function importGroup(
   shard: Shard,
   members: readonly Uint8Array[] = [BOB, CLEO],
   historyAll = true,
-): Applied {
+): ApplyResult {
   return shard.apply(
     past(
       encodeCommand({
@@ -61,7 +61,7 @@ function importGroup(
   );
 }
 
-function importJoin(shard: Shard, user: Uint8Array, role: number): Applied {
+function importJoin(shard: Shard, user: Uint8Array, role: number): ApplyResult {
   const header = { timeMs: 0, key: GROUP, caller: user };
   const command = encodeCommand({ kind: COMMAND_KIND.addMembers, ...header, users: [user], role });
   return shard.apply(past(command, THEN_MS));
@@ -73,9 +73,12 @@ const importMessage = (
   from: Uint8Array,
   timeMs: number,
   options: Partial<SendOptions> = {},
-): Applied =>
+): ApplyResult =>
   shard.apply(
-    past(sendCommand({ to: GROUP, from, clientMessageId: idOf(++number, 9), ...options }), timeMs),
+    past(
+      buildSendCommand({ to: GROUP, from, clientMessageId: testId(++number, 9), ...options }),
+      timeMs,
+    ),
   );
 
 describe('an imported conversation', () => {
@@ -90,11 +93,11 @@ describe('an imported conversation', () => {
       [view?.createTimeMs, view?.lastTimeMs, view?.lastMessageSequence, view?.memberCount],
       [THEN_MS, THEN_MS + DAY_MS, 2, 2],
     );
-    assert.equal(shard.me(GROUP, CLEO).unreadCount, 0);
+    assert.equal(shard.getMyView(GROUP, CLEO).unreadCount, 0);
     shard.restart();
-    const now = shard.send({ to: GROUP, from: BOB, clientMessageId: idOf(1, 3) });
+    const now = shard.send({ to: GROUP, from: BOB, clientMessageId: testId(1, 3) });
     assert.equal(now.answer.is === 'commit' && now.answer.timeMs, shard.nowMs);
-    assert.equal(shard.me(GROUP, CLEO).unreadCount, 1);
+    assert.equal(shard.getMyView(GROUP, CLEO).unreadCount, 1);
   });
 
   it('never has timestamps that go backwards or are ahead of the clock', () => {
@@ -110,24 +113,24 @@ describe('an imported conversation', () => {
   it('can contain messages from non-members without making them members', () => {
     const shard = shardWithSettings();
     importGroup(shard);
-    assert.equal(sequenceOf(importMessage(shard, DAN, THEN_MS)), 2);
-    assert.equal(shard.machine.view(GROUP)?.membership(DAN), undefined);
-    assertRefused(
-      shard.send({ to: GROUP, from: DAN, clientMessageId: idOf(2, 3) }),
+    assert.equal(getSequence(importMessage(shard, DAN, THEN_MS)), 2);
+    assert.equal(shard.machine.view(GROUP)?.getMembership(DAN), undefined);
+    assertRejected(
+      shard.send({ to: GROUP, from: DAN, clientMessageId: testId(2, 3) }),
       'CONVERSATION_UNKNOWN',
     );
-    assert.equal(sequenceOf(importMessage(shard, DAN, THEN_MS)), 3);
+    assert.equal(getSequence(importMessage(shard, DAN, THEN_MS)), 3);
     const edit = { target: 2, bodyKind: BODY_KIND.edit };
     shard.restart();
-    assert.equal(sequenceOf(importMessage(shard, DAN, THEN_MS, edit)), 4);
-    assertRefused(importMessage(shard, idOf(5), THEN_MS, { target: 99 }), 'MESSAGE_UNKNOWN');
-    assert.equal(shard.machine.view(GROUP)?.slotOf(idOf(5)), -1);
+    assert.equal(getSequence(importMessage(shard, DAN, THEN_MS, edit)), 4);
+    assertRejected(importMessage(shard, testId(5), THEN_MS, { target: 99 }), 'MESSAGE_UNKNOWN');
+    assert.equal(shard.machine.view(GROUP)?.findSlot(testId(5)), -1);
   });
 
   it('recognizes a duplicate message after years of log time', () => {
     const shard = shardWithSettings();
     importGroup(shard);
-    const clientMessageId = idOf(77, 9);
+    const clientMessageId = testId(77, 9);
     const first = importMessage(shard, BOB, THEN_MS, { clientMessageId });
     importMessage(shard, BOB, THEN_MS + 2000 * DAY_MS);
     assertReplayed(importMessage(shard, BOB, THEN_MS, { clientMessageId }), first);
@@ -136,7 +139,7 @@ describe('an imported conversation', () => {
   it('accepts edits, reactions and pins from their original authors', () => {
     const shard = shardWithSettings();
     importGroup(shard);
-    const target = sequenceOf(importMessage(shard, CLEO, THEN_MS));
+    const target = getSequence(importMessage(shard, CLEO, THEN_MS));
     importMessage(shard, CLEO, THEN_MS, { target, bodyKind: BODY_KIND.edit });
     importMessage(shard, BOB, THEN_MS, { target, bodyKind: BODY_KIND.reaction, emoji: '👍' });
     importMessage(shard, CLEO, THEN_MS, { target, bodyKind: BODY_KIND.pin });
@@ -152,8 +155,8 @@ describe('an imported conversation', () => {
     const again = importGroup(shard, [BOB, CLEO, DAN]);
     assert.equal(again.members?.length, 1);
     const view = shard.machine.view(GROUP);
-    assert.deepEqual([view?.membership(CLEO), view?.membership(DAN)], ['left', 'member']);
-    assert.equal(shard.me(GROUP, DAN).historyFrom, 1);
+    assert.deepEqual([view?.getMembership(CLEO), view?.getMembership(DAN)], ['left', 'member']);
+    assert.equal(shard.getMyView(GROUP, DAN).historyFrom, 1);
     const answer = importGroup(shard, [BOB, CLEO, DAN]).answer;
     assert.equal(answer.is === 'commit' && answer.replayed, true);
   });
@@ -162,56 +165,61 @@ describe('an imported conversation', () => {
     const shard = shardWithSettings();
     importGroup(shard, []);
     importJoin(shard, CLEO, ROLE.guest);
-    const secret = sequenceOf(importMessage(shard, CLEO, THEN_MS));
+    const secret = getSequence(importMessage(shard, CLEO, THEN_MS));
     importJoin(shard, BOB, ROLE.owner);
     importMessage(shard, BOB, THEN_MS);
     importJoin(shard, BOB, ROLE.owner);
     shard.restart();
-    const [bob, cleo] = [shard.me(GROUP, BOB), shard.me(GROUP, CLEO)];
+    const [bob, cleo] = [shard.getMyView(GROUP, BOB), shard.getMyView(GROUP, CLEO)];
     assert.deepEqual([bob.role, bob.historyFrom], [ROLE.owner, secret + 1]);
     assert.deepEqual([cleo.role, cleo.historyFrom], [ROLE.guest, secret - 1]);
     shard.remove(GROUP, BOB, CLEO);
     importJoin(shard, CLEO, ROLE.guest);
-    assert.equal(shard.machine.view(GROUP)?.membership(CLEO), 'left');
+    assert.equal(shard.machine.view(GROUP)?.getMembership(CLEO), 'left');
   });
 
   it('applies from_join to members that a second import adds', () => {
     const shard = shardWithSettings();
     importGroup(shard, [BOB], false);
-    const secret = sequenceOf(importMessage(shard, BOB, THEN_MS));
+    const secret = getSequence(importMessage(shard, BOB, THEN_MS));
     importGroup(shard, [BOB, DAN], false);
-    assert.equal(shard.me(GROUP, DAN).historyFrom, secret + 1);
+    assert.equal(shard.getMyView(GROUP, DAN).historyFrom, secret + 1);
   });
 
   it('keeps the reaction of a former member who never wrote, without a membership', () => {
     const shard = shardWithSettings();
     importGroup(shard);
-    const target = sequenceOf(importMessage(shard, CLEO, THEN_MS));
+    const target = getSequence(importMessage(shard, CLEO, THEN_MS));
     const reaction = { target, bodyKind: BODY_KIND.reaction, emoji: '👍' };
-    assertRefused(
+    assertRejected(
       importMessage(shard, DAN, THEN_MS, { ...reaction, target: 1 }),
       'MESSAGE_UNKNOWN',
     );
-    assert.equal(shard.machine.view(GROUP)?.slotOf(DAN), -1);
+    assert.equal(shard.machine.view(GROUP)?.findSlot(DAN), -1);
     shard.restart();
-    assert.equal(sequenceOf(importMessage(shard, DAN, THEN_MS, reaction)), target + 1);
-    assert.equal(shard.machine.view(GROUP)?.membership(DAN), undefined);
+    assert.equal(getSequence(importMessage(shard, DAN, THEN_MS, reaction)), target + 1);
+    assert.equal(shard.machine.view(GROUP)?.getMembership(DAN), undefined);
   });
 
   it('rejects that reaction while replicas of the previous release are in the cluster', () => {
     const shard = new Shard();
     shard.settings({ featureLevel: FEATURE_LEVEL.kept });
     importGroup(shard);
-    const target = sequenceOf(importMessage(shard, CLEO, THEN_MS));
+    const target = getSequence(importMessage(shard, CLEO, THEN_MS));
     const reaction = { target, bodyKind: BODY_KIND.reaction, emoji: '👍' };
-    assertRefused(importMessage(shard, DAN, THEN_MS, reaction), 'CONVERSATION_UNKNOWN');
+    assertRejected(importMessage(shard, DAN, THEN_MS, reaction), 'CONVERSATION_UNKNOWN');
   });
 
   it('can be a direct conversation in which one user now blocks the other', () => {
-    const direct = new Direct(shardWithSettings());
+    const direct = new DirectFixture(shardWithSettings());
     direct.shard.block(direct.a, direct.b, true);
-    const options = { to: direct.id, from: direct.b, peer: direct.a, clientMessageId: idOf(1, 9) };
-    assertRefused(direct.shard.send(options), 'BLOCKED');
-    assert.equal(sequenceOf(direct.shard.apply(past(sendCommand(options), THEN_MS))), 1);
+    const options = {
+      to: direct.id,
+      from: direct.b,
+      peer: direct.a,
+      clientMessageId: testId(1, 9),
+    };
+    assertRejected(direct.shard.send(options), 'BLOCKED');
+    assert.equal(getSequence(direct.shard.apply(past(buildSendCommand(options), THEN_MS))), 1);
   });
 });

@@ -26,9 +26,9 @@ export interface Invitation {
 }
 
 /** Returns copies, not views. */
-export function invitationsOf(header: HeaderCursor): Invitation[] {
+export function readInvitations(header: HeaderCursor): Invitation[] {
   return Array.from({ length: header.invitationCount }, (_, i) => {
-    const at = entryAt(header, i);
+    const at = getEntryOffset(header, i);
     const { bytes, view } = header;
     return {
       id: bytes.slice(at, at + 16),
@@ -45,7 +45,10 @@ export function invitationsOf(header: HeaderCursor): Invitation[] {
 }
 
 /** Returns whether the invitation has expired or reached its usage limit. */
-export function isOver({ usesMax, uses, expireTimeMs }: Invitation, nowMs: number): boolean {
+export function isExpiredOrUsedUp(
+  { usesMax, uses, expireTimeMs }: Invitation,
+  nowMs: number,
+): boolean {
   return (usesMax > 0 && uses >= usesMax) || (expireTimeMs > 0 && expireTimeMs <= nowMs);
 }
 
@@ -55,13 +58,13 @@ export function addInvitation(
 ): void {
   live.extendAbout();
   const { header } = live;
-  const taken = new Set(invitationsOf(header).map(({ number }) => number));
+  const taken = new Set(readInvitations(header).map(({ number }) => number));
   let number = 1;
   while (taken.has(number)) number += 1;
   const i = header.invitationCount;
   live.spliceHeader(header.invitationsOffset + i * INVITATION_BYTES, 0, INVITATION_BYTES);
   header.invitationCount = i + 1;
-  const at = entryAt(header, i);
+  const at = getEntryOffset(header, i);
   const { bytes, view } = header;
   bytes.set(invitation.id, at);
   bytes.set(invitation.secret, at + 16);
@@ -72,35 +75,37 @@ export function addInvitation(
   writeU48(view, at + 52, invitation.expireTimeMs);
   writeU48(view, at + 58, invitation.createTimeMs);
   view.setUint16(at + 64, number, true);
-  live.headerChanged();
+  live.markHeaderDirty();
 }
 
 export function dropInvitation(live: LiveConversation, i: number): void {
   const { header } = live;
   live.spliceHeader(header.invitationsOffset + i * INVITATION_BYTES, INVITATION_BYTES, 0);
   header.invitationCount -= 1;
-  live.headerChanged();
+  live.markHeaderDirty();
 }
 
 /** Keeps the invitation listed but prevents further use. It must have been used at least once. */
 export function exhaustInvitation(live: LiveConversation, i: number): void {
   const { view } = live.header;
-  const at = entryAt(live.header, i);
+  const at = getEntryOffset(live.header, i);
   view.setUint32(at + 44, view.getUint32(at + 48, true), true);
-  live.headerChanged();
+  live.markHeaderDirty();
 }
 
-export function countUse(live: LiveConversation, i: number): void {
-  const at = entryAt(live.header, i) + 48;
+export function recordUse(live: LiveConversation, i: number): void {
+  const at = getEntryOffset(live.header, i) + 48;
   live.header.view.setUint32(at, live.header.view.getUint32(at, true) + 1, true);
-  live.headerChanged();
+  live.markHeaderDirty();
 }
 
 /** Maps each invitation number to the slots of the guests who joined through it. Moves the member cursor. */
-export function guestsByInvitation(live: LiveConversation): ReadonlyMap<number, readonly number[]> {
+export function groupGuestsByInvitation(
+  live: LiveConversation,
+): ReadonlyMap<number, readonly number[]> {
   const guests = new Map<number, number[]>();
   for (let slot = 0; slot < live.header.slotCount; slot++) {
-    live.aimMember(slot);
+    live.seekMember(slot);
     const { isPresent, role, invitation } = live.member;
     if (!isPresent || role !== ROLE.guest || invitation === 0) continue;
     const known = guests.get(invitation);
@@ -110,6 +115,6 @@ export function guestsByInvitation(live: LiveConversation): ReadonlyMap<number, 
   return guests;
 }
 
-function entryAt(header: HeaderCursor, i: number): number {
+function getEntryOffset(header: HeaderCursor, i: number): number {
   return header.at + header.invitationsOffset + i * INVITATION_BYTES;
 }

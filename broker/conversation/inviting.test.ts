@@ -5,12 +5,12 @@ import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
 import { ROLE } from '../../core/facts.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import { INVITATIONS_MAX } from './invitations.ts';
-import { assertRefused, Direct, idOf, sequenceOf, Shard } from './test-kit.ts';
+import { assertRejected, DirectFixture, testId, getSequence, Shard } from './test-kit.ts';
 
-const OWNER: Uint8Array = idOf(1);
-const MEMBER: Uint8Array = idOf(2);
-const ANN: Uint8Array = idOf(50);
-const BEN: Uint8Array = idOf(51);
+const OWNER: Uint8Array = testId(1);
+const MEMBER: Uint8Array = testId(2);
+const ANN: Uint8Array = testId(50);
+const BEN: Uint8Array = testId(51);
 
 /** Returns a group of two, with the feature level and limits of a real cluster. */
 function groupOf(settings: { membersMax?: number } = {}): { shard: Shard; id: Uint8Array } {
@@ -27,24 +27,24 @@ describe('a group invitation', () => {
     assert.deepEqual(joined.members, [{ user: ANN, joined: true, sequence: 2 }]);
     const member = shard.machine.view(id)?.member(ANN, ANN);
     assert.deepEqual([member?.role, member?.invitedBy], [ROLE.member, OWNER]);
-    assert.equal(shard.me(id, ANN).historyFrom, 2);
+    assert.equal(shard.getMyView(id, ANN).historyFrom, 2);
   });
 
   it('succeeds without a new row when accepted again, even if it is used up or revoked', () => {
     const { shard, id } = groupOf();
     shard.invite(id, OWNER, { usesMax: 1 });
-    assert.equal(sequenceOf(shard.accept(id, ANN)), 2);
+    assert.equal(getSequence(shard.accept(id, ANN)), 2);
     const again = shard.accept(id, ANN);
-    assert.deepEqual([sequenceOf(again), again.row], [2, undefined]);
+    assert.deepEqual([getSequence(again), again.row], [2, undefined]);
     shard.revokeInvite(id, OWNER);
-    assert.equal(sequenceOf(shard.accept(id, ANN)), 2);
+    assert.equal(getSequence(shard.accept(id, ANN)), 2);
   });
 
   it('admits only one of two users if it is single-use (CONTRACT §9 case 50)', () => {
     const { shard, id } = groupOf();
     shard.invite(id, OWNER, { usesMax: 1 });
     shard.accept(id, ANN);
-    assertRefused(shard.accept(id, BEN), 'INVITE_EXPIRED');
+    assertRejected(shard.accept(id, BEN), 'INVITE_EXPIRED');
     assert.equal(shard.machine.view(id)?.memberCount, 3);
   });
 
@@ -55,36 +55,36 @@ describe('a group invitation', () => {
     shard.nowMs += 2000;
     shard.accept(id, ANN);
     shard.aheadMs = 0;
-    assertRefused(shard.accept(id, BEN), 'INVITE_EXPIRED');
+    assertRejected(shard.accept(id, BEN), 'INVITE_EXPIRED');
   });
 
   it('admits nobody to a full or closed group', () => {
     const { shard, id } = groupOf({ membersMax: 3 });
     shard.invite(id, OWNER);
     shard.accept(id, ANN);
-    assertRefused(shard.accept(id, BEN), 'GROUP_FULL', { membersMax: 3 });
+    assertRejected(shard.accept(id, BEN), 'GROUP_FULL', { membersMax: 3 });
     shard.remove(id, OWNER, ANN);
     shard.close(id, OWNER);
-    assertRefused(shard.accept(id, BEN), 'CONVERSATION_CLOSED');
-    assertRefused(shard.invite(id, OWNER, { invite: idOf(9, 5) }), 'CONVERSATION_CLOSED');
+    assertRejected(shard.accept(id, BEN), 'CONVERSATION_CLOSED');
+    assertRejected(shard.invite(id, OWNER, { invite: testId(9, 5) }), 'CONVERSATION_CLOSED');
   });
 
   it('is unknown to other users if it is for one specific user', () => {
     const { shard, id } = groupOf();
     shard.invite(id, OWNER, { target: ANN });
-    assertRefused(shard.accept(id, BEN), 'INVITE_UNKNOWN');
-    assert.equal(sequenceOf(shard.accept(id, ANN)), 2);
+    assertRejected(shard.accept(id, BEN), 'INVITE_UNKNOWN');
+    assert.equal(getSequence(shard.accept(id, ANN)), 2);
   });
 
   it('is unknown if the secret is wrong, or the conversation is a DM or does not exist', () => {
     const { shard, id } = groupOf();
     shard.invite(id, OWNER);
-    assertRefused(shard.accept(id, ANN, { secret: new Uint8Array(8) }), 'INVITE_UNKNOWN');
-    assertRefused(shard.accept(idOf(77, 3), ANN), 'INVITE_UNKNOWN');
-    const direct = new Direct(shard);
+    assertRejected(shard.accept(id, ANN, { secret: new Uint8Array(8) }), 'INVITE_UNKNOWN');
+    assertRejected(shard.accept(testId(77, 3), ANN), 'INVITE_UNKNOWN');
+    const direct = new DirectFixture(shard);
     direct.send(direct.a);
-    assertRefused(shard.accept(direct.id, direct.a), 'INVITE_UNKNOWN');
-    assertRefused(shard.invite(direct.id, direct.a), 'ROLE_REQUIRED');
+    assertRejected(shard.accept(direct.id, direct.a), 'INVITE_UNKNOWN');
+    assertRejected(shard.invite(direct.id, direct.a), 'ROLE_REQUIRED');
   });
 
   it('readmits a member who left, but readmits a removed member only if it is for that user', () => {
@@ -92,54 +92,54 @@ describe('a group invitation', () => {
     shard.invite(id, OWNER);
     shard.accept(id, ANN);
     shard.remove(id, ANN, ANN);
-    assert.equal(sequenceOf(shard.accept(id, ANN)), 4);
+    assert.equal(getSequence(shard.accept(id, ANN)), 4);
     shard.remove(id, OWNER, ANN);
-    assertRefused(shard.accept(id, ANN), 'NOT_A_MEMBER');
-    const secret = idOf(2, 5).slice(8);
-    shard.invite(id, OWNER, { invite: idOf(2, 5), secret, target: ANN });
-    assert.equal(sequenceOf(shard.accept(id, ANN, { secret })), 6);
+    assertRejected(shard.accept(id, ANN), 'NOT_A_MEMBER');
+    const secret = testId(2, 5).slice(8);
+    shard.invite(id, OWNER, { invite: testId(2, 5), secret, target: ANN });
+    assert.equal(getSequence(shard.accept(id, ANN, { secret })), 6);
     // After being removed again and then re-added by someone, the user can use the open invitation again.
     shard.remove(id, OWNER, ANN);
     shard.add(id, OWNER, [ANN]);
     shard.remove(id, ANN, ANN);
-    assert.equal(sequenceOf(shard.accept(id, ANN)), 10);
+    assert.equal(getSequence(shard.accept(id, ANN)), 10);
   });
 
   it('can be created by anyone who may add members, and revoked by its creator, owners and admins', () => {
     const { shard, id } = groupOf();
-    assertRefused(shard.invite(id, MEMBER), 'ROLE_REQUIRED');
-    assertRefused(shard.invite(id, ANN), 'CONVERSATION_UNKNOWN');
+    assertRejected(shard.invite(id, MEMBER), 'ROLE_REQUIRED');
+    assertRejected(shard.invite(id, ANN), 'CONVERSATION_UNKNOWN');
     shard.update(id, OWNER, { settings: { ...openSettings(), addMembersToo: true } });
     shard.invite(id, MEMBER);
     shard.accept(id, ANN);
-    assertRefused(shard.revokeInvite(id, ANN), 'ROLE_REQUIRED');
+    assertRejected(shard.revokeInvite(id, ANN), 'ROLE_REQUIRED');
     assert.equal(shard.revokeInvite(id, MEMBER).answer.is, 'commit');
-    assert.deepEqual(shard.machine.view(id)?.invitations(), []);
+    assert.deepEqual(shard.machine.view(id)?.listInvitations(), []);
     assert.equal(shard.revokeInvite(id, MEMBER).answer.is, 'commit');
-    assertRefused(shard.accept(id, BEN), 'INVITE_UNKNOWN');
+    assertRejected(shard.accept(id, BEN), 'INVITE_UNKNOWN');
   });
 
   it('is created only once for a repeated request', () => {
     const { shard, id } = groupOf();
     shard.invite(id, OWNER);
     shard.invite(id, OWNER, { secret: new Uint8Array(8).fill(9) });
-    assert.equal(shard.machine.view(id)?.invitations().length, 1);
+    assert.equal(shard.machine.view(id)?.listInvitations().length, 1);
   });
 
   it('is replaced by a new one if it is no longer usable and the group has 50', () => {
     const { shard, id } = groupOf();
     for (let i = 1; i <= INVITATIONS_MAX; i++) {
-      const names = { invite: idOf(i, 5), secret: idOf(i, 5).slice(8) };
+      const names = { invite: testId(i, 5), secret: testId(i, 5).slice(8) };
       shard.invite(id, OWNER, { ...names, usesMax: i === 3 ? 1 : 0 });
     }
-    const more = { invite: idOf(99, 5), secret: idOf(99, 5).slice(8) };
-    assertRefused(shard.invite(id, OWNER, more), 'QUOTA_EXCEEDED', { invitationsMax: 50 });
-    shard.accept(id, ANN, { secret: idOf(3, 5).slice(8) });
+    const more = { invite: testId(99, 5), secret: testId(99, 5).slice(8) };
+    assertRejected(shard.invite(id, OWNER, more), 'QUOTA_EXCEEDED', { invitationsMax: 50 });
+    shard.accept(id, ANN, { secret: testId(3, 5).slice(8) });
     assert.equal(shard.invite(id, OWNER, more).answer.is, 'commit');
-    const known = shard.machine.view(id)?.invitations() ?? [];
+    const known = shard.machine.view(id)?.listInvitations() ?? [];
     assert.equal(known.length, INVITATIONS_MAX);
     assert.equal(
-      known.some(({ id: each }) => each.join() === idOf(3, 5).join()),
+      known.some(({ id: each }) => each.join() === testId(3, 5).join()),
       false,
     );
   });
@@ -147,8 +147,8 @@ describe('a group invitation', () => {
 
 describe('invitations after a membership ends', () => {
   const named = (n: number): { invite: Uint8Array; secret: Uint8Array } => ({
-    invite: idOf(n, 5),
-    secret: idOf(n, 5).slice(8),
+    invite: testId(n, 5),
+    secret: testId(n, 5).slice(8),
   });
   const [OWN, OPEN, PERSONAL, UNRELATED] = [named(2), named(3), named(4), named(5)];
 
@@ -179,10 +179,10 @@ describe('invitations after a membership ends', () => {
       end(shard, id);
       shard.restart();
       shard.load(id);
-      assertRefused(shard.accept(id, MEMBER, OWN), 'INVITE_UNKNOWN');
-      assertRefused(shard.accept(id, MEMBER, PERSONAL), 'INVITE_UNKNOWN');
+      assertRejected(shard.accept(id, MEMBER, OWN), 'INVITE_UNKNOWN');
+      assertRejected(shard.accept(id, MEMBER, PERSONAL), 'INVITE_UNKNOWN');
       shard.add(id, OWNER, [MEMBER]);
-      assertRefused(shard.accept(id, ANN, OPEN), 'INVITE_UNKNOWN');
+      assertRejected(shard.accept(id, ANN, OPEN), 'INVITE_UNKNOWN');
       assert.equal(shard.accept(id, ANN, UNRELATED).members?.length, 1);
     });
 
@@ -191,7 +191,7 @@ describe('invitations after a membership ends', () => {
     shard.setRole(id, OWNER, MEMBER, ROLE.owner);
     assert.equal(shard.accept(id, BEN, OPEN).members?.length, 1);
     shard.setRole(id, OWNER, MEMBER, ROLE.member);
-    assertRefused(shard.accept(id, ANN, OPEN), 'INVITE_UNKNOWN');
+    assertRejected(shard.accept(id, ANN, OPEN), 'INVITE_UNKNOWN');
   });
 
   it('a member’s link admits nobody while only admins may add members', () => {
@@ -199,7 +199,7 @@ describe('invitations after a membership ends', () => {
     shard.update(id, OWNER, { settings: { ...openSettings(), addMembersToo: true } });
     shard.invite(id, MEMBER);
     shard.update(id, OWNER, { settings: openSettings() });
-    assertRefused(shard.accept(id, ANN), 'INVITE_EXPIRED');
+    assertRejected(shard.accept(id, ANN), 'INVITE_EXPIRED');
   });
 
   it('guests of an ended link stay until it is revoked', () => {
@@ -207,10 +207,10 @@ describe('invitations after a membership ends', () => {
     shard.accept(id, ANN, { ...OPEN, isGuest: true });
     shard.remove(id, OWNER, MEMBER);
     shard.add(id, OWNER, [MEMBER]);
-    assertRefused(shard.accept(id, BEN, { ...OPEN, isGuest: true }), 'INVITE_EXPIRED');
-    assert.equal(shard.machine.view(id)?.membership(ANN), 'member');
+    assertRejected(shard.accept(id, BEN, { ...OPEN, isGuest: true }), 'INVITE_EXPIRED');
+    assert.equal(shard.machine.view(id)?.getMembership(ANN), 'member');
     shard.revokeInvite(id, OWNER, OPEN.invite);
-    assert.equal(shard.machine.view(id)?.membership(ANN), 'left');
+    assert.equal(shard.machine.view(id)?.getMembership(ANN), 'left');
   });
 
   it('entries below the feature level keep their outcome, and the upgrade closes the gap', () => {
@@ -220,11 +220,11 @@ describe('invitations after a membership ends', () => {
       assert.equal(shard.accept(id, MEMBER, invitation).members?.length, 1);
     }
     shard.remove(id, OWNER, MEMBER);
-    assert.equal(shard.machine.view(id)?.invitations().length, 4);
+    assert.equal(shard.machine.view(id)?.listInvitations().length, 4);
     shard.settings({ featureLevel: FEATURE_LEVEL.hardening });
-    assertRefused(shard.accept(id, MEMBER, OWN), 'NOT_A_MEMBER');
-    assertRefused(shard.accept(id, MEMBER, PERSONAL), 'NOT_A_MEMBER');
-    assertRefused(shard.accept(id, ANN, OPEN), 'INVITE_EXPIRED');
+    assertRejected(shard.accept(id, MEMBER, OWN), 'NOT_A_MEMBER');
+    assertRejected(shard.accept(id, MEMBER, PERSONAL), 'NOT_A_MEMBER');
+    assertRejected(shard.accept(id, ANN, OPEN), 'INVITE_EXPIRED');
   });
 });
 
@@ -232,15 +232,15 @@ describe('a guest', () => {
   it('is removed with the invitation that admitted them, while other users who joined through it stay', () => {
     const { shard, id } = groupOf();
     shard.invite(id, OWNER);
-    shard.invite(id, OWNER, { invite: idOf(2, 5), secret: idOf(2, 5).slice(8) });
-    const guests = [idOf(60), idOf(61)];
+    shard.invite(id, OWNER, { invite: testId(2, 5), secret: testId(2, 5).slice(8) });
+    const guests = [testId(60), testId(61)];
     for (const guest of guests) shard.accept(id, guest, { isGuest: true });
-    const other = idOf(62);
-    shard.accept(id, other, { isGuest: true, secret: idOf(2, 5).slice(8) });
+    const other = testId(62);
+    shard.accept(id, other, { isGuest: true, secret: testId(2, 5).slice(8) });
     shard.accept(id, ANN);
     shard.restart();
     shard.load(id);
-    const [first, second] = shard.machine.view(id)?.invitations() ?? [];
+    const [first, second] = shard.machine.view(id)?.listInvitations() ?? [];
     assert.deepEqual([first?.guests, first?.uses, second?.guests], [guests, 3, [other]]);
     const revoked = shard.revokeInvite(id, OWNER);
     assert.deepEqual(
@@ -249,8 +249,8 @@ describe('a guest', () => {
     );
     const view = shard.machine.view(id);
     assert.equal(view?.memberCount, 4);
-    assert.equal(view?.membership(ANN), 'member');
-    assert.equal(view?.membership(other), 'member');
+    assert.equal(view?.getMembership(ANN), 'member');
+    assert.equal(view?.getMembership(other), 'member');
   });
 
   it('stays a guest and cannot add or invite anyone', () => {
@@ -258,10 +258,10 @@ describe('a guest', () => {
     shard.update(id, OWNER, { settings: { ...openSettings(), addMembersToo: true } });
     shard.invite(id, OWNER);
     shard.accept(id, ANN, { isGuest: true });
-    assert.equal(shard.me(id, ANN).role, ROLE.guest);
-    assertRefused(shard.setRole(id, OWNER, ANN, ROLE.admin), 'ROLE_REQUIRED');
-    assertRefused(shard.add(id, ANN, [BEN]), 'ROLE_REQUIRED');
-    assertRefused(shard.invite(id, ANN, { invite: idOf(2, 5) }), 'ROLE_REQUIRED');
+    assert.equal(shard.getMyView(id, ANN).role, ROLE.guest);
+    assertRejected(shard.setRole(id, OWNER, ANN, ROLE.admin), 'ROLE_REQUIRED');
+    assertRejected(shard.add(id, ANN, [BEN]), 'ROLE_REQUIRED');
+    assertRejected(shard.invite(id, ANN, { invite: testId(2, 5) }), 'ROLE_REQUIRED');
   });
 });
 
@@ -277,8 +277,8 @@ describe('a description', () => {
     shard.update(id, OWNER, { description: '', name: 'Trip' });
     const view = shard.machine.view(id);
     assert.deepEqual([view?.description, view?.name], ['', 'Trip']);
-    assert.equal(view?.invitations().length, 1);
-    assertRefused(shard.update(id, OWNER, { description: 'x'.repeat(2001) }), 'BAD_TEXT');
+    assert.equal(view?.listInvitations().length, 1);
+    assertRejected(shard.update(id, OWNER, { description: 'x'.repeat(2001) }), 'BAD_TEXT');
   });
 });
 

@@ -3,13 +3,20 @@ import { describe, it } from 'mocha';
 import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
 import { ROLE } from '../../core/facts.ts';
-import type { Applied } from './contract.ts';
-import { assertRefused, Direct, idOf, OPEN_GROUP, sequenceOf, Shard } from './test-kit.ts';
+import type { ApplyResult } from './contract.ts';
+import {
+  assertRejected,
+  DirectFixture,
+  testId,
+  OPEN_GROUP,
+  getSequence,
+  Shard,
+} from './test-kit.ts';
 
-const [OWNER, ADMIN, MEMBER] = [idOf(1), idOf(2), idOf(3)];
+const [OWNER, ADMIN, MEMBER] = [testId(1), testId(2), testId(3)];
 const DAY_MS = 24 * 3_600_000;
 
-function forget(shard: Shard, key: Uint8Array, user: Uint8Array): Applied {
+function forget(shard: Shard, key: Uint8Array, user: Uint8Array): ApplyResult {
   const kind = COMMAND_KIND.forgetMember;
   return shard.apply(encodeCommand({ kind, timeMs: 0, key, caller: NO_ID, user }));
 }
@@ -17,7 +24,7 @@ function forget(shard: Shard, key: Uint8Array, user: Uint8Array): Applied {
 function hold(shard: Shard, ...ids: readonly Uint8Array[]): void {
   const kind = COMMAND_KIND.holds;
   const held = Buffer.concat(ids);
-  shard.apply(encodeCommand({ kind, timeMs: 0, key: idOf(0, 5), caller: NO_ID, held }));
+  shard.apply(encodeCommand({ kind, timeMs: 0, key: testId(0, 5), caller: NO_ID, held }));
 }
 
 describe('a group’s message retention period', () => {
@@ -25,7 +32,7 @@ describe('a group’s message retention period', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [ADMIN, MEMBER], {});
     shard.setRole(id, OWNER, ADMIN, ROLE.admin);
-    assertRefused(shard.update(id, ADMIN, { keepMs: DAY_MS }), 'ROLE_REQUIRED');
+    assertRejected(shard.update(id, ADMIN, { keepMs: DAY_MS }), 'ROLE_REQUIRED');
     assert.equal(shard.update(id, OWNER, { keepMs: DAY_MS }).keeps, true);
     assert.equal(shard.update(id, OWNER, { keepMs: DAY_MS }).row, undefined);
     shard.update(id, ADMIN, { name: 'another name', settings: { ...OPEN_GROUP, slowModeMs: 5 } });
@@ -40,15 +47,15 @@ describe('a group’s message retention period', () => {
   it('is controlled by the operator from when they set it until they release it, also in a direct conversation', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [MEMBER], {});
-    sequenceOf(shard.update(id, NO_ID, { keepMs: DAY_MS }));
-    assertRefused(shard.update(id, OWNER, { keepMs: 2 * DAY_MS }), 'ROLE_REQUIRED');
-    sequenceOf(shard.update(id, OWNER, { name: 'ours' }));
-    sequenceOf(shard.update(id, NO_ID, { keepMs: 0 }));
-    sequenceOf(shard.update(id, OWNER, { keepMs: 2 * DAY_MS }));
-    const direct = new Direct(shard);
+    getSequence(shard.update(id, NO_ID, { keepMs: DAY_MS }));
+    assertRejected(shard.update(id, OWNER, { keepMs: 2 * DAY_MS }), 'ROLE_REQUIRED');
+    getSequence(shard.update(id, OWNER, { name: 'ours' }));
+    getSequence(shard.update(id, NO_ID, { keepMs: 0 }));
+    getSequence(shard.update(id, OWNER, { keepMs: 2 * DAY_MS }));
+    const direct = new DirectFixture(shard);
     direct.send(direct.a);
-    assertRefused(shard.update(direct.id, direct.a, { keepMs: DAY_MS }), 'ROLE_REQUIRED');
-    sequenceOf(shard.update(direct.id, NO_ID, { keepMs: DAY_MS }));
+    assertRejected(shard.update(direct.id, direct.a, { keepMs: DAY_MS }), 'ROLE_REQUIRED');
+    getSequence(shard.update(direct.id, NO_ID, { keepMs: DAY_MS }));
     assert.equal(shard.machine.view(direct.id)?.keeping.byOperator, true);
   });
 });
@@ -64,21 +71,21 @@ describe('a member whose account was deleted', () => {
       left.members?.map(({ joined }) => joined),
       [false],
     );
-    assert.equal(shard.machine.view(id)?.membership(OWNER), 'left');
+    assert.equal(shard.machine.view(id)?.getMembership(OWNER), 'left');
     assert.equal(forget(shard, id, OWNER).row, undefined, 'once');
-    assertRefused(forget(shard, id, idOf(9)), 'CONVERSATION_UNKNOWN');
+    assertRejected(forget(shard, id, testId(9)), 'CONVERSATION_UNKNOWN');
   });
 
   it('closes a direct conversation, which the other user can still read', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     direct.send(direct.a);
     direct.send(direct.b);
     direct.shard.setMyState(direct.id, direct.a, { muteUntilMs: 7, clearedThrough: 1 });
     assert.equal(forget(direct.shard, direct.id, direct.a).resourceChanged, true);
-    assertRefused(direct.send(direct.b), 'CONVERSATION_CLOSED');
-    const { muteUntilMs, clearedThrough } = direct.shard.me(direct.id, direct.a);
+    assertRejected(direct.send(direct.b), 'CONVERSATION_CLOSED');
+    const { muteUntilMs, clearedThrough } = direct.shard.getMyView(direct.id, direct.a);
     assert.deepEqual([muteUntilMs, clearedThrough], [0, 0]);
-    assert.equal(direct.shard.me(direct.id, direct.b).role, ROLE.member);
+    assert.equal(direct.shard.getMyView(direct.id, direct.b).role, ROLE.member);
     assert.equal(forget(direct.shard, direct.id, direct.a).row, undefined, 'once');
   });
 });
@@ -87,15 +94,15 @@ describe('a legal hold', () => {
   it('covers one conversation, or all current and former conversations of a user, until it is released', () => {
     const shard = new Shard();
     shard.settings({});
-    const direct = new Direct(shard);
+    const direct = new DirectFixture(shard);
     const { id } = shard.createGroup(OWNER, [MEMBER], {});
     shard.remove(id, MEMBER, MEMBER);
     const deleted = (): (boolean | undefined)[] => {
-      const sequence = sequenceOf(direct.send(direct.a));
-      const written = sequenceOf(
-        shard.send({ to: id, from: OWNER, outbox: shard.outbox(), clientSeq: 1, after: 0 }),
+      const sequence = getSequence(direct.send(direct.a));
+      const written = getSequence(
+        shard.send({ to: id, from: OWNER, outbox: shard.createOutbox(), clientSeq: 1, after: 0 }),
       );
-      const trim = (key: Uint8Array, at: number): Applied =>
+      const trim = (key: Uint8Array, at: number): ApplyResult =>
         shard.trim(key, { deletes: true, from: at, through: at });
       return [trim(direct.id, sequence).isHeld, trim(id, written).isHeld];
     };

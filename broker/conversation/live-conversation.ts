@@ -17,10 +17,10 @@ import {
   HeaderCursor,
   INLINE_SLOTS_MAX,
   ENCRYPTED_FROM_BYTES,
-  KEPT_BYTES,
-  MORE_BYTES,
+  RETENTION_BYTES,
+  EXTENSION_BYTES,
   PAGE_SLOTS,
-  SEALED_BYTES,
+  E2EE_BYTES,
   SETTINGS_BIT,
 } from './header.ts';
 import { MEMBER_BYTES, MEMBER_FLAG, MemberCursor } from './member.ts';
@@ -32,7 +32,7 @@ import { SENDER_FIXED_BYTES, SENDER_VERSION, SenderCursor } from './sender-recor
 import { UNIT_KIND, UNIT_PREFIX_BYTES } from './units.ts';
 
 /** The initial values of a membership. */
-interface Joining {
+interface JoinOptions {
   /** The row at which the membership starts. 0 in a direct conversation. */
   readonly sequence: number;
   readonly timeMs: number;
@@ -66,8 +66,8 @@ export class LiveConversation {
     this.resident = resident;
     this.member.slot = -1;
     this.sender.ref = 0;
-    this.isKnown = this.residents.headerRef(resident) !== 0;
-    if (this.isKnown) this.residents.aimHeader(resident, this.header);
+    this.isKnown = this.residents.getHeaderRef(resident) !== 0;
+    if (this.isKnown) this.residents.seekHeader(resident, this.header);
     return this;
   }
 
@@ -85,32 +85,32 @@ export class LiveConversation {
     invariant(!this.isKnown, 'conversation.created-once', { resident: this.resident });
     const unit = { kind: UNIT_KIND.header, place: 0, user: NO_ID };
     const ref = this.residents.createUnit(this.resident, unit, HEADER_FIXED_BYTES);
-    const { bytes } = this.residents.arena.chunkOf(ref);
-    const at = this.residents.arena.offsetOf(ref) + UNIT_PREFIX_BYTES;
+    const { bytes } = this.residents.arena.getChunk(ref);
+    const at = this.residents.arena.getOffset(ref) + UNIT_PREFIX_BYTES;
     bytes[at] = HEADER_VERSION;
     bytes[at + 1] = kind;
     this.isKnown = true;
-    this.residents.aimHeader(this.resident, this.header);
+    this.residents.seekHeader(this.resident, this.header);
     this.header.createTimeMs = timeMs;
     this.header.etag = 1;
   }
 
-  headerChanged(): void {
-    this.residents.markChanged(this.resident, this.residents.headerRef(this.resident));
+  markHeaderDirty(): void {
+    this.residents.markChanged(this.resident, this.residents.getHeaderRef(this.resident));
   }
 
   /** Replaces bytes in the header. The bytes inserted at `offset` are zeroed. */
   spliceHeader(offset: number, remove: number, insert: number): void {
-    const ref = this.residents.headerRef(this.resident);
+    const ref = this.residents.getHeaderRef(this.resident);
     this.residents.splice(this.resident, ref, { offset, remove, insert });
-    this.residents.aimHeader(this.resident, this.header);
-    if (this.member.slot >= 0 && !this.header.isPaged) this.aimMember(this.member.slot);
+    this.residents.seekHeader(this.resident, this.header);
+    if (this.member.slot >= 0 && !this.header.isPaged) this.seekMember(this.member.slot);
   }
 
   /** Adds the optional header section, which most conversations do not have. */
   extendHeader(): void {
     if (this.header.hasMore) return;
-    this.spliceHeader(this.header.moreOffset, 0, MORE_BYTES);
+    this.spliceHeader(this.header.moreOffset, 0, EXTENSION_BYTES);
     this.header.flags |= HEADER_FLAG.more;
   }
 
@@ -122,14 +122,14 @@ export class LiveConversation {
   }
 
   /** Marks all future content as end-to-end encrypted. */
-  seal(): void {
-    this.spliceHeader(this.header.sealedOffset, 0, SEALED_BYTES);
+  markEncrypted(): void {
+    this.spliceHeader(this.header.sealedOffset, 0, E2EE_BYTES);
     this.header.settings |= SETTINGS_BIT.sealed;
   }
 
   /** Enables encryption in an existing conversation, starting at row `sequence`. The next row with content must be a commit. */
   encryptFrom(sequence: number): void {
-    this.seal();
+    this.markEncrypted();
     this.spliceHeader(this.header.encryptedFromOffset, 0, ENCRYPTED_FROM_BYTES);
     this.header.settings |= SETTINGS_BIT.encryptedLater;
     this.header.encryptedFrom = sequence;
@@ -138,9 +138,9 @@ export class LiveConversation {
   }
 
   /** Adds the optional header section for the conversation's retention period. */
-  extendKept(): void {
+  extendRetention(): void {
     if (this.header.hasKept) return;
-    this.spliceHeader(this.header.keptOffset, 0, KEPT_BYTES);
+    this.spliceHeader(this.header.keptOffset, 0, RETENTION_BYTES);
     this.header.settings |= SETTINGS_BIT.kept;
   }
 
@@ -150,7 +150,7 @@ export class LiveConversation {
     this.header.bytes.set(name, this.header.at + this.header.nameOffset);
   }
 
-  setPicture(picture: Uint8Array): void {
+  setImage(picture: Uint8Array): void {
     this.spliceHeader(this.header.pictureOffset, this.header.pictureBytes, picture.length);
     this.header.pictureBytes = picture.length;
     this.header.bytes.set(picture, this.header.at + this.header.pictureOffset);
@@ -165,7 +165,7 @@ export class LiveConversation {
   }
 
   /** Adds the row's 30-day bucket to the list if this is the bucket's first row. */
-  noteBucket(sequence: number, timeMs: number): void {
+  recordBucket(sequence: number, timeMs: number): void {
     const bucket = Math.floor(timeMs / BUCKET_MS);
     if (bucket === this.header.lastBucket) return;
     const offset = this.header.nameOffset;
@@ -180,37 +180,37 @@ export class LiveConversation {
   // ---- Members
 
   /** Returns the slot of the user whose ID is at the given offset, or -1 if none. */
-  slotOf(user: Uint8Array, at: number): number {
-    return this.residents.slotOf(this.resident, this.header, user, at);
+  findSlot(user: Uint8Array, at: number): number {
+    return this.residents.findSlot(this.resident, this.header, user, at);
   }
 
-  aimMember(slot: number, cursor: MemberCursor = this.member): void {
+  seekMember(slot: number, cursor: MemberCursor = this.member): void {
     invariant(slot >= 0 && slot < this.header.slotCount, 'conversation.slot-within', { slot });
     if (!this.header.isPaged) {
       const at = this.header.at + HEADER_FIXED_BYTES + slot * MEMBER_BYTES;
-      cursor.aim(this.header, at, slot);
+      cursor.seek(this.header, at, slot);
       return;
     }
-    const ref = this.residents.pageRef(this.resident, Math.floor(slot / PAGE_SLOTS));
-    const at = this.residents.arena.offsetOf(ref) + UNIT_PREFIX_BYTES + PAGE_FIXED_BYTES;
-    cursor.aim(this.residents.arena.chunkOf(ref), at + (slot % PAGE_SLOTS) * MEMBER_BYTES, slot);
+    const ref = this.residents.getPageRef(this.resident, Math.floor(slot / PAGE_SLOTS));
+    const at = this.residents.arena.getOffset(ref) + UNIT_PREFIX_BYTES + PAGE_FIXED_BYTES;
+    cursor.seek(this.residents.arena.getChunk(ref), at + (slot % PAGE_SLOTS) * MEMBER_BYTES, slot);
   }
 
   /** Moves the cursor to the user's slot. Returns false if the user was never a member. */
-  aimAt(user: Uint8Array, at = 0): boolean {
-    const slot = this.slotOf(user, at);
+  seekUser(user: Uint8Array, at = 0): boolean {
+    const slot = this.findSlot(user, at);
     if (slot < 0) return false;
-    this.aimMember(slot);
+    this.seekMember(slot);
     return this.member.wasMember;
   }
 
-  memberChanged(slot: number): void {
+  markMemberDirty(slot: number): void {
     if (!this.header.isPaged) {
-      this.headerChanged();
+      this.markHeaderDirty();
       return;
     }
     const page = Math.floor(slot / PAGE_SLOTS);
-    this.residents.markChanged(this.resident, this.residents.pageRef(this.resident, page));
+    this.residents.markChanged(this.resident, this.residents.getPageRef(this.resident, page));
   }
 
   /** Allocates a slot for a user who does not have one yet. This does not start a membership. */
@@ -221,7 +221,7 @@ export class LiveConversation {
     else {
       this.spliceHeader(HEADER_FIXED_BYTES + slot * MEMBER_BYTES, 0, MEMBER_BYTES);
       this.header.slotCount = slot + 1;
-      this.aimMember(slot);
+      this.seekMember(slot);
       this.member.bytes.set(user, this.member.at);
     }
     return slot;
@@ -231,9 +231,9 @@ export class LiveConversation {
    * Opens a slot's membership and moves the cursor to it. Markers start at the join row, so earlier rows do not count
    * as unread. Settings from an earlier membership are kept.
    */
-  join(slot: number, joining: Joining): void {
+  join(slot: number, joining: JoinOptions): void {
     this.openSender(slot);
-    this.aimMember(slot);
+    this.seekMember(slot);
     const member = this.member;
     invariant(!member.isPresent, 'conversation.joins-once', { slot });
     member.setFlag(MEMBER_FLAG.open | MEMBER_FLAG.everJoined, true);
@@ -256,8 +256,8 @@ export class LiveConversation {
     this.header.memberCount += 1;
     if (this.header.isSealed) this.header.mlsEpoch = joining.sequence;
     if (joining.role === ROLE.owner) this.header.ownerCount += 1;
-    this.headerChanged();
-    this.memberChanged(slot);
+    this.markHeaderDirty();
+    this.markMemberDirty(slot);
   }
 
   /** Closes the membership of the selected slot. */
@@ -269,8 +269,8 @@ export class LiveConversation {
     this.header.memberCount -= 1;
     if (this.header.isSealed) this.header.mlsEpoch = sequence;
     if (member.role === ROLE.owner) this.header.ownerCount -= 1;
-    this.headerChanged();
-    this.memberChanged(member.slot);
+    this.markHeaderDirty();
+    this.markMemberDirty(member.slot);
     this.mentions.drop(member.slot, Number.MAX_SAFE_INTEGER);
   }
 
@@ -279,42 +279,42 @@ export class LiveConversation {
     if (member.role === ROLE.owner) this.header.ownerCount -= 1;
     if (role === ROLE.owner) this.header.ownerCount += 1;
     member.role = role;
-    this.headerChanged();
-    this.memberChanged(member.slot);
+    this.markHeaderDirty();
+    this.markMemberDirty(member.slot);
   }
 
   // ---- Sender records
 
   /** Moves the cursor to a slot's sender record. Returns false if that member has never sent anything. */
   openSender(slot: number): boolean {
-    const ref = this.residents.senderRef(this.resident, slot);
+    const ref = this.residents.getSenderRef(this.resident, slot);
     this.sender.ref = ref;
     if (ref === 0) return false;
-    this.#aimSender(ref);
+    this.#seekSender(ref);
     return true;
   }
 
-  makeSender(slot: number, user: Uint8Array): void {
+  createSender(slot: number, user: Uint8Array): void {
     const unit = { kind: UNIT_KIND.sender, place: slot, user };
     const ref = this.residents.createUnit(this.resident, unit, SENDER_FIXED_BYTES);
-    const at = this.residents.arena.offsetOf(ref) + UNIT_PREFIX_BYTES;
-    this.residents.arena.chunkOf(ref).bytes[at] = SENDER_VERSION;
-    this.#aimSender(ref);
+    const at = this.residents.arena.getOffset(ref) + UNIT_PREFIX_BYTES;
+    this.residents.arena.getChunk(ref).bytes[at] = SENDER_VERSION;
+    this.#seekSender(ref);
   }
 
-  senderChanged(): void {
+  markSenderDirty(): void {
     this.residents.markChanged(this.resident, this.sender.ref);
   }
 
   spliceSender(offset: number, remove: number, insert: number): void {
-    this.#aimSender(
+    this.#seekSender(
       this.residents.splice(this.resident, this.sender.ref, { offset, remove, insert }),
     );
   }
 
-  #aimSender(ref: number): void {
-    const at = this.residents.arena.offsetOf(ref) + UNIT_PREFIX_BYTES;
-    this.sender.aim(this.residents.arena.chunkOf(ref), at, ref);
+  #seekSender(ref: number): void {
+    const at = this.residents.arena.getOffset(ref) + UNIT_PREFIX_BYTES;
+    this.sender.seek(this.residents.arena.getChunk(ref), at, ref);
   }
 
   #moveToPages(): void {
@@ -324,48 +324,48 @@ export class LiveConversation {
     const slots = header.bytes.slice(from, from + INLINE_SLOTS_MAX * MEMBER_BYTES);
     // Mentions refer to slots within their unit, and slots 0–15 keep their numbers in page 0, so the mentions move
     // unchanged.
-    const mentions = this.mentions.takeOfHeader();
+    const mentions = this.mentions.takeFromHeader();
     this.spliceHeader(HEADER_FIXED_BYTES, slots.length, 0);
     this.header.flags |= HEADER_FLAG.paged;
-    this.residents.becomeLarge(this.resident);
+    this.residents.promoteToLarge(this.resident);
     const ref = this.#addPage(0, slots.length + mentions.length);
-    const { bytes, view } = this.residents.arena.chunkOf(ref);
-    const at = this.residents.arena.offsetOf(ref) + UNIT_PREFIX_BYTES;
+    const { bytes, view } = this.residents.arena.getChunk(ref);
+    const at = this.residents.arena.getOffset(ref) + UNIT_PREFIX_BYTES;
     bytes[at + 1] = INLINE_SLOTS_MAX;
     view.setUint32(at + 4, mentions.length / 8, true);
     bytes.set(slots, at + PAGE_FIXED_BYTES);
     bytes.set(mentions, at + PAGE_FIXED_BYTES + slots.length);
     for (let slot = 0; slot < INLINE_SLOTS_MAX; slot++) {
       const member = slots.subarray(slot * MEMBER_BYTES, slot * MEMBER_BYTES + 16);
-      this.residents.nameSlot(this.resident, member, slot);
+      this.residents.indexSlot(this.resident, member, slot);
     }
-    if (this.member.slot >= 0) this.aimMember(this.member.slot);
+    if (this.member.slot >= 0) this.seekMember(this.member.slot);
   }
 
   #addPage(number: number, contentBytes: number): number {
     const unit = { kind: UNIT_KIND.page, place: number, user: NO_ID };
     const ref = this.residents.createUnit(this.resident, unit, PAGE_FIXED_BYTES + contentBytes);
-    const at = this.residents.arena.offsetOf(ref) + UNIT_PREFIX_BYTES;
-    this.residents.arena.chunkOf(ref).bytes[at] = PAGE_VERSION;
+    const at = this.residents.arena.getOffset(ref) + UNIT_PREFIX_BYTES;
+    this.residents.arena.getChunk(ref).bytes[at] = PAGE_VERSION;
     return ref;
   }
 
   #addToPage(slot: number, user: Uint8Array): void {
     const number = Math.floor(slot / PAGE_SLOTS);
     const count = slot % PAGE_SLOTS;
-    if (number === this.residents.pageCount(this.resident)) this.#addPage(number, 0);
+    if (number === this.residents.getPageCount(this.resident)) this.#addPage(number, 0);
     const offset = PAGE_FIXED_BYTES + count * MEMBER_BYTES;
     const ref = this.residents.splice(
       this.resident,
-      this.residents.pageRef(this.resident, number),
+      this.residents.getPageRef(this.resident, number),
       { offset, remove: 0, insert: MEMBER_BYTES },
     );
-    const at = this.residents.arena.offsetOf(ref) + UNIT_PREFIX_BYTES;
-    this.residents.arena.chunkOf(ref).bytes[at + 1] = count + 1;
+    const at = this.residents.arena.getOffset(ref) + UNIT_PREFIX_BYTES;
+    this.residents.arena.getChunk(ref).bytes[at + 1] = count + 1;
     this.header.slotCount = slot + 1;
-    this.headerChanged();
-    this.residents.nameSlot(this.resident, user, slot);
-    this.aimMember(slot);
+    this.markHeaderDirty();
+    this.residents.indexSlot(this.resident, user, slot);
+    this.seekMember(slot);
     this.member.bytes.set(user, this.member.at);
   }
 }

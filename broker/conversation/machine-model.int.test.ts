@@ -6,13 +6,13 @@ import { COMMAND_KIND, SEND_FLAG } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
 import { directConversationRaw, groupConversationRaw } from '../../core/ids.ts';
 import { BODY_KIND, RowView } from '../../core/row.ts';
-import type { Applied, DirtyUnit } from './contract.ts';
+import type { ApplyResult, DirtyUnit } from './contract.ts';
 import { decodeOverlay } from './overlay.ts';
 import { ModelIds } from './reference-ids.ts';
 import { ModelConversation } from './reference-model.ts';
-import type { Order, Settings } from './reference-order.ts';
-import { reactorsOf, tallyReactions } from './reactions.ts';
-import { idOf, markCommand, sendCommand, Shard } from './test-kit.ts';
+import type { ModelCommand, Settings } from './reference-order.ts';
+import { listReactors, tallyReactions } from './reactions.ts';
+import { testId, buildMarkCommand, buildSendCommand, Shard } from './test-kit.ts';
 
 /** Enough for a group whose members are stored in pages. */
 const USERS: readonly string[] = Array.from({ length: 24 }, (_, i) => String(i));
@@ -29,14 +29,14 @@ interface Place {
 }
 
 const user = (name: string): Uint8Array =>
-  name === 'server' ? new Uint8Array(16) : idOf(name === 'none' ? 99 : Number(name) + 1);
+  name === 'server' ? new Uint8Array(16) : testId(name === 'none' ? 99 : Number(name) + 1);
 
 const PLACES: readonly Place[] = [
   direct('0', '1'),
   direct('1', '2'),
   direct('0', '0'),
   ...[1, 2].map((request) => ({
-    id: groupConversationRaw(user('0'), idOf(request, 6)),
+    id: groupConversationRaw(user('0'), testId(request, 6)),
     pair: [],
     request,
   })),
@@ -96,7 +96,7 @@ function whoOf(place: Place, model: ModelConversation, by: number): string {
   return by >= 90 ? nameOf(by) : (insiders[by % insiders.length] ?? '0');
 }
 
-function orderOf(model: ModelConversation, by: string, { what, a, b, c }: Step): Order {
+function orderOf(model: ModelConversation, by: string, { what, a, b, c }: Step): ModelCommand {
   if (what >= 93 || (!model.isDirect && model.head === 0 && what < 80))
     return {
       do: 'create',
@@ -126,7 +126,7 @@ function sendOf(
   model: ModelConversation,
   by: string,
   { what, a, b, c }: Pick<Step, 'what' | 'a' | 'b' | 'c'>,
-): Order {
+): ModelCommand {
   const outbox = a % 6 === 0 ? '' : `${by}${a % 2}`;
   const last = model.lastAccepted(by, outbox);
   const isFresh = b % 4 !== 0;
@@ -177,7 +177,7 @@ function sendOf(
   };
 }
 
-function encode(place: Place, by: string, order: Order): Uint8Array {
+function encode(place: Place, by: string, order: ModelCommand): Uint8Array {
   const key = place.id;
   const caller = user(by);
   const header = { timeMs: 0, key, caller };
@@ -199,12 +199,12 @@ function encode(place: Place, by: string, order: Order): Uint8Array {
       });
     }
     case 'mark':
-      return markCommand(key, caller, order);
+      return buildMarkCommand(key, caller, order);
     case 'create':
       return encodeCommand({
         ...header,
         kind: kinds.createGroup,
-        requestId: idOf(place.request, 6),
+        requestId: testId(place.request, 6),
         name: order.isSealed ? '' : 'a group',
         members: order.members.map(user),
         settings: order.settings,
@@ -244,7 +244,11 @@ function peerIn(place: Place, by: string): string {
   return place.pair.find((name) => name !== by) ?? place.pair[0] ?? 'none';
 }
 
-function encodeOrder(place: Place, by: string, order: Extract<Order, { do: 'send' }>): Uint8Array {
+function encodeOrder(
+  place: Place,
+  by: string,
+  order: Extract<ModelCommand, { do: 'send' }>,
+): Uint8Array {
   const bits =
     (order.mentionAll ? SEND_FLAG.mentionAll : 0) |
     (order.silent ? SEND_FLAG.silent : 0) |
@@ -253,7 +257,7 @@ function encodeOrder(place: Place, by: string, order: Extract<Order, { do: 'send
     (order.kind === 'sealed' && !order.silent ? SEND_FLAG.countable : 0) |
     (order.kind === 'sealed' && order.isCommit ? SEND_FLAG.mlsCommit : 0) |
     ((order.kind === 'reaction' || order.kind === 'pin') && order.removes ? SEND_FLAG.remove : 0);
-  const command = sendCommand({
+  const command = buildSendCommand({
     to: place.id,
     from: user(by),
     text: order.text,
@@ -264,7 +268,7 @@ function encodeOrder(place: Place, by: string, order: Extract<Order, { do: 'send
     bodyKind: BODY_KIND[order.kind],
     ...(order.kind === 'reaction' ? { emoji: order.emoji } : {}),
     mentions: order.mentions.map(user),
-    ...(order.outbox === '' ? {} : { outbox: idOf(Number(order.outbox), 7) }),
+    ...(order.outbox === '' ? {} : { outbox: testId(Number(order.outbox), 7) }),
     ...(order.direct && place.pair.length > 0 ? { peer: user(peerIn(place, by)) } : {}),
   });
   return order.veto ? withBody(command, 'MEDIA_UNKNOWN') : command;
@@ -280,7 +284,7 @@ function withBody(command: Uint8Array, body: string): Uint8Array {
   return bytes;
 }
 
-function told(applied: Applied): string {
+function formatResult(applied: ApplyResult): string {
   const { answer } = applied;
   if (answer.is === 'commit') return `${answer.replayed ? 'replay' : 'commit'} ${answer.sequence}`;
   return answer.reason === 'OUT_OF_ORDER'
@@ -293,7 +297,7 @@ class Trio {
   readonly leader: Shard = new Shard({ recentIdsMax: RECENT_IDS_MAX });
   readonly follower: Shard = new Shard({ recentIdsMax: RECENT_IDS_MAX });
   readonly models: readonly ModelConversation[];
-  #waiting: { readonly entry: Uint8Array; readonly judge: (applied: Applied) => void }[] = [];
+  #waiting: { readonly entry: Uint8Array; readonly check: (applied: ApplyResult) => void }[] = [];
   #taken: readonly DirtyUnit[] | undefined;
 
   constructor(membersMax: number) {
@@ -325,24 +329,24 @@ class Trio {
 
   #propose(
     { place, model, by }: { place: Place; model: ModelConversation; by: string },
-    order: Order,
+    order: ModelCommand,
     chore: number,
   ): void {
     const stampMs = this.leader.nowMs + 1;
     const entry = this.leader.propose(encode(place, by, order));
-    const judge = (applied: Applied): void => {
+    const check = (applied: ApplyResult): void => {
       this.#chore(chore);
-      assert.equal(told(applied), model.apply(by, order, stampMs), JSON.stringify(order));
-      this.follower.meet(entry);
+      assert.equal(formatResult(applied), model.apply(by, order, stampMs), JSON.stringify(order));
+      this.follower.loadPrerequisites(entry);
       this.follower.machine.pin(entry);
       const followed = this.follower.commit(entry);
       assert.deepEqual(followed, applied);
     };
-    this.#waiting.push({ entry, judge });
+    this.#waiting.push({ entry, check });
   }
 
   settle(): void {
-    for (const { entry, judge } of this.#waiting) judge(this.leader.commit(entry));
+    for (const { entry, check } of this.#waiting) check(this.leader.commit(entry));
     this.#waiting = [];
   }
 
@@ -375,7 +379,7 @@ class Trio {
   #endFlush(): void {
     if (this.#taken === undefined) return;
     this.follower.store(this.#taken);
-    this.follower.machine.flushed();
+    this.follower.machine.onFlushed();
     this.#taken = undefined;
   }
 }
@@ -404,7 +408,7 @@ function compareView(shard: Shard, place: Place, model: ModelConversation): void
   assert.deepEqual(view.pins, [...model.pins.keys()]);
   if (!model.isDirect) assert.equal(view.name, model.name);
   const members: string[] = [];
-  view.eachMember((raw) => {
+  view.forEachMember((raw) => {
     members.push(hex(raw));
     return undefined;
   });
@@ -417,10 +421,10 @@ function compareView(shard: Shard, place: Place, model: ModelConversation): void
   for (const name of USERS) {
     compareMember(shard, place, model, name);
     const from = Math.max(1, model.head - 4);
-    const receipts = view.receipts({ from, through: model.head });
+    const receipts = view.computeReceipts({ from, through: model.head });
     for (let sequence = from; sequence <= model.head; sequence++) {
       const { of, delivered, read } = receipts.counts(sequence, user(name), user(name));
-      assert.deepEqual({ of, delivered, read }, model.counts(sequence, name));
+      assert.deepEqual({ of, delivered, read }, model.countReceipts(sequence, name));
     }
   }
   compareRows(shard, place, model);
@@ -431,7 +435,7 @@ function compareMember(shard: Shard, place: Place, model: ModelConversation, nam
   const member = model.members.get(name);
   const raw = user(name);
   assert.equal(
-    view?.membership(raw),
+    view?.getMembership(raw),
     member === undefined ? undefined : member.isPresent ? 'member' : 'left',
   );
   const me = view?.me(raw);
@@ -456,8 +460,8 @@ function compareMember(shard: Shard, place: Place, model: ModelConversation, nam
       read: member.read,
       delivered: member.delivered,
       historyFrom: Math.max(member.historyFrom, model.firstKept, member.cleared + 1),
-      unread: model.unread(name),
-      mentions: model.mentions(name),
+      unread: model.countUnread(name),
+      mentions: model.countMentions(name),
       archived: member.archived,
       cleared: member.cleared,
       hidden: [...member.hidden].filter((each) => each >= model.firstKept).sort((x, y) => x - y),
@@ -486,9 +490,9 @@ function compareRows(shard: Shard, place: Place, model: ModelConversation): void
     assert.equal(overlay.changeSequence, change.last);
     assert.equal(overlay.body.length > 0, change.deletedBy === 0 && change.edits.length > 0);
     const view = shard.machine.view(place.id);
-    const reactions = reactorsOf(overlay.rest, { from: 0, limit: 99, emoji: '' }).flatMap(
+    const reactions = listReactors(overlay.rest, { from: 0, limit: 99, emoji: '' }).flatMap(
       ({ slot, emojis }) =>
-        emojis.map((emoji) => `${emoji} ${hex(view?.userIn(slot) ?? new Uint8Array(0))}`),
+        emojis.map((emoji) => `${emoji} ${hex(view?.getUserAt(slot) ?? new Uint8Array(0))}`),
     );
     const expected = [...change.reactions].flatMap(([emoji, who]) =>
       [...who].map((name) => `${emoji} ${hex(user(name))}`),

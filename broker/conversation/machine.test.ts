@@ -6,35 +6,35 @@ import { BODY_KIND } from '../../core/row.ts';
 import { BUCKET_MS } from './header.ts';
 import {
   createConversationMachine,
-  Direct,
-  idOf,
-  sendCommand,
-  sequenceOf,
+  DirectFixture,
+  testId,
+  buildSendCommand,
+  getSequence,
   Shard,
 } from './test-kit.ts';
 
 describe('residency', () => {
   it('remembers that a conversation does not exist after a lookup', () => {
     const machine = createConversationMachine();
-    const command = sendCommand({ to: idOf(1, 3), from: idOf(1) });
-    assert.deepEqual(machine.needs(command), { conversation: true, target: 0 });
-    machine.load(idOf(1, 3), []);
-    assert.deepEqual(machine.needs(command), { conversation: false, target: 0 });
-    assert.equal(machine.isResident(idOf(1, 3)), true);
-    assert.equal(machine.view(idOf(1, 3)), undefined);
-    assert.equal(machine.evict(idOf(1, 3)), true);
+    const command = buildSendCommand({ to: testId(1, 3), from: testId(1) });
+    assert.deepEqual(machine.getPrerequisites(command), { conversation: true, target: 0 });
+    machine.load(testId(1, 3), []);
+    assert.deepEqual(machine.getPrerequisites(command), { conversation: false, target: 0 });
+    assert.equal(machine.isResident(testId(1, 3)), true);
+    assert.equal(machine.view(testId(1, 3)), undefined);
+    assert.equal(machine.evict(testId(1, 3)), true);
     assert.equal(machine.residentCount, 0);
   });
 
   it('keeps a conversation while a command on it is in flight', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     direct.send(direct.a);
     direct.shard.flush();
     const { machine } = direct.shard;
-    const command = sendCommand({
+    const command = buildSendCommand({
       to: direct.id,
       from: direct.b,
-      outbox: idOf(5, 7),
+      outbox: testId(5, 7),
       clientSeq: 1,
     });
     machine.pin(command);
@@ -47,35 +47,35 @@ describe('residency', () => {
   });
 
   it('releases a pin when the command is applied', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     direct.send(direct.a);
     direct.shard.flush();
     assert.equal(direct.shard.machine.evict(direct.id), true);
   });
 
   it('keeps data that is not yet durable, including data changed again during the flush', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     direct.send(direct.a);
     const { shard, id } = direct;
     assert.equal(shard.machine.evict(id), false);
     shard.store(shard.machine.takeDirty());
     assert.equal(shard.machine.evict(id), false);
     direct.send(direct.a);
-    shard.machine.flushed();
+    shard.machine.onFlushed();
     assert.equal(shard.machine.evict(id), false);
     const again = shard.machine.takeDirty();
     assert.equal(again.length, 1);
     shard.store(again);
-    shard.machine.flushed();
+    shard.machine.onFlushed();
     assert.equal(shard.machine.evict(id), true);
-    assert.equal(shard.me(id, direct.b).unreadCount, 2);
+    assert.equal(shard.getMyView(id, direct.b).unreadCount, 2);
   });
 
   it('rewrites only the page of the member whose marker changed in a large group', () => {
     const shard = new Shard();
-    const users = Array.from({ length: 200 }, (_, i) => idOf(i + 2));
-    const { id } = shard.createGroup(idOf(1), users);
-    shard.send({ to: id, from: idOf(1), outbox: idOf(1, 7), clientSeq: 1 });
+    const users = Array.from({ length: 200 }, (_, i) => testId(i + 2));
+    const { id } = shard.createGroup(testId(1), users);
+    shard.send({ to: id, from: testId(1), outbox: testId(1, 7), clientSeq: 1 });
     assert.deepEqual(
       shard.flush().map((unit) => [unit.kind, unit.page]),
       [
@@ -87,7 +87,7 @@ describe('residency', () => {
         [2, 0],
       ],
     );
-    shard.mark(id, idOf(100), { read: 2 });
+    shard.mark(id, testId(100), { read: 2 });
     assert.deepEqual(
       shard.flush().map((unit) => [unit.kind, unit.page]),
       [[1, 1]],
@@ -95,7 +95,7 @@ describe('residency', () => {
   });
 
   it('keeps a conversation whose overlay is not yet durable, and returns the overlay', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     const { shard, id, a } = direct;
     direct.send(a);
     shard.flush();
@@ -103,22 +103,22 @@ describe('residency', () => {
     shard.store(shard.machine.takeDirty());
     assert.equal(shard.machine.evict(id), false);
     assert.equal(shard.machine.hasTarget(id, 1), true);
-    assert.deepEqual(shard.machine.overlay(id, 1), applied.overlay?.value);
-    shard.machine.flushed();
+    assert.deepEqual(shard.machine.getOverlay(id, 1), applied.overlay?.value);
+    shard.machine.onFlushed();
     assert.equal(shard.machine.evict(id), true);
     assert.equal(shard.machine.hasTarget(id, 1), false);
-    assert.equal(shard.machine.overlay(id, 1), undefined);
+    assert.equal(shard.machine.getOverlay(id, 1), undefined);
   });
 
   it('lists only evictable conversations, least recently used first', () => {
     const machine = createConversationMachine();
-    const ids = Array.from({ length: 200 }, (_, i) => idOf(i, 3));
+    const ids = Array.from({ length: 200 }, (_, i) => testId(i, 3));
     for (const id of ids) machine.load(id, []);
-    const command = sendCommand({ to: idOf(1, 3), from: idOf(1) });
+    const command = buildSendCommand({ to: testId(1, 3), from: testId(1) });
     machine.pin(command);
-    machine.apply(1, sendCommand({ to: idOf(0, 3), from: idOf(1) }));
+    machine.apply(1, buildSendCommand({ to: testId(0, 3), from: testId(1) }));
     const order: string[] = [];
-    machine.eachEvictable((id) => {
+    machine.forEachEvictable((id) => {
       order.push(hex(id));
       machine.evict(id);
       return order.length < 198;
@@ -132,10 +132,10 @@ describe('residency', () => {
 
   it('frees memory and reuses the space', () => {
     const shard = new Shard();
-    const users = Array.from({ length: 100 }, (_, i) => idOf(i + 2));
+    const users = Array.from({ length: 100 }, (_, i) => testId(i + 2));
     const ids = Array.from({ length: 20 }, (_, i) => {
-      const { id } = shard.createGroup(idOf(1), users, {}, i);
-      shard.send({ to: id, from: idOf(2), outbox: idOf(1, 7), clientSeq: 1 });
+      const { id } = shard.createGroup(testId(1), users, {}, i);
+      shard.send({ to: id, from: testId(2), outbox: testId(1, 7), clientSeq: 1 });
       return id;
     });
     const full = shard.machine.residentBytes;
@@ -145,11 +145,11 @@ describe('residency', () => {
     assert.equal(shard.machine.residentBytes, 0);
     for (const id of ids) shard.load(id);
     assert.ok(shard.machine.residentBytes <= full);
-    assert.equal(shard.me(ids[7] ?? idOf(0), idOf(101)).unreadCount, 1);
+    assert.equal(shard.getMyView(ids[7] ?? testId(0), testId(101)).unreadCount, 1);
   });
 
   it('ignores a load of a resident conversation, which is at least as recent', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     direct.send(direct.a);
     direct.shard.flush();
     direct.send(direct.a);
@@ -160,7 +160,7 @@ describe('residency', () => {
 
 describe('applying', () => {
   it('never lets timestamps decrease within a conversation (CONTRACT §9 case 18)', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     const first = direct.send(direct.a);
     direct.shard.nowMs -= 60_000;
     const second = direct.send(direct.b);
@@ -170,7 +170,7 @@ describe('applying', () => {
   });
 
   it('lists the 30-day buckets that have rows', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     direct.send(direct.a);
     direct.send(direct.a);
     const firstMs = direct.shard.nowMs;
@@ -191,7 +191,7 @@ describe('applying', () => {
     shard.settings({ membersMax: 3, editsMax: 9 });
     const { settings } = shard.machine;
     assert.deepEqual([settings.membersMax, settings.editsMax], [3, 9]);
-    const { id } = shard.createGroup(idOf(1), [idOf(2)]);
+    const { id } = shard.createGroup(testId(1), [testId(2)]);
     assert.equal(shard.machine.view(id)?.epoch, 1_700_000_000);
     assert.equal(shard.machine.view(id)?.membersMax, 3);
     shard.restart();
@@ -201,17 +201,17 @@ describe('applying', () => {
 
   it('violates an invariant for a non-resident conversation or a non-conversation command instead of responding', () => {
     const machine = createConversationMachine();
-    const command = sendCommand({ to: idOf(1, 3), from: idOf(1) });
+    const command = buildSendCommand({ to: testId(1, 3), from: testId(1) });
     assert.throws(() => machine.apply(1, command), InvariantViolation);
     assert.throws(() => machine.pin(command), InvariantViolation);
-    machine.load(idOf(1, 3), []);
+    machine.load(testId(1, 3), []);
     command[1] = 32;
     assert.throws(() => machine.apply(1, command), InvariantViolation);
   });
 
   it('produces different checksums for different effects', () => {
     const run = (texts: readonly string[]): number => {
-      const direct = new Direct();
+      const direct = new DirectFixture();
       for (const text of texts) direct.send(direct.a, { text });
       return direct.shard.machine.effectsChecksum;
     };
@@ -221,11 +221,11 @@ describe('applying', () => {
   });
 
   it('returns rows that stay unchanged no matter how many rows follow', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     const first = direct.send(direct.a, { text: 'the first' });
     const copy = first.row?.slice();
     for (let i = 0; i < 300; i++) direct.send(direct.a, { text: 'x'.repeat(1000 + i * 90) });
     assert.deepEqual(first.row, copy);
-    assert.equal(sequenceOf(direct.send(direct.a)), 302);
+    assert.equal(getSequence(direct.send(direct.a)), 302);
   });
 });

@@ -3,31 +3,31 @@
  * synchronous. Two state machines that apply the same entries end up byte-for-byte identical, regardless of what each
  * one loaded, evicted or flushed along the way.
  */
-import { EMPTY, viewOf, type NewChunk } from '../../core/bytes.ts';
+import { EMPTY, toDataView, type ChunkAllocator } from '../../core/bytes.ts';
 import {
-  clockOf,
-  COMMAND_AT,
+  readLeaderClock,
+  COMMAND_OFFSET,
   COMMAND_KIND,
   commandKey,
   commandKind,
-  SEND_AT,
+  SEND_OFFSET,
   SEND_FLAG,
   SendView,
-  stampOf,
+  readTimestamp,
   type Command,
 } from '../../core/command.ts';
 import { decodeCommand } from '../../core/command-codec.ts';
 import { invariant } from '../../core/invariant.ts';
-import { originTimeOf } from '../../core/origin-time.ts';
+import { getOriginTime } from '../../core/origin-time.ts';
 import { ROW_AT } from '../../core/row.ts';
-import { importedTime, logTime, type Applying } from './applying.ts';
-import { earlierChange, rememberChange } from './change-names.ts';
+import { computeImportTime, computeLogTime, type ApplyContext } from './applying.ts';
+import { findEarlierChange, recordChange } from './change-names.ts';
 import type {
-  Applied,
+  ApplyResult,
   ConversationMachine,
   ConversationView,
   DirtyUnit,
-  Needs,
+  Prerequisites,
   StateUnit,
   TargetRow,
 } from './contract.ts';
@@ -40,7 +40,13 @@ import { isHeld } from './holds.ts';
 import { applyHide } from './hiding.ts';
 import { applyAcceptInvite, applyCreateInvite, applyRevokeInvite } from './inviting.ts';
 import { LiveConversation } from './live-conversation.ts';
-import { applyMark, completeMark, rowsForMark, startTally, type MarkTally } from './marks.ts';
+import {
+  applyMarker,
+  completeMarker,
+  getMarkerScanRange,
+  startTally,
+  type MarkerTally,
+} from './marks.ts';
 import {
   applyAddMembers,
   applyForgetMember,
@@ -53,19 +59,19 @@ import { applyMyState } from './my-state.ts';
 import { RecentIds } from './recent-ids.ts';
 import { Residents } from './residents.ts';
 import { ResidentView } from './resident-view.ts';
-import { RowSpace } from './row-space.ts';
+import { RowAllocator } from './row-space.ts';
 import { applySend } from './send.ts';
-import { sequenceOfNumber } from './send-window.ts';
+import { findSequence } from './send-window.ts';
 import {
   decodeShardSettings,
   encodeShardSettings,
   isShardSettings,
-  SETTINGS_AT_FIRST,
-  settingsOf,
+  DEFAULT_SETTINGS,
+  toShardSettings,
   type ShardSettings,
 } from './shard-settings.ts';
-import { sendersBeside } from './stored-header.ts';
-import { Targets } from './targets.ts';
+import { listSeparateSenders } from './stored-header.ts';
+import { TargetCache } from './targets.ts';
 import { applyTrim } from './trims.ts';
 import { applyUpdate } from './updating.ts';
 
@@ -73,21 +79,21 @@ export interface ConversationMachineOptions {
   /** The value from which the running effects checksum resumes after a restart. */
   readonly effectsChecksum?: number;
   /** Allocates the chunks that rows and unit copies are sliced from. */
-  readonly newChunk: NewChunk;
+  readonly newChunk: ChunkAllocator;
   /** For tests only, because all replicas must use the same limit. */
   readonly recentIdsMax?: number;
 }
 
-const NOTHING: Needs = { conversation: false, target: 0 };
+const NOTHING: Prerequisites = { conversation: false, target: 0 };
 
 export class PackedConversationMachine implements ConversationMachine {
   readonly #residents: Residents;
   readonly #live: LiveConversation;
-  readonly #targets: Targets = new Targets();
-  readonly #rowSpace: RowSpace;
+  readonly #targets: TargetCache = new TargetCache();
+  readonly #rowSpace: RowAllocator;
   readonly #checksum: EffectsChecksum;
-  #settings: ShardSettings = SETTINGS_AT_FIRST;
-  #areSettingsChanged = false;
+  #settings: ShardSettings = DEFAULT_SETTINGS;
+  #areSettingsDirty = false;
   readonly #recentIds: RecentIds;
   /** The storage key for the settings and recent IDs. It is not known until the settings exist. */
   #shardKey: Uint8Array = EMPTY;
@@ -95,7 +101,7 @@ export class PackedConversationMachine implements ConversationMachine {
   constructor(options: ConversationMachineOptions) {
     this.#residents = new Residents(options.newChunk);
     this.#live = new LiveConversation(this.#residents);
-    this.#rowSpace = new RowSpace(options.newChunk);
+    this.#rowSpace = new RowAllocator(options.newChunk);
     this.#checksum = new EffectsChecksum(options.effectsChecksum ?? 0);
     this.#recentIds = new RecentIds(options.recentIdsMax);
   }
@@ -125,8 +131,8 @@ export class PackedConversationMachine implements ConversationMachine {
     return this.#residents.find(conversation, 0) !== 0;
   }
 
-  sendersOf(header: Uint8Array): Uint8Array | undefined {
-    return isShardSettings(header) ? undefined : sendersBeside(header);
+  listSenders(header: Uint8Array): Uint8Array | undefined {
+    return isShardSettings(header) ? undefined : listSeparateSenders(header);
   }
 
   load(conversation: Uint8Array, units: readonly StateUnit[]): void {
@@ -145,42 +151,42 @@ export class PackedConversationMachine implements ConversationMachine {
     const resident = this.#residents.find(conversation, 0);
     if (resident === 0) return true;
     if (!this.#targets.isEvictable(resident) || !this.#residents.evict(resident)) return false;
-    this.#targets.forget(resident);
+    this.#targets.evict(resident);
     return true;
   }
 
-  eachEvictable(each: (conversation: Uint8Array) => boolean): void {
-    this.#residents.eachEvictable(
-      (resident) => !this.#targets.isEvictable(resident) || each(this.#residents.idOf(resident)),
+  forEachEvictable(each: (conversation: Uint8Array) => boolean): void {
+    this.#residents.forEachEvictable(
+      (resident) => !this.#targets.isEvictable(resident) || each(this.#residents.getId(resident)),
     );
   }
 
   // ---- Before proposing
 
-  needs(command: Uint8Array): Needs {
+  getPrerequisites(command: Uint8Array): Prerequisites {
     const kind = commandKind(command);
-    if (isOfShard(command)) return NOTHING;
-    const resident = this.#residents.find(command, COMMAND_AT.key);
+    if (isShardCommand(command)) return NOTHING;
+    const resident = this.#residents.find(command, COMMAND_OFFSET.key);
     if (resident === 0) return { conversation: true, target: 0 };
     if (!isControl(command)) return NOTHING;
     const sequence =
       kind === COMMAND_KIND.send
-        ? this.#targetOf(resident, new SendView(command))
-        : this.#messageOf(resident, command);
+        ? this.#findControlTarget(resident, new SendView(command))
+        : this.#findMessageTarget(resident, command);
     if (sequence === 0 || this.#targets.has(resident, sequence)) return NOTHING;
     return { conversation: false, target: sequence };
   }
 
   pin(command: Uint8Array): void {
-    if (isOfShard(command)) return;
-    const resident = this.#residents.find(command, COMMAND_AT.key);
+    if (isShardCommand(command)) return;
+    const resident = this.#residents.find(command, COMMAND_OFFSET.key);
     invariant(resident !== 0, 'conversation.pinned-while-resident');
     this.#residents.pin(resident);
     if (isControl(command)) this.#targets.pin(resident);
   }
 
   unpin(command: Uint8Array): void {
-    const resident = this.#residents.find(command, COMMAND_AT.key);
+    const resident = this.#residents.find(command, COMMAND_OFFSET.key);
     if (resident === 0) return;
     this.#residents.unpin(resident);
     if (isControl(command)) this.#targets.unpin(resident);
@@ -197,31 +203,33 @@ export class PackedConversationMachine implements ConversationMachine {
     this.#targets.load(resident, target);
   }
 
-  markNeedsRows(command: Uint8Array): { readonly from: number; readonly to: number } | undefined {
-    return rowsForMark(this.#openOf(command), command);
+  getMarkerScanRange(
+    command: Uint8Array,
+  ): { readonly from: number; readonly to: number } | undefined {
+    return getMarkerScanRange(this.#openConversation(command), command);
   }
 
-  startTally(command: Uint8Array): MarkTally | undefined {
-    return startTally(this.#openOf(command), command);
+  startTally(command: Uint8Array): MarkerTally | undefined {
+    return startTally(this.#openConversation(command), command);
   }
 
-  completeMark(command: Uint8Array, tally: MarkTally | undefined): Uint8Array {
-    return completeMark(this.#openOf(command), command, tally);
+  completeMarker(command: Uint8Array, tally: MarkerTally | undefined): Uint8Array {
+    return completeMarker(this.#openConversation(command), command, tally);
   }
 
   // ---- Applying
 
-  apply(index: number, command: Uint8Array): Applied {
-    if (isOfShard(command)) return this.#applySettings(index, command);
-    const live = this.#openOf(command);
+  apply(index: number, command: Uint8Array): ApplyResult {
+    if (isShardCommand(command)) return this.#applySettings(index, command);
+    const live = this.#openConversation(command);
     const { resident } = live;
     this.#residents.touch(resident);
-    const view = viewOf(command);
-    const stamp = stampOf(view);
-    const originMs = originTimeOf(view);
+    const view = toDataView(command);
+    const stamp = readTimestamp(view);
+    const originMs = getOriginTime(view);
     const lastMs = live.isKnown ? live.header.lastTimeMs : 0;
     this.#recentIds.advance(stamp);
-    const applying: Applying = {
+    const applying: ApplyContext = {
       live,
       targets: this.#targets,
       rowSpace: this.#rowSpace,
@@ -230,13 +238,15 @@ export class PackedConversationMachine implements ConversationMachine {
       settings: this.#settings,
       index,
       nowMs:
-        originMs === undefined ? logTime(lastMs, stamp) : importedTime(lastMs, originMs, stamp),
-      clockMs: clockOf(view),
+        originMs === undefined
+          ? computeLogTime(lastMs, stamp)
+          : computeImportTime(lastMs, originMs, stamp),
+      clockMs: readLeaderClock(view),
       isImported: originMs !== undefined,
-      conversation: command.slice(COMMAND_AT.key, COMMAND_AT.key + 16),
+      conversation: command.slice(COMMAND_OFFSET.key, COMMAND_OFFSET.key + 16),
     };
     const applied = this.#withHold(dispatch(applying, command));
-    this.#note(index, applied);
+    this.#updateChecksum(index, applied);
     this.#residents.unpin(resident);
     if (isControl(command)) this.#targets.unpin(resident);
     return applied;
@@ -257,7 +267,7 @@ export class PackedConversationMachine implements ConversationMachine {
     return resident !== 0 && isHeld(this.#live.open(resident), conversation, held);
   }
 
-  overlay(conversation: Uint8Array, sequence: number): Uint8Array | undefined {
+  getOverlay(conversation: Uint8Array, sequence: number): Uint8Array | undefined {
     const resident = this.#residents.find(conversation, 0);
     return resident === 0 ? undefined : this.#targets.get(resident, sequence)?.overlay;
   }
@@ -270,44 +280,45 @@ export class PackedConversationMachine implements ConversationMachine {
     const conversation = this.#shardKey;
     for (const { page, value } of this.#recentIds.takeChanged())
       units.push({ conversation, kind: 1, page, user: EMPTY, value });
-    if (!this.#areSettingsChanged) return units;
-    this.#areSettingsChanged = false;
+    if (!this.#areSettingsDirty) return units;
+    this.#areSettingsDirty = false;
     const value = encodeShardSettings(this.#settings);
     units.push({ conversation, kind: 0, page: 0, user: EMPTY, value });
     return units;
   }
 
-  flushed(): void {
-    this.#residents.flushed();
-    this.#targets.flushed();
+  onFlushed(): void {
+    this.#residents.onFlushed();
+    this.#targets.onFlushed();
   }
 
   // ---- Internals
 
-  #openOf(command: Uint8Array): LiveConversation {
-    const resident = this.#residents.find(command, COMMAND_AT.key);
+  #openConversation(command: Uint8Array): LiveConversation {
+    const resident = this.#residents.find(command, COMMAND_OFFSET.key);
     invariant(resident !== 0, 'conversation.resident-when-applied');
     return this.#live.open(resident);
   }
 
   /** Returns the target of a control row according to the current state, or 0 if there is no row to load. */
-  #targetOf(resident: number, send: SendView): number {
+  #findControlTarget(resident: number, send: SendView): number {
     const live = this.#live.open(resident);
-    const isImported = originTimeOf(viewOf(send.bytes)) !== undefined;
-    if (!live.isCreated || !(live.aimAt(send.bytes, COMMAND_AT.caller) || isImported)) return 0;
+    const isImported = getOriginTime(toDataView(send.bytes)) !== undefined;
+    if (!live.isCreated || !(live.seekUser(send.bytes, COMMAND_OFFSET.caller) || isImported))
+      return 0;
     let sequence = send.target;
     if (send.has(SEND_FLAG.targetIsClientSeq)) {
       if (!live.openSender(live.member.slot)) return 0;
       // The timestamp is not known yet, so assume that none of the windows have expired. Loading an unneeded row is
       // harmless.
-      const question = { command: send.bytes, outboxAt: SEND_AT.outbox, nowMs: 0 };
-      sequence = sequenceOfNumber(live.sender, question, send.target);
+      const question = { command: send.bytes, outboxAt: SEND_OFFSET.outbox, nowMs: 0 };
+      sequence = findSequence(live.sender, question, send.target);
     }
     return sequence <= live.header.head ? sequence : 0;
   }
 
   /** Returns the message that a trim deletes or a member hides, or 0 if there is no message to load. */
-  #messageOf(resident: number, bytes: Uint8Array): number {
+  #findMessageTarget(resident: number, bytes: Uint8Array): number {
     const command = decodeCommand(bytes);
     const live = this.#live.open(resident);
     if (!live.isCreated) return 0;
@@ -318,7 +329,7 @@ export class PackedConversationMachine implements ConversationMachine {
     return sequence <= head && sequence >= firstKept ? sequence : 0;
   }
 
-  #withHold(applied: Applied): Applied {
+  #withHold(applied: ApplyResult): ApplyResult {
     const { held } = this.#settings;
     const erases = applied.overlay?.erased === true || applied.trimmed !== undefined;
     return erases && isHeld(this.#live, applied.conversation, held)
@@ -326,61 +337,61 @@ export class PackedConversationMachine implements ConversationMachine {
       : applied;
   }
 
-  #applySettings(index: number, command: Uint8Array): Applied {
+  #applySettings(index: number, command: Uint8Array): ApplyResult {
     const decoded = decodeCommand(command);
     const { held } = this.#settings;
     if (decoded.kind === COMMAND_KIND.holds)
       this.#settings = { ...this.#settings, held: decoded.held.slice() };
     else {
       invariant(decoded.kind === COMMAND_KIND.shardSettings, 'conversation.settings-command');
-      this.#settings = settingsOf(decoded, held);
+      this.#settings = toShardSettings(decoded, held);
     }
     this.#shardKey = commandKey(command).slice();
-    this.#areSettingsChanged = true;
-    this.#checksum.numbers(index, 0);
-    this.#checksum.bytes(encodeShardSettings(this.#settings));
+    this.#areSettingsDirty = true;
+    this.#checksum.addNumbers(index, 0);
+    this.#checksum.addBytes(encodeShardSettings(this.#settings));
     return {
       conversation: this.#shardKey,
       answer: { is: 'commit', sequence: 0, timeMs: decoded.timeMs, replayed: false },
     };
   }
 
-  #note(index: number, applied: Applied): void {
+  #updateChecksum(index: number, applied: ApplyResult): void {
     const checksum = this.#checksum;
     const { answer } = applied;
     if (answer.is === 'refused') {
-      checksum.numbers(index, 0);
-      checksum.text(answer.reason);
+      checksum.addNumbers(index, 0);
+      checksum.addText(answer.reason);
       return;
     }
-    checksum.numbers(index, answer.sequence);
-    checksum.numbers(answer.timeMs, answer.replayed ? 1 : 0);
+    checksum.addNumbers(index, answer.sequence);
+    checksum.addNumbers(answer.timeMs, answer.replayed ? 1 : 0);
     // The checksum covers sequence numbers, timestamps, ordinals and the hash, which is used in place of the body.
     if (applied.row !== undefined) {
-      checksum.bytes(applied.row, ROW_AT.version, ROW_AT.sender);
-      checksum.bytes(applied.row, ROW_AT.payloadHash, ROW_AT.mentionCount);
+      checksum.addBytes(applied.row, ROW_AT.version, ROW_AT.sender);
+      checksum.addBytes(applied.row, ROW_AT.payloadHash, ROW_AT.mentionCount);
     }
-    if (applied.overlay !== undefined) checksum.bytes(applied.overlay.value);
+    if (applied.overlay !== undefined) checksum.addBytes(applied.overlay.value);
     if (applied.members === undefined && applied.registers === undefined) return;
     for (const { user } of applied.members ?? applied.registers ?? []) {
-      this.#live.aimAt(user);
-      checksum.bytes(this.#live.member.packed);
+      this.#live.seekUser(user);
+      checksum.addBytes(this.#live.member.packed);
     }
   }
 }
 
-function dispatch(applying: Applying, bytes: Uint8Array): Applied {
+function dispatch(applying: ApplyContext, bytes: Uint8Array): ApplyResult {
   const kind = commandKind(bytes);
   if (kind === COMMAND_KIND.send) return applySend(applying, new SendView(bytes));
-  if (kind === COMMAND_KIND.mark) return applyMark(applying, bytes);
-  const earlier = earlierChange(applying, bytes);
+  if (kind === COMMAND_KIND.mark) return applyMarker(applying, bytes);
+  const earlier = findEarlierChange(applying, bytes);
   if (earlier !== undefined) return earlier;
   const applied = dispatchDecoded(applying, decodeCommand(bytes));
-  rememberChange(applying, bytes, applied.answer);
+  recordChange(applying, bytes, applied.answer);
   return applied;
 }
 
-function dispatchDecoded(applying: Applying, command: Command): Applied {
+function dispatchDecoded(applying: ApplyContext, command: Command): ApplyResult {
   switch (command.kind) {
     case COMMAND_KIND.createGroup:
       return applying.isImported && applying.live.isCreated
@@ -420,7 +431,7 @@ function dispatchDecoded(applying: Applying, command: Command): Applied {
 }
 
 /** Whether the command applies to the shard itself rather than to a conversation. */
-function isOfShard(command: Uint8Array): boolean {
+function isShardCommand(command: Uint8Array): boolean {
   return commandKind(command) >= COMMAND_KIND.shardSettings;
 }
 
@@ -429,5 +440,5 @@ function isControl(command: Uint8Array): boolean {
   const kind = commandKind(command);
   if (kind === COMMAND_KIND.trim || kind === COMMAND_KIND.hideMessage) return true;
   if (kind !== COMMAND_KIND.send) return false;
-  return isControlKind(command[SEND_AT.bodyKind] ?? 0);
+  return isControlKind(command[SEND_OFFSET.bodyKind] ?? 0);
 }

@@ -5,12 +5,12 @@ import { BODY_KIND, type BodyKind } from '../../core/row.ts';
 import { DELETED_UNREAD_MAX } from './deleted-unread.ts';
 import { MENTIONS_MAX } from './mentions.ts';
 import {
-  assertRefused,
-  countsOf,
-  Direct,
-  idOf,
-  markCommand,
-  sequenceOf,
+  assertRejected,
+  getReceiptCounts,
+  DirectFixture,
+  testId,
+  buildMarkCommand,
+  getSequence,
   Shard,
 } from './test-kit.ts';
 
@@ -19,12 +19,12 @@ describe('a read or delivery marker', () => {
     const { shard, id, a, b, direct } = chat(3);
     assert.deepEqual(shard.mark(id, b, { delivered: 2 }).registers, [{ user: b, what: 'marks' }]);
     assert.equal(shard.mark(id, b, { delivered: 1 }).registers, undefined);
-    assert.equal(shard.me(id, b).deliveredThrough, 2);
+    assert.equal(shard.getMyView(id, b).deliveredThrough, 2);
     shard.mark(id, b, { delivered: 900 });
-    assert.equal(shard.me(id, b).deliveredThrough, 3);
-    assert.equal(shard.me(id, b).readThrough, 0);
+    assert.equal(shard.getMyView(id, b).deliveredThrough, 3);
+    assert.equal(shard.getMyView(id, b).readThrough, 0);
     direct.send(a);
-    assert.equal(shard.me(id, b).deliveredThrough, 3);
+    assert.equal(shard.getMyView(id, b).deliveredThrough, 3);
   });
 
   it('implies delivery when it marks a read, and records the time', () => {
@@ -41,23 +41,23 @@ describe('a read or delivery marker', () => {
     const { shard, id, b } = chat(1);
     shard.mark(id, b, { read: 1 });
     assert.equal(shard.machine.view(id)?.lastIndex, shard.index);
-    const group = shard.createGroup(idOf(1), [idOf(2)]).id;
-    shard.send({ to: group, from: idOf(1), outbox: idOf(9, 7), clientSeq: 1 });
+    const group = shard.createGroup(testId(1), [testId(2)]).id;
+    shard.send({ to: group, from: testId(1), outbox: testId(9, 7), clientSeq: 1 });
     const { index } = shard;
-    shard.mark(group, idOf(2), { read: 2 });
+    shard.mark(group, testId(2), { read: 2 });
     const view = shard.machine.view(group);
     assert.equal(view?.lastIndex, index);
-    assert.equal(view?.ownChangeIndex(idOf(2)), index + 1);
-    assert.equal(view?.ownChangeIndex(idOf(1)), 0);
+    assert.equal(view?.getUserChangeIndex(testId(2)), index + 1);
+    assert.equal(view?.getUserChangeIndex(testId(1)), 0);
   });
 
   it('is rejected as unknown for a non-member, and with a distinct error for a former member', () => {
     const shard = new Shard();
-    const { id } = shard.createGroup(idOf(1), [idOf(2)]);
-    shard.remove(id, idOf(1), idOf(2));
-    assertRefused(shard.mark(id, idOf(3), { read: 1 }), 'CONVERSATION_UNKNOWN');
-    assertRefused(shard.mark(id, idOf(2), { read: 1 }), 'NOT_A_MEMBER');
-    assertRefused(shard.mark(idOf(9, 3), idOf(2), { read: 1 }), 'CONVERSATION_UNKNOWN');
+    const { id } = shard.createGroup(testId(1), [testId(2)]);
+    shard.remove(id, testId(1), testId(2));
+    assertRejected(shard.mark(id, testId(3), { read: 1 }), 'CONVERSATION_UNKNOWN');
+    assertRejected(shard.mark(id, testId(2), { read: 1 }), 'NOT_A_MEMBER');
+    assertRejected(shard.mark(testId(9, 3), testId(2), { read: 1 }), 'CONVERSATION_UNKNOWN');
   });
 
   it('is completed from rows if the state does not show how many are the user’s own (DESIGN §4 Counts)', () => {
@@ -66,35 +66,36 @@ describe('a read or delivery marker', () => {
     direct.send(b);
     direct.send(a);
     direct.send(b);
-    const command = markCommand(id, b, { read: 5 });
-    assert.deepEqual(shard.machine.markNeedsRows(command), { from: 0, to: 5 });
+    const command = buildMarkCommand(id, b, { read: 5 });
+    assert.deepEqual(shard.machine.getMarkerScanRange(command), { from: 0, to: 5 });
     shard.mark(id, b, { read: 5 });
-    assert.equal(shard.me(id, b).unreadCount, 0);
-    assert.equal(shard.me(id, a).unreadCount, 2);
+    assert.equal(shard.getMyView(id, b).unreadCount, 0);
+    assert.equal(shard.getMyView(id, a).unreadCount, 2);
     direct.send(a);
-    assert.equal(shard.me(id, b).unreadCount, 1);
+    assert.equal(shard.getMyView(id, b).unreadCount, 1);
   });
 
   it('needs no rows if all rows since the previous marker are alike, or if it is at the head', () => {
     const { shard, id, b } = chat(9);
-    const needs = (read: number) => shard.machine.markNeedsRows(markCommand(id, b, { read }));
+    const needs = (read: number) =>
+      shard.machine.getMarkerScanRange(buildMarkCommand(id, b, { read }));
     assert.deepEqual(needs(4), { from: 4, to: 4 });
     assert.deepEqual(needs(9), { from: 9, to: 9 });
     assert.equal(needs(0), undefined);
     shard.mark(id, b, { read: 4 });
     assert.equal(needs(4), undefined);
-    assert.equal(shard.me(id, b).unreadCount, 5);
+    assert.equal(shard.getMyView(id, b).unreadCount, 5);
   });
 
   it('counts only the rows that it saw if it was completed before in-flight rows', () => {
     const { shard, id, a, b, direct } = chat(2);
-    const entry = shard.propose(markCommand(id, b, { read: 2 }));
+    const entry = shard.propose(buildMarkCommand(id, b, { read: 2 }));
     direct.send(b);
     direct.send(a, { flags: SEND_FLAG.silent });
     direct.send(a);
     shard.commit(entry);
-    assert.equal(shard.me(id, b).readThrough, 2);
-    assert.equal(shard.me(id, b).unreadCount, 1);
+    assert.equal(shard.getMyView(id, b).readThrough, 2);
+    assert.equal(shard.getMyView(id, b).unreadCount, 1);
   });
 
   it('is counted correctly when markers and rows are written while its rows are being read', () => {
@@ -103,8 +104,8 @@ describe('a read or delivery marker', () => {
     direct.send(a, { flags: SEND_FLAG.silent });
     direct.send(b);
     direct.send(a);
-    const command = markCommand(id, b, { read: 5 });
-    assert.deepEqual(shard.machine.markNeedsRows(command), { from: 0, to: 5 });
+    const command = buildMarkCommand(id, b, { read: 5 });
+    assert.deepEqual(shard.machine.getMarkerScanRange(command), { from: 0, to: 5 });
     const rows = shard.rows.get(id.join()) ?? [];
     const tally = shard.machine.startTally(command);
     tally?.add(rows.slice(0, 2));
@@ -112,21 +113,21 @@ describe('a read or delivery marker', () => {
     direct.send(b);
     direct.send(a);
     tally?.add(rows.slice(2, 5));
-    const entry = shard.machine.completeMark(command, tally);
+    const entry = shard.machine.completeMarker(command, tally);
     shard.machine.pin(entry);
     shard.commit(entry);
-    assert.equal(shard.me(id, b).readThrough, 5);
-    assert.equal(shard.me(id, b).unreadCount, 2);
+    assert.equal(shard.getMyView(id, b).readThrough, 5);
+    assert.equal(shard.getMyView(id, b).unreadCount, 2);
   });
 
   it('is rejected as retryable instead of being miscounted if it was not completed', () => {
     const { shard, id, a, b, direct } = chat(1);
     direct.send(a, { flags: SEND_FLAG.silent });
     direct.send(a);
-    const command = markCommand(id, b, { read: 2 });
+    const command = buildMarkCommand(id, b, { read: 2 });
     shard.machine.pin(command);
-    assertRefused(shard.commit(command), 'OVERLOADED', { retryAfterMs: 1000 });
-    assert.equal(shard.me(id, b).readThrough, 0);
+    assertRejected(shard.commit(command), 'OVERLOADED', { retryAfterMs: 1000 });
+    assert.equal(shard.getMyView(id, b).readThrough, 0);
   });
 });
 
@@ -134,42 +135,42 @@ describe('unread counts', () => {
   it('count other users’ messages above the read marker, identically on every device and after a restart (R019, CONTRACT §9 case 43)', () => {
     const { shard, id, a, b, direct } = chat(5);
     direct.send(b);
-    assert.equal(shard.me(id, b).unreadCount, 5);
+    assert.equal(shard.getMyView(id, b).unreadCount, 5);
     shard.mark(id, b, { read: 3 });
-    assert.equal(shard.me(id, b).unreadCount, 2);
+    assert.equal(shard.getMyView(id, b).unreadCount, 2);
     shard.restart();
-    assert.equal(shard.me(id, b).unreadCount, 2);
-    assert.equal(shard.me(id, a).unreadCount, 1);
+    assert.equal(shard.getMyView(id, b).unreadCount, 2);
+    assert.equal(shard.getMyView(id, a).unreadCount, 1);
   });
 
   it('exclude silent messages, edits, deleted messages and server-generated rows', () => {
     const { shard, id, a, b, direct } = chat(1);
     direct.send(a, { flags: SEND_FLAG.silent });
     direct.send(a, { bodyKind: BODY_KIND.edit, target: 1 });
-    assert.equal(shard.me(id, b).unreadCount, 1);
+    assert.equal(shard.getMyView(id, b).unreadCount, 1);
     direct.send(a, { bodyKind: BODY_KIND.delete, target: 1 });
-    assert.equal(shard.me(id, b).unreadCount, 0);
+    assert.equal(shard.getMyView(id, b).unreadCount, 0);
     assert.equal(shard.machine.view(id)?.messageCount, 1);
     assert.equal(shard.machine.view(id)?.lastMessageSequence, 1);
   });
 
   it('start at the join row and treat earlier rows as read (CONTRACT §6)', () => {
     const shard = new Shard();
-    const [owner, late] = [idOf(1), idOf(2)];
+    const [owner, late] = [testId(1), testId(2)];
     const { id } = shard.createGroup(owner, [], { historyAll: true });
     const say = sender(shard, id, owner);
     say();
     say();
-    const joined = sequenceOf(shard.add(id, owner, [late]));
-    assert.equal(shard.me(id, late).readThrough, joined);
-    assert.equal(shard.me(id, late).historyFrom, 1);
+    const joined = getSequence(shard.add(id, owner, [late]));
+    assert.equal(shard.getMyView(id, late).readThrough, joined);
+    assert.equal(shard.getMyView(id, late).historyFrom, 1);
     say();
-    assert.equal(shard.me(id, late).unreadCount, 1);
+    assert.equal(shard.getMyView(id, late).unreadCount, 1);
   });
 
   it('stay exact for a member who wrote, left and rejoined', () => {
     const shard = new Shard();
-    const [owner, member] = [idOf(1), idOf(2)];
+    const [owner, member] = [testId(1), testId(2)];
     const { id } = shard.createGroup(owner, [member]);
     const owns = sender(shard, id, owner);
     const writes = sender(shard, id, member);
@@ -178,86 +179,86 @@ describe('unread counts', () => {
     shard.remove(id, member, member);
     owns();
     shard.add(id, owner, [member]);
-    assert.equal(shard.me(id, member).unreadCount, 0);
+    assert.equal(shard.getMyView(id, member).unreadCount, 0);
     writes();
     owns();
     owns();
-    assert.equal(shard.me(id, member).unreadCount, 2);
+    assert.equal(shard.getMyView(id, member).unreadCount, 2);
   });
 });
 
 describe('mentions', () => {
   it('count once per row for current members other than the sender, until they are read', () => {
     const shard = new Shard();
-    const [owner, one, two, gone] = [idOf(1), idOf(2), idOf(3), idOf(4)];
+    const [owner, one, two, gone] = [testId(1), testId(2), testId(3), testId(4)];
     const { id } = shard.createGroup(owner, [one, two, gone]);
     shard.remove(id, gone, gone);
     const say = sender(shard, id, owner);
-    say({ mentions: [one, one, owner, gone, idOf(99)] });
+    say({ mentions: [one, one, owner, gone, testId(99)] });
     say({ mentions: [one] });
     say({ mentions: [two], flags: SEND_FLAG.silent });
-    assert.equal(shard.me(id, one).mentionCount, 2);
-    assert.equal(shard.me(id, two).mentionCount, 0);
-    assert.equal(shard.me(id, owner).mentionCount, 0);
+    assert.equal(shard.getMyView(id, one).mentionCount, 2);
+    assert.equal(shard.getMyView(id, two).mentionCount, 0);
+    assert.equal(shard.getMyView(id, owner).mentionCount, 0);
     shard.mark(id, one, { read: 3 });
-    assert.equal(shard.me(id, one).mentionCount, 1);
+    assert.equal(shard.getMyView(id, one).mentionCount, 1);
     shard.restart();
-    assert.equal(shard.me(id, one).mentionCount, 1);
+    assert.equal(shard.getMyView(id, one).mentionCount, 1);
   });
 
   it('count mentions of everyone by ordinal, excluding the user’s own', () => {
     const shard = new Shard();
-    const [owner, one] = [idOf(1), idOf(2)];
+    const [owner, one] = [testId(1), testId(2)];
     const { id } = shard.createGroup(owner, [one]);
     const say = sender(shard, id, owner);
     say({ flags: SEND_FLAG.mentionAll, mentions: [one] });
     sender(shard, id, one)({ flags: SEND_FLAG.mentionAll });
     say();
-    assert.equal(shard.me(id, one).mentionCount, 1);
-    assert.equal(shard.me(id, owner).mentionCount, 1);
+    assert.equal(shard.getMyView(id, one).mentionCount, 1);
+    assert.equal(shard.getMyView(id, owner).mentionCount, 1);
     shard.mark(id, one, { read: 2 });
-    assert.equal(shard.me(id, one).mentionCount, 0);
-    assert.equal(shard.me(id, one).unreadCount, 1);
+    assert.equal(shard.getMyView(id, one).mentionCount, 0);
+    assert.equal(shard.getMyView(id, one).unreadCount, 1);
   });
 
   it('are limited to the latest 256', () => {
     const shard = new Shard();
-    const [owner, one] = [idOf(1), idOf(2)];
+    const [owner, one] = [testId(1), testId(2)];
     const { id } = shard.createGroup(owner, [one]);
     const say = sender(shard, id, owner);
     for (let i = 0; i < MENTIONS_MAX + 20; i++) say({ mentions: [one] });
-    assert.equal(shard.me(id, one).mentionCount, MENTIONS_MAX);
+    assert.equal(shard.getMyView(id, one).mentionCount, MENTIONS_MAX);
     shard.mark(id, one, { read: 1 + MENTIONS_MAX });
-    assert.equal(shard.me(id, one).mentionCount, 20);
+    assert.equal(shard.getMyView(id, one).mentionCount, 20);
   });
 });
 
 describe('receipts', () => {
   it('count current members whose interval began before the row, excluding the sender (R020, CONTRACT §9 case 46)', () => {
     const shard = new Shard();
-    const owner = idOf(1);
-    const members = Array.from({ length: 49 }, (_, i) => idOf(i + 2));
+    const owner = testId(1);
+    const members = Array.from({ length: 49 }, (_, i) => testId(i + 2));
     const { id } = shard.createGroup(owner, members);
-    const sequence = sequenceOf(sender(shard, id, owner)());
+    const sequence = getSequence(sender(shard, id, owner)());
     for (const member of members.slice(0, 30)) shard.mark(id, member, { delivered: sequence });
     for (const member of members.slice(0, 10)) shard.mark(id, member, { read: sequence });
-    const counts = () => countsOf(shard.machine.view(id), { sequence, sender: owner });
+    const counts = () => getReceiptCounts(shard.machine.view(id), { sequence, sender: owner });
     assert.deepEqual(counts(), { of: 49, delivered: 30, read: 10 });
-    shard.add(id, owner, [idOf(90)]);
+    shard.add(id, owner, [testId(90)]);
     assert.deepEqual(counts(), { of: 49, delivered: 30, read: 10 });
-    shard.remove(id, owner, idOf(2));
+    shard.remove(id, owner, testId(2));
     assert.deepEqual(counts(), { of: 48, delivered: 29, read: 9 });
   });
 
   it('count the other user for the first message of a direct conversation', () => {
     const { shard, id, a, b } = chat(1);
-    assert.deepEqual(countsOf(shard.machine.view(id), { sequence: 1, sender: a }), {
+    assert.deepEqual(getReceiptCounts(shard.machine.view(id), { sequence: 1, sender: a }), {
       of: 1,
       delivered: 0,
       read: 0,
     });
     shard.mark(id, b, { read: 1 });
-    assert.deepEqual(countsOf(shard.machine.view(id), { sequence: 1, sender: a }), {
+    assert.deepEqual(getReceiptCounts(shard.machine.view(id), { sequence: 1, sender: a }), {
       of: 1,
       delivered: 1,
       read: 1,
@@ -268,14 +269,18 @@ describe('receipts', () => {
 describe('members who hide their read receipts', () => {
   it('neither show their own reads nor see those of others (CONTRACT §9 case 47)', () => {
     const shard = new Shard();
-    const [owner, shy, open] = [idOf(1), idOf(2), idOf(3)];
+    const [owner, shy, open] = [testId(1), testId(2), testId(3)];
     const { id } = shard.createGroup(owner, [shy, open]);
-    const sequence = sequenceOf(sender(shard, id, owner)());
+    const sequence = getSequence(sender(shard, id, owner)());
     shard.mark(id, shy, { read: sequence, hidesReads: true });
     shard.mark(id, open, { read: sequence });
     const view = shard.machine.view(id);
-    assert.deepEqual(countsOf(view, { sequence, sender: owner }), { of: 2, delivered: 2, read: 1 });
-    assert.deepEqual(countsOf(view, { sequence, sender: owner, viewer: shy }), {
+    assert.deepEqual(getReceiptCounts(view, { sequence, sender: owner }), {
+      of: 2,
+      delivered: 2,
+      read: 1,
+    });
+    assert.deepEqual(getReceiptCounts(view, { sequence, sender: owner, viewer: shy }), {
       of: 2,
       delivered: 2,
       read: 0,
@@ -288,7 +293,7 @@ describe('members who hide their read receipts', () => {
     assert.deepEqual(marks(open, shy), [0, false, sequence]);
     assert.deepEqual(marks(shy, shy), [sequence, true, sequence]);
     assert.deepEqual(marks(open, owner), [sequence, true, sequence]);
-    assert.equal(shard.me(id, shy).unreadCount, 0);
+    assert.equal(shard.getMyView(id, shy).unreadCount, 0);
   });
 
   it('do not reveal a read through the timing of updates to others', () => {
@@ -317,23 +322,23 @@ function chat(messages: number): {
   readonly id: Uint8Array;
   readonly a: Uint8Array;
   readonly b: Uint8Array;
-  readonly direct: Direct;
+  readonly direct: DirectFixture;
 } {
-  const direct = new Direct();
+  const direct = new DirectFixture();
   for (let i = 0; i < messages; i++) direct.send(direct.a);
   const { shard, id, a, b } = direct;
   return { shard, id, a, b, direct };
 }
 
-type Say = (options?: {
+type SendMessage = (options?: {
   readonly mentions?: readonly Uint8Array[];
   readonly flags?: number;
   readonly bodyKind?: BodyKind;
   readonly target?: number;
 }) => ReturnType<Shard['send']>;
 
-function sender(shard: Shard, to: Uint8Array, from: Uint8Array): Say {
-  const outbox = shard.outbox();
+function sender(shard: Shard, to: Uint8Array, from: Uint8Array): SendMessage {
+  const outbox = shard.createOutbox();
   let last = 0;
   return (options = {}) => {
     last += 1;
@@ -344,18 +349,18 @@ function sender(shard: Shard, to: Uint8Array, from: Uint8Array): Say {
 describe('a message deleted before it was read', () => {
   it('no longer counts as unread or as a mention for members who had not read it', () => {
     const shard = new Shard();
-    const [owner, one, two] = [idOf(1), idOf(2), idOf(3)];
+    const [owner, one, two] = [testId(1), testId(2), testId(3)];
     const { id } = shard.createGroup(owner, [one, two]);
     const say = sender(shard, id, owner);
     const sequences = [
       say({ mentions: [one] }),
       say({ flags: SEND_FLAG.countable | SEND_FLAG.mentionAll }),
       say({ mentions: [one, two] }),
-    ].map(sequenceOf);
+    ].map(getSequence);
     shard.mark(id, two, { read: sequences[0] ?? 0 });
     const unread = (): number[][] =>
       [owner, one, two].map((user) => {
-        const { unreadCount, mentionCount } = shard.me(id, user);
+        const { unreadCount, mentionCount } = shard.getMyView(id, user);
         return [unreadCount, mentionCount];
       });
     assert.deepEqual(unread(), [
@@ -394,12 +399,12 @@ describe('a message deleted before it was read', () => {
     const take = (target: number): unknown =>
       direct.send(a, { bodyKind: BODY_KIND.delete, target });
     for (let target = 1; target <= DELETED_UNREAD_MAX + 10; target++) take(target);
-    assert.equal(shard.me(id, b).unreadCount, 10);
+    assert.equal(shard.getMyView(id, b).unreadCount, 10);
     assert.ok(headerBytes() > before + DELETED_UNREAD_MAX * 10);
     // The member who deletes does not need to have read anything.
     shard.mark(id, b, { read: 1e6 });
-    take(sequenceOf(direct.send(a)));
-    assert.equal(shard.me(id, b).unreadCount, 0);
+    take(getSequence(direct.send(a)));
+    assert.equal(shard.getMyView(id, b).unreadCount, 0);
     assert.ok(headerBytes() < before + 100);
   });
 });

@@ -8,22 +8,28 @@
  * A completed command has these fields after its original 16 bytes: u53 read-through, ordinal, own, mention-all
  * ordinal, own mention-all.
  */
-import { readU53, viewOf, writeU53 } from '../../core/bytes.ts';
-import { COMMAND_AT, COMMAND_HEADER_BYTES, MARK_FLAG } from '../../core/command.ts';
+import { readU53, toDataView, writeU53 } from '../../core/bytes.ts';
+import { COMMAND_OFFSET, COMMAND_HEADER_BYTES, MARK_FLAG } from '../../core/command.ts';
 import { invariant } from '../../core/invariant.ts';
 import { ROW_AT, ROW_FLAG, RowView } from '../../core/row.ts';
-import { refusal, refused, registered, unknownConversation, type Applying } from './applying.ts';
-import type { Applied } from './contract.ts';
+import {
+  createRejection,
+  reject,
+  registerResult,
+  unknownConversationError,
+  type ApplyContext,
+} from './applying.ts';
+import type { ApplyResult } from './contract.ts';
 import type { LiveConversation } from './live-conversation.ts';
 import { MEMBER_FLAG } from './member.ts';
-import { sameIdAt } from './packed.ts';
+import { isSameIdAt } from './packed.ts';
 
 const MARK_BYTES: number = COMMAND_HEADER_BYTES + 16;
 const COMPLETED_BYTES: number = MARK_BYTES + 40;
 const ROWS_ALWAYS_COUNTED = 256;
 
 /** The ordinals up to and including a row, and how many of the counted rows the member sent. */
-interface MarkPoint {
+interface MarkerPoint {
   readonly readThrough: number;
   readonly ordinal: number;
   readonly own: number;
@@ -31,28 +37,28 @@ interface MarkPoint {
   readonly ownMentionAll: number;
 }
 
-export function applyMark(applying: Applying, command: Uint8Array): Applied {
+export function applyMarker(applying: ApplyContext, command: Uint8Array): ApplyResult {
   const { live, conversation } = applying;
-  if (!live.isCreated || !live.aimAt(command, COMMAND_AT.caller))
-    return refused(applying, unknownConversation());
+  if (!live.isCreated || !live.seekUser(command, COMMAND_OFFSET.caller))
+    return reject(applying, unknownConversationError());
   const { member, header } = live;
   if (!member.isPresent)
-    return refused(applying, refusal('NOT_A_MEMBER', 'you are no longer a member'));
+    return reject(applying, createRejection('NOT_A_MEMBER', 'you are no longer a member'));
   live.openSender(member.slot);
-  const { delivered, read } = wanted(live, command);
+  const { delivered, read } = readRequestedMarkers(live, command);
   const hidesReads =
-    (viewOf(command).getUint16(COMMAND_AT.flags, true) & MARK_FLAG.hidesReads) !== 0;
+    (toDataView(command).getUint16(COMMAND_OFFSET.flags, true) & MARK_FLAG.hidesReads) !== 0;
   const isHidingNew = hidesReads !== member.has(MEMBER_FLAG.hidesReads);
   const isDelivery = delivered > member.deliveredThrough;
   if (read > member.readThrough) {
-    const point = completed(live, command) ?? derive(live, read);
+    const point = readCompletedPoint(live, command) ?? derivePoint(live, read);
     if (point === undefined)
-      return refused(
+      return reject(
         applying,
-        refusal('OVERLOADED', 'the marker was not saved: retry', { retryAfterMs: 1000 }),
+        createRejection('OVERLOADED', 'the marker was not saved: retry', { retryAfterMs: 1000 }),
       );
-    setRead(applying, point);
-  } else if (!isDelivery && !isHidingNew) return { conversation, answer: registered(applying) };
+    advanceReadMarker(applying, point);
+  } else if (!isDelivery && !isHidingNew) return { conversation, answer: registerResult(applying) };
   if (isDelivery) {
     member.deliveredThrough = delivered;
     member.deliveredTimeMs = applying.nowMs;
@@ -66,12 +72,12 @@ export function applyMark(applying: Applying, command: Uint8Array): Applied {
   // changes.
   if (header.isDirect && isSeen) {
     header.lastIndex = applying.index;
-    live.headerChanged();
+    live.markHeaderDirty();
   }
-  live.memberChanged(member.slot);
+  live.markMemberDirty(member.slot);
   return {
     conversation,
-    answer: registered(applying),
+    answer: registerResult(applying),
     registers: [{ user: member.user.slice(), what: isSeen ? 'marks' : 'hiddenMarks' }],
   };
 }
@@ -80,15 +86,15 @@ export function applyMark(applying: Applying, command: Uint8Array): Applied {
  * Returns the range of rows (from, to] that must be read to complete the marker update, or undefined if the update does
  * not need to be completed.
  */
-export function rowsForMark(
+export function getMarkerScanRange(
   live: LiveConversation,
   command: Uint8Array,
 ): { readonly from: number; readonly to: number } | undefined {
-  if (!aimAtReader(live, command)) return undefined;
-  const { read } = wanted(live, command);
+  if (!seekReader(live, command)) return undefined;
+  const { read } = readRequestedMarkers(live, command);
   const { member, sender } = live;
   if (read <= member.readThrough) return undefined;
-  if (derive(live, read) !== undefined) return { from: read, to: read };
+  if (derivePoint(live, read) !== undefined) return { from: read, to: read };
   // If the member has not sent anything after the marker's row, that row alone would be enough. However, the member may
   // send a message while the rows are being read, so request all the rows if there are only a few.
   const ownIsKnown = sender.ref === 0 || sender.lastOwnSequence <= read;
@@ -100,19 +106,19 @@ export function rowsForMark(
  * Counts the rows up to a marker in batches. The totals are absolute, so concurrent marker updates and new rows do not
  * affect them.
  */
-export class MarkTally {
+export class MarkerTally {
   readonly #user: Uint8Array;
-  #point: MarkPoint;
+  #point: MarkerPoint;
   /** Whether the tally has seen every row since its starting marker, and therefore knows how many of them the member sent. */
   #isDense = true;
 
-  constructor(user: Uint8Array, start: MarkPoint) {
+  constructor(user: Uint8Array, start: MarkerPoint) {
     this.#user = user;
     this.#point = start;
   }
 
   /** The totals up to and including the last row added. */
-  get point(): MarkPoint {
+  get point(): MarkerPoint {
     return this.#point;
   }
   get isDense(): boolean {
@@ -129,7 +135,7 @@ export class MarkTally {
       readThrough = row.sequence;
       ordinal = row.ordinal;
       mentionAll = row.mentionAllOrdinal;
-      if (!row.has(ROW_FLAG.countable) || !sameIdAt(row.bytes, ROW_AT.sender, this.#user, 0))
+      if (!row.has(ROW_FLAG.countable) || !isSameIdAt(row.bytes, ROW_AT.sender, this.#user, 0))
         continue;
       own += 1;
       if (row.has(ROW_FLAG.mentionAll)) ownMentionAll += 1;
@@ -139,10 +145,10 @@ export class MarkTally {
 }
 
 /** Returns a tally that starts at the member's current marker, or undefined if the caller is not a member. */
-export function startTally(live: LiveConversation, command: Uint8Array): MarkTally | undefined {
-  if (!aimAtReader(live, command)) return undefined;
+export function startTally(live: LiveConversation, command: Uint8Array): MarkerTally | undefined {
+  if (!seekReader(live, command)) return undefined;
   const { member } = live;
-  return new MarkTally(member.user.slice(), {
+  return new MarkerTally(member.user.slice(), {
     readThrough: member.readThrough,
     ordinal: member.ordinalAtRead,
     own: member.ownAtRead,
@@ -152,20 +158,20 @@ export function startTally(live: LiveConversation, command: Uint8Array): MarkTal
 }
 
 /** Returns the command extended with the ordinals at its row, or the original command if it does not need to be completed. */
-export function completeMark(
+export function completeMarker(
   live: LiveConversation,
   command: Uint8Array,
-  tally: MarkTally | undefined,
+  tally: MarkerTally | undefined,
 ): Uint8Array {
-  if (!aimAtReader(live, command)) return command;
-  const { read } = wanted(live, command);
+  if (!seekReader(live, command)) return command;
+  const { read } = readRequestedMarkers(live, command);
   if (read <= live.member.readThrough) return command;
-  const point = derive(live, read) ?? countedBy(live, tally);
+  const point = derivePoint(live, read) ?? computeTallyPoint(live, tally);
   // The rows were read for an earlier state. The command stays incomplete, and the client resends the marker.
   if (point === undefined || point.readThrough > live.header.head) return command;
   const bytes = new Uint8Array(COMPLETED_BYTES);
   bytes.set(command.subarray(0, MARK_BYTES));
-  const view = viewOf(bytes);
+  const view = toDataView(bytes);
   writeU53(view, MARK_BYTES, point.readThrough);
   writeU53(view, MARK_BYTES + 8, point.ordinal);
   writeU53(view, MARK_BYTES + 16, point.own);
@@ -174,19 +180,19 @@ export function completeMark(
   return bytes;
 }
 
-function aimAtReader(live: LiveConversation, command: Uint8Array): boolean {
-  if (!live.isCreated || !live.aimAt(command, COMMAND_AT.caller) || !live.member.isPresent)
+function seekReader(live: LiveConversation, command: Uint8Array): boolean {
+  if (!live.isCreated || !live.seekUser(command, COMMAND_OFFSET.caller) || !live.member.isPresent)
     return false;
   live.openSender(live.member.slot);
   return true;
 }
 
 /** Returns the requested markers, clamped to the current head or to the head at the time the command was completed. */
-function wanted(
+function readRequestedMarkers(
   live: LiveConversation,
   command: Uint8Array,
 ): { readonly delivered: number; readonly read: number } {
-  const view = viewOf(command);
+  const view = toDataView(command);
   const { head } = live.header;
   const limit = command.length === COMPLETED_BYTES ? readU53(view, MARK_BYTES) : head;
   const read = Math.min(readU53(view, COMMAND_HEADER_BYTES + 8), head, limit);
@@ -194,9 +200,9 @@ function wanted(
   return { read, delivered: Math.max(delivered, read) };
 }
 
-function completed(live: LiveConversation, command: Uint8Array): MarkPoint | undefined {
+function readCompletedPoint(live: LiveConversation, command: Uint8Array): MarkerPoint | undefined {
   if (command.length !== COMPLETED_BYTES) return undefined;
-  const view = viewOf(command);
+  const view = toDataView(command);
   const readThrough = readU53(view, MARK_BYTES);
   const ordinal = readU53(view, MARK_BYTES + 8);
   invariant(
@@ -217,9 +223,9 @@ function completed(live: LiveConversation, command: Uint8Array): MarkPoint | und
  * Derives the ordinals at a row from state alone. This works at the head, or when all rows since the read marker are of
  * the same kind.
  */
-function derive(live: LiveConversation, read: number): MarkPoint | undefined {
+function derivePoint(live: LiveConversation, read: number): MarkerPoint | undefined {
   const { header, member, sender } = live;
-  const { own, ownMentionAll } = ownNow(live);
+  const { own, ownMentionAll } = getSentCounts(live);
   if (read === header.head)
     return {
       readThrough: read,
@@ -232,14 +238,14 @@ function derive(live: LiveConversation, read: number): MarkPoint | undefined {
     own === member.ownAtRead || (sender.ref !== 0 && sender.lastOwnSequence <= read);
   const mentionAllIsKnown = header.mentionAllOrdinal === member.mentionAllAtRead;
   if (!ownIsKnown || !mentionAllIsKnown) return undefined;
-  const ordinal = ordinalBy(live, read);
+  const ordinal = deriveOrdinal(live, read);
   if (ordinal === undefined) return undefined;
   const mentionAll = header.mentionAllOrdinal;
   return { readThrough: read, ordinal, own, mentionAll, ownMentionAll };
 }
 
 /** Returns the ordinal at a row, provided that either all or none of the rows since the read marker are countable. */
-function ordinalBy(live: LiveConversation, read: number): number | undefined {
+function deriveOrdinal(live: LiveConversation, read: number): number | undefined {
   const { header, member } = live;
   const rows = header.head - member.readThrough;
   const counted = header.ordinal - member.ordinalAtRead;
@@ -251,30 +257,33 @@ function ordinalBy(live: LiveConversation, read: number): number | undefined {
  * Returns the ordinals at a row, based on the tally. If the member has not sent anything after that row, the member's
  * own counts are taken from state.
  */
-function countedBy(live: LiveConversation, tally: MarkTally | undefined): MarkPoint | undefined {
+function computeTallyPoint(
+  live: LiveConversation,
+  tally: MarkerTally | undefined,
+): MarkerPoint | undefined {
   if (tally === undefined) return undefined;
   const { point } = tally;
   // The tally is empty because the rows were read for an earlier state.
   if (point.readThrough <= live.member.readThrough) return undefined;
   const { sender } = live;
   const ownIsNow = sender.ref === 0 || sender.lastOwnSequence <= point.readThrough;
-  if (ownIsNow) return { ...point, ...ownNow(live) };
+  if (ownIsNow) return { ...point, ...getSentCounts(live) };
   return tally.isDense ? point : undefined;
 }
 
-interface OwnShare {
+interface SentCounts {
   readonly own: number;
   readonly ownMentionAll: number;
 }
 
-function ownNow(live: LiveConversation): OwnShare {
+function getSentCounts(live: LiveConversation): SentCounts {
   const { sender } = live;
   return sender.ref === 0
     ? { own: 0, ownMentionAll: 0 }
     : { own: sender.own, ownMentionAll: sender.ownMentionAll };
 }
 
-function setRead(applying: Applying, point: MarkPoint): void {
+function advanceReadMarker(applying: ApplyContext, point: MarkerPoint): void {
   const { live } = applying;
   const { member } = live;
   if (point.readThrough <= member.readThrough) return;

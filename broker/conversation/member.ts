@@ -39,7 +39,7 @@ export class MemberCursor {
   at = 0;
   slot = -1;
 
-  aim(chunk: Chunk, at: number, slot: number): void {
+  seek(chunk: Chunk, at: number, slot: number): void {
     this.view = chunk.view;
     this.bytes = chunk.bytes;
     this.at = at;
@@ -79,7 +79,7 @@ export class MemberCursor {
     return (this.flags & MEMBER_FLAG.everJoined) !== 0;
   }
   /** Clears the member's private settings and delivery and read timestamps. */
-  forgetOwn(): void {
+  clearPrivateState(): void {
     this.setFlag(MEMBER_FLAG.archived | MEMBER_FLAG.pinned | MEMBER_FLAG.markedUnread, false);
     this.notify = 0;
     this.muteUntilMs = 0;

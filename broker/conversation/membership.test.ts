@@ -7,25 +7,25 @@ import { groupConversationRaw } from '../../core/ids.ts';
 import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import {
-  assertRefused,
+  assertRejected,
   assertReplayed,
-  Direct,
-  idOf,
+  DirectFixture,
+  testId,
   OPEN_GROUP,
-  sequenceOf,
+  getSequence,
   Shard,
 } from './test-kit.ts';
 
-const OWNER: Uint8Array = idOf(1);
-const ONE: Uint8Array = idOf(2);
-const TWO: Uint8Array = idOf(3);
-const STRANGER: Uint8Array = idOf(50);
+const OWNER: Uint8Array = testId(1);
+const ONE: Uint8Array = testId(2);
+const TWO: Uint8Array = testId(3);
+const STRANGER: Uint8Array = testId(50);
 
 describe('a group', () => {
   it('starts with a server-generated row and its creator as owner (R005, R010)', () => {
     const shard = new Shard();
     const { id, applied } = shard.createGroup(OWNER, [ONE, TWO, ONE, OWNER]);
-    assert.equal(sequenceOf(applied), 1);
+    assert.equal(getSequence(applied), 1);
     assert.ok(applied.row !== undefined);
     const row = new RowView(applied.row);
     assert.equal(row.bodyKind, BODY_KIND.created);
@@ -52,65 +52,65 @@ describe('a group', () => {
     const again = shard.createGroup(OWNER, [STRANGER]);
     assert.deepEqual(again.id, first.id);
     assertReplayed(again.applied, first.applied);
-    assert.equal(shard.machine.view(first.id)?.membership(STRANGER), undefined);
+    assert.equal(shard.machine.view(first.id)?.getMembership(STRANGER), undefined);
   });
 
   it('is created only under the id derived from its creator and request', () => {
     const shard = new Shard();
-    const key = groupConversationRaw(ONE, idOf(1, 6));
+    const key = groupConversationRaw(ONE, testId(1, 6));
     const kind = COMMAND_KIND.createGroup;
-    const command = { kind, timeMs: 0, key, caller: OWNER, requestId: idOf(1, 6), name: 'mine' };
+    const command = { kind, timeMs: 0, key, caller: OWNER, requestId: testId(1, 6), name: 'mine' };
     const applied = shard.apply(encodeCommand({ ...command, members: [], settings: OPEN_GROUP }));
-    assertRefused(applied, 'BAD_ID');
+    assertRejected(applied, 'BAD_ID');
   });
 
   it('accepts exactly as many members as the shard’s settings allow (R009, R011, CONTRACT §9 case 48)', () => {
     const shard = new Shard();
     shard.settings({ membersMax: 500 });
-    const users = Array.from({ length: 498 }, (_, i) => idOf(i + 100));
+    const users = Array.from({ length: 498 }, (_, i) => testId(i + 100));
     const { id } = shard.createGroup(OWNER, users);
     const last = shard.add(id, OWNER, [ONE]);
     assert.equal(last.members?.length, 1);
-    assertRefused(shard.add(id, OWNER, [TWO]), 'GROUP_FULL', { membersMax: 500 });
-    assertRefused(shard.createGroup(ONE, [TWO, ...users, OWNER], {}, 2).applied, 'GROUP_FULL');
+    assertRejected(shard.add(id, OWNER, [TWO]), 'GROUP_FULL', { membersMax: 500 });
+    assertRejected(shard.createGroup(ONE, [TWO, ...users, OWNER], {}, 2).applied, 'GROUP_FULL');
     shard.remove(id, ONE, ONE);
-    assert.equal(sequenceOf(shard.add(id, OWNER, [TWO])), 4);
+    assert.equal(getSequence(shard.add(id, OWNER, [TWO])), 4);
     assert.equal(shard.machine.view(id)?.memberCount, 500);
   });
 
   it('is limited to 350 members if it is encrypted, regardless of the settings', () => {
     const shard = new Shard();
     shard.settings({ membersMax: 500 });
-    const users = Array.from({ length: 348 }, (_, i) => idOf(i + 100));
+    const users = Array.from({ length: 348 }, (_, i) => testId(i + 100));
     const { id } = shard.createGroup(OWNER, users, { isSealed: true });
     assert.equal(shard.add(id, OWNER, [ONE]).members?.length, 1);
-    assertRefused(shard.add(id, OWNER, [TWO]), 'GROUP_FULL', { membersMax: 350 });
+    assertRejected(shard.add(id, OWNER, [TWO]), 'GROUP_FULL', { membersMax: 350 });
     const many = [TWO, ...users, OWNER];
-    assertRefused(shard.createGroup(ONE, many, { isSealed: true }, 2).applied, 'GROUP_FULL');
+    assertRejected(shard.createGroup(ONE, many, { isSealed: true }, 2).applied, 'GROUP_FULL');
     assert.equal(shard.machine.view(id)?.membersMax, 350);
   });
 
   it('keeps 500 members in join order across a restart', () => {
     const shard = new Shard();
-    const users = Array.from({ length: 300 }, (_, i) => idOf(i + 100));
+    const users = Array.from({ length: 300 }, (_, i) => testId(i + 100));
     const { id } = shard.createGroup(OWNER, users);
     shard.restart();
     shard.load(id);
     const seen: Uint8Array[] = [];
-    shard.machine.view(id)?.eachMember((user) => {
+    shard.machine.view(id)?.forEachMember((user) => {
       seen.push(user.slice());
       return undefined;
     });
     assert.deepEqual(seen, [OWNER, ...users]);
-    assert.equal(shard.machine.view(id)?.membership(idOf(399)), 'member');
-    assert.equal(shard.machine.view(id)?.membership(STRANGER), undefined);
+    assert.equal(shard.machine.view(id)?.getMembership(testId(399)), 'member');
+    assert.equal(shard.machine.view(id)?.getMembership(STRANGER), undefined);
   });
 
   it('stops iterating over members when the callback asks it to', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [ONE, TWO]);
     let told = 0;
-    shard.machine.view(id)?.eachMember(() => ++told < 2);
+    shard.machine.view(id)?.forEachMember(() => ++told < 2);
     assert.equal(told, 2);
   });
 });
@@ -122,7 +122,7 @@ describe('adding members', () => {
     const applied = shard.add(id, OWNER, [ONE, TWO, TWO]);
     assert.deepEqual(applied.members, [{ user: TWO, joined: true, sequence: 2 }]);
     const again = shard.add(id, OWNER, [ONE, TWO]);
-    assert.equal(sequenceOf(again), 2);
+    assert.equal(getSequence(again), 2);
     assert.equal(again.row, undefined);
     assert.equal(again.members, undefined);
   });
@@ -130,41 +130,41 @@ describe('adding members', () => {
   it('is allowed for owners and admins, for members if the settings permit, and never for guests', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [ONE]);
-    assertRefused(shard.add(id, ONE, [TWO]), 'ROLE_REQUIRED');
+    assertRejected(shard.add(id, ONE, [TWO]), 'ROLE_REQUIRED');
     shard.update(id, OWNER, { settings: { ...OPEN_GROUP, addMembersToo: true } });
-    sequenceOf(shard.add(id, ONE, [TWO]));
-    assertRefused(shard.add(id, ONE, [idOf(9)], ROLE.guest), 'ROLE_REQUIRED');
+    getSequence(shard.add(id, ONE, [TWO]));
+    assertRejected(shard.add(id, ONE, [testId(9)], ROLE.guest), 'ROLE_REQUIRED');
     shard.setRole(id, OWNER, ONE, ROLE.guest);
-    assertRefused(shard.add(id, ONE, [idOf(9)]), 'ROLE_REQUIRED');
+    assertRejected(shard.add(id, ONE, [testId(9)]), 'ROLE_REQUIRED');
     shard.setRole(id, OWNER, ONE, ROLE.admin);
-    sequenceOf(shard.add(id, ONE, [idOf(9)], ROLE.guest));
-    assertRefused(shard.add(id, ONE, [idOf(10)], ROLE.admin), 'ROLE_REQUIRED');
-    sequenceOf(shard.add(id, OWNER, [idOf(10)], ROLE.admin));
-    assertRefused(shard.add(id, OWNER, [idOf(11)], 77), 'BAD_FIELD');
+    getSequence(shard.add(id, ONE, [testId(9)], ROLE.guest));
+    assertRejected(shard.add(id, ONE, [testId(10)], ROLE.admin), 'ROLE_REQUIRED');
+    getSequence(shard.add(id, OWNER, [testId(10)], ROLE.admin));
+    assertRejected(shard.add(id, OWNER, [testId(11)], 77), 'BAD_FIELD');
   });
 
   it('shows history from the join row, or all history if the settings permit (CONTRACT §9 case 41)', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, []);
     for (let clientSeq = 1; clientSeq <= 5; clientSeq++)
-      shard.send({ to: id, from: OWNER, outbox: idOf(1, 7), clientSeq, after: clientSeq - 1 });
-    const joined = sequenceOf(shard.add(id, OWNER, [ONE]));
+      shard.send({ to: id, from: OWNER, outbox: testId(1, 7), clientSeq, after: clientSeq - 1 });
+    const joined = getSequence(shard.add(id, OWNER, [ONE]));
     assert.equal(joined, 7);
-    assert.equal(shard.me(id, ONE).historyFrom, 7);
+    assert.equal(shard.getMyView(id, ONE).historyFrom, 7);
     shard.update(id, OWNER, { settings: { ...OPEN_GROUP, historyAll: true } });
     shard.add(id, OWNER, [TWO]);
-    assert.equal(shard.me(id, TWO).historyFrom, 1);
+    assert.equal(shard.getMyView(id, TWO).historyFrom, 1);
   });
 
   it('is rejected in a direct conversation', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     direct.send(direct.a);
     const { shard, id, a } = direct;
-    assertRefused(shard.add(id, a, [ONE, TWO]), 'ROLE_REQUIRED');
-    assertRefused(shard.remove(id, a, a), 'ROLE_REQUIRED');
-    assertRefused(shard.setRole(id, a, a, ROLE.owner), 'ROLE_REQUIRED');
-    assertRefused(shard.update(id, a, { name: 'mine' }), 'ROLE_REQUIRED');
-    assertRefused(shard.close(id, a), 'ROLE_REQUIRED');
+    assertRejected(shard.add(id, a, [ONE, TWO]), 'ROLE_REQUIRED');
+    assertRejected(shard.remove(id, a, a), 'ROLE_REQUIRED');
+    assertRejected(shard.setRole(id, a, a, ROLE.owner), 'ROLE_REQUIRED');
+    assertRejected(shard.update(id, a, { name: 'mine' }), 'ROLE_REQUIRED');
+    assertRejected(shard.close(id, a), 'ROLE_REQUIRED');
   });
 });
 
@@ -175,15 +175,15 @@ describe('leaving', () => {
     const applied = shard.remove(id, OWNER, ONE);
     assert.deepEqual(applied.members, [{ user: ONE, joined: false, sequence: 2 }]);
     const view = shard.machine.view(id);
-    assert.equal(view?.membership(ONE), 'left');
+    assert.equal(view?.getMembership(ONE), 'left');
     assert.equal(view?.me(ONE), undefined);
     assert.equal(view?.member(ONE, OWNER), undefined);
-    const message = { to: id, from: ONE, outbox: idOf(1, 7), clientSeq: 1 };
-    assertRefused(shard.send(message), 'NOT_A_MEMBER');
-    assertRefused(shard.add(id, ONE, [TWO]), 'NOT_A_MEMBER');
-    assertRefused(shard.update(id, ONE, { name: 'x' }), 'NOT_A_MEMBER');
-    assertRefused(shard.setMyState(id, ONE, { archived: true }), 'NOT_A_MEMBER');
-    assertRefused(shard.add(id, STRANGER, [TWO]), 'CONVERSATION_UNKNOWN');
+    const message = { to: id, from: ONE, outbox: testId(1, 7), clientSeq: 1 };
+    assertRejected(shard.send(message), 'NOT_A_MEMBER');
+    assertRejected(shard.add(id, ONE, [TWO]), 'NOT_A_MEMBER');
+    assertRejected(shard.update(id, ONE, { name: 'x' }), 'NOT_A_MEMBER');
+    assertRejected(shard.setMyState(id, ONE, { archived: true }), 'NOT_A_MEMBER');
+    assertRejected(shard.add(id, STRANGER, [TWO]), 'CONVERSATION_UNKNOWN');
   });
 
   it('succeeds without a new row when repeated', () => {
@@ -191,9 +191,9 @@ describe('leaving', () => {
     const { id } = shard.createGroup(OWNER, [ONE]);
     shard.remove(id, ONE, ONE);
     assert.equal(shard.remove(id, ONE, ONE).row, undefined);
-    assert.equal(sequenceOf(shard.remove(id, OWNER, ONE)), 2);
-    assert.equal(sequenceOf(shard.remove(id, OWNER, STRANGER)), 2);
-    assertRefused(shard.remove(id, STRANGER, STRANGER), 'CONVERSATION_UNKNOWN');
+    assert.equal(getSequence(shard.remove(id, OWNER, ONE)), 2);
+    assert.equal(getSequence(shard.remove(id, OWNER, STRANGER)), 2);
+    assertRejected(shard.remove(id, STRANGER, STRANGER), 'CONVERSATION_UNKNOWN');
   });
 
   it('followed by rejoining opens a new interval, with markers and history starting at the join row', () => {
@@ -201,8 +201,8 @@ describe('leaving', () => {
     const { id } = shard.createGroup(OWNER, [ONE]);
     shard.setMyState(id, ONE, { archived: true });
     shard.remove(id, ONE, ONE);
-    const sequence = sequenceOf(shard.add(id, OWNER, [ONE], ROLE.guest));
-    const me = shard.me(id, ONE);
+    const sequence = getSequence(shard.add(id, OWNER, [ONE], ROLE.guest));
+    const me = shard.getMyView(id, ONE);
     assert.equal(me.historyFrom, sequence);
     assert.equal(me.readThrough, sequence);
     assert.equal(me.deliveredThrough, sequence);
@@ -230,23 +230,23 @@ describe('leaving', () => {
   it('is rejected for the last owner while other members remain, but allowed for the last member', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [ONE]);
-    assertRefused(shard.remove(id, OWNER, OWNER), 'LAST_OWNER');
+    assertRejected(shard.remove(id, OWNER, OWNER), 'LAST_OWNER');
     shard.setRole(id, OWNER, ONE, ROLE.owner);
-    sequenceOf(shard.remove(id, OWNER, OWNER));
-    sequenceOf(shard.remove(id, ONE, ONE));
+    getSequence(shard.remove(id, OWNER, OWNER));
+    getSequence(shard.remove(id, ONE, ONE));
     assert.equal(shard.machine.view(id)?.memberCount, 0);
   });
 
   it('can be forced by owners, and by admins for members and guests', () => {
     const shard = new Shard();
-    const { id } = shard.createGroup(OWNER, [ONE, TWO, idOf(4)]);
-    assertRefused(shard.remove(id, ONE, TWO), 'ROLE_REQUIRED');
+    const { id } = shard.createGroup(OWNER, [ONE, TWO, testId(4)]);
+    assertRejected(shard.remove(id, ONE, TWO), 'ROLE_REQUIRED');
     shard.setRole(id, OWNER, ONE, ROLE.admin);
     shard.setRole(id, OWNER, TWO, ROLE.admin);
-    assertRefused(shard.remove(id, ONE, TWO), 'ROLE_REQUIRED');
-    assertRefused(shard.remove(id, ONE, OWNER), 'ROLE_REQUIRED');
-    sequenceOf(shard.remove(id, ONE, idOf(4)));
-    sequenceOf(shard.remove(id, OWNER, TWO));
+    assertRejected(shard.remove(id, ONE, TWO), 'ROLE_REQUIRED');
+    assertRejected(shard.remove(id, ONE, OWNER), 'ROLE_REQUIRED');
+    getSequence(shard.remove(id, ONE, testId(4)));
+    getSequence(shard.remove(id, OWNER, TWO));
   });
 });
 
@@ -256,20 +256,20 @@ describe('roles', () => {
     const { id } = shard.createGroup(OWNER, [ONE, TWO]);
     const applied = shard.setRole(id, OWNER, ONE, ROLE.admin);
     assert.equal(applied.resourceChanged, true);
-    assert.equal(shard.me(id, ONE).role, ROLE.admin);
-    assertRefused(shard.setRole(id, ONE, TWO, ROLE.admin), 'ROLE_REQUIRED');
-    assertRefused(shard.setRole(id, OWNER, STRANGER, ROLE.admin), 'USER_UNKNOWN');
-    assertRefused(shard.setRole(id, OWNER, ONE, 9), 'BAD_FIELD');
+    assert.equal(shard.getMyView(id, ONE).role, ROLE.admin);
+    assertRejected(shard.setRole(id, ONE, TWO, ROLE.admin), 'ROLE_REQUIRED');
+    assertRejected(shard.setRole(id, OWNER, STRANGER, ROLE.admin), 'USER_UNKNOWN');
+    assertRejected(shard.setRole(id, OWNER, ONE, 9), 'BAD_FIELD');
     assert.equal(shard.setRole(id, OWNER, ONE, ROLE.admin).row, undefined);
   });
 
   it('keep at least one owner while other members remain', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [ONE]);
-    assertRefused(shard.setRole(id, OWNER, OWNER, ROLE.member), 'LAST_OWNER');
+    assertRejected(shard.setRole(id, OWNER, OWNER, ROLE.member), 'LAST_OWNER');
     shard.setRole(id, OWNER, ONE, ROLE.owner);
-    sequenceOf(shard.setRole(id, OWNER, OWNER, ROLE.member));
-    assertRefused(shard.setRole(id, ONE, ONE, ROLE.admin), 'LAST_OWNER');
+    getSequence(shard.setRole(id, OWNER, OWNER, ROLE.member));
+    assertRejected(shard.setRole(id, ONE, ONE, ROLE.admin), 'LAST_OWNER');
   });
 });
 
@@ -283,13 +283,13 @@ describe('group settings', () => {
     assert.ok(applied.row !== undefined);
     assert.equal(new RowView(applied.row).bodyKind, BODY_KIND.update);
     assert.equal(shard.machine.view(id)?.name, 'new name');
-    assertRefused(shard.update(id, OWNER, { name: 'x', ifVersion: version }), 'VERSION_CONFLICT', {
+    assertRejected(shard.update(id, OWNER, { name: 'x', ifVersion: version }), 'VERSION_CONFLICT', {
       version: version + 1,
     });
     assert.equal(shard.update(id, OWNER, { name: 'new name' }).row, undefined);
-    assertRefused(shard.update(id, ONE, { name: 'x' }), 'ROLE_REQUIRED');
-    assertRefused(shard.update(id, OWNER, { name: 'x'.repeat(401) }), 'BAD_TEXT');
-    assertRefused(shard.update(id, OWNER, { pictureMediaId: 'x'.repeat(65) }), 'BAD_ID');
+    assertRejected(shard.update(id, ONE, { name: 'x' }), 'ROLE_REQUIRED');
+    assertRejected(shard.update(id, OWNER, { name: 'x'.repeat(401) }), 'BAD_TEXT');
+    assertRejected(shard.update(id, OWNER, { pictureMediaId: 'x'.repeat(65) }), 'BAD_ID');
   });
 
   it('also apply the etag check to membership changes and to closing the group (case 56)', () => {
@@ -307,9 +307,9 @@ describe('group settings', () => {
     ];
     const { head } = shard.machine.view(id) ?? {};
     for (const what of changes) {
-      assertRefused(change(OWNER, what, read), 'VERSION_CONFLICT', { version: read + 1 });
+      assertRejected(change(OWNER, what, read), 'VERSION_CONFLICT', { version: read + 1 });
       // A caller without permission gets an access error that does not reveal the version.
-      assertRefused(change(STRANGER, what, read), 'CONVERSATION_UNKNOWN');
+      assertRejected(change(STRANGER, what, read), 'CONVERSATION_UNKNOWN');
     }
     assert.equal(shard.machine.view(id)?.head, head);
     for (const what of changes) assert.ok(change(OWNER, what, read + 1).row !== undefined);
@@ -318,7 +318,7 @@ describe('group settings', () => {
   it('keep a name and image of any length when members and mentions change around them', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [ONE]);
-    shard.send({ to: id, from: OWNER, outbox: idOf(1, 7), clientSeq: 1, mentions: [ONE] });
+    shard.send({ to: id, from: OWNER, outbox: testId(1, 7), clientSeq: 1, mentions: [ONE] });
     shard.update(id, OWNER, { name: 'ä'.repeat(100), pictureMediaId: 'med_x' });
     shard.add(id, OWNER, [TWO]);
     shard.update(id, OWNER, { name: '', pictureMediaId: `med_${'y'.repeat(26)}` });
@@ -327,51 +327,51 @@ describe('group settings', () => {
     const view = shard.machine.view(id);
     assert.equal(view?.name, '');
     assert.equal(view?.pictureMediaId, `med_${'y'.repeat(26)}`);
-    assert.equal(shard.me(id, ONE).mentionCount, 1);
-    assert.equal(shard.me(id, TWO).role, ROLE.member);
+    assert.equal(shard.getMyView(id, ONE).mentionCount, 1);
+    assert.equal(shard.getMyView(id, TWO).role, ROLE.member);
   });
 
   it('restrict sending to owners and admins', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [ONE], { sendAdminsOnly: true });
-    const message = { to: id, outbox: idOf(1, 7), clientSeq: 1 };
-    assertRefused(shard.send({ ...message, from: ONE }), 'ROLE_REQUIRED');
-    sequenceOf(shard.send({ ...message, from: OWNER }));
+    const message = { to: id, outbox: testId(1, 7), clientSeq: 1 };
+    assertRejected(shard.send({ ...message, from: ONE }), 'ROLE_REQUIRED');
+    getSequence(shard.send({ ...message, from: OWNER }));
   });
 
   it('throttle members in slow mode and tell them when to retry', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [ONE], { slowModeMs: 10_000 });
     const say = (from: Uint8Array, clientSeq: number) =>
-      shard.send({ to: id, from, outbox: idOf(1, 7), clientSeq, after: clientSeq - 1 });
+      shard.send({ to: id, from, outbox: testId(1, 7), clientSeq, after: clientSeq - 1 });
     say(ONE, 1);
     shard.nowMs += 4_000;
-    assertRefused(say(ONE, 2), 'SLOW_MODE', { retryAfterMs: 5_999 });
+    assertRejected(say(ONE, 2), 'SLOW_MODE', { retryAfterMs: 5_999 });
     say(OWNER, 1);
-    sequenceOf(say(OWNER, 2));
+    getSequence(say(OWNER, 2));
     shard.nowMs += 6_000;
-    sequenceOf(say(ONE, 2));
+    getSequence(say(ONE, 2));
   });
 
   it('throttle members by real time, even while timestamps wait for a corrected clock to catch up', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [ONE], { slowModeMs: 10_000 });
     const say = (clientSeq: number) =>
-      shard.send({ to: id, from: ONE, outbox: idOf(1, 7), clientSeq, after: clientSeq - 1 });
-    sequenceOf(say(1));
+      shard.send({ to: id, from: ONE, outbox: testId(1, 7), clientSeq, after: clientSeq - 1 });
+    getSequence(say(1));
     // Timestamps are frozen two hours ahead while the clock advances.
     shard.aheadMs = 7_200_000;
-    sequenceOf(say(2));
+    getSequence(say(2));
     shard.aheadMs -= 4_000;
-    assertRefused(say(3), 'SLOW_MODE', { retryAfterMs: 5_999 });
+    assertRejected(say(3), 'SLOW_MODE', { retryAfterMs: 5_999 });
     shard.aheadMs -= 6_000;
-    sequenceOf(say(3));
+    getSequence(say(3));
     // The timestamps drop back to the clock.
     shard.nowMs -= shard.aheadMs;
     shard.aheadMs = 0;
-    assertRefused(say(4), 'SLOW_MODE');
+    assertRejected(say(4), 'SLOW_MODE');
     shard.nowMs += 10_000;
-    sequenceOf(say(4));
+    getSequence(say(4));
   });
 });
 
@@ -379,57 +379,57 @@ describe('closing', () => {
   it('is allowed only for owners, and afterwards permits only deleting and leaving', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [ONE]);
-    const outbox = idOf(1, 7);
+    const outbox = testId(1, 7);
     shard.send({ to: id, from: ONE, outbox, clientSeq: 1 });
-    assertRefused(shard.close(id, ONE), 'ROLE_REQUIRED');
+    assertRejected(shard.close(id, ONE), 'ROLE_REQUIRED');
     assert.equal(shard.close(id, OWNER).resourceChanged, true);
     assert.equal(shard.close(id, OWNER).row, undefined);
     assert.equal(shard.machine.view(id)?.closed, true);
     const next = { to: id, from: ONE, outbox, clientSeq: 2, after: 1 };
-    assertRefused(shard.send(next), 'CONVERSATION_CLOSED');
-    assertRefused(shard.add(id, OWNER, [TWO]), 'CONVERSATION_CLOSED');
-    assertRefused(shard.update(id, OWNER, { name: 'x' }), 'CONVERSATION_CLOSED');
-    assertRefused(shard.setRole(id, OWNER, ONE, ROLE.admin), 'CONVERSATION_CLOSED');
-    sequenceOf(shard.send({ ...next, bodyKind: BODY_KIND.delete, target: 2 }));
-    sequenceOf(shard.remove(id, ONE, ONE));
+    assertRejected(shard.send(next), 'CONVERSATION_CLOSED');
+    assertRejected(shard.add(id, OWNER, [TWO]), 'CONVERSATION_CLOSED');
+    assertRejected(shard.update(id, OWNER, { name: 'x' }), 'CONVERSATION_CLOSED');
+    assertRejected(shard.setRole(id, OWNER, ONE, ROLE.admin), 'CONVERSATION_CLOSED');
+    getSequence(shard.send({ ...next, bodyKind: BODY_KIND.delete, target: 2 }));
+    getSequence(shard.remove(id, ONE, ONE));
   });
 });
 
 describe('a block', () => {
   it('rejects everything but deletes in both directions until it is lifted, and is not visible to anyone', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     const { shard, id, a, b } = direct;
     direct.send(a);
     const applied = shard.block(b, a, true);
     assert.equal(applied.row, undefined);
     assert.equal(applied.registers, undefined);
-    assertRefused(direct.send(a), 'BLOCKED');
-    assertRefused(direct.send(b), 'BLOCKED');
-    assertRefused(direct.send(a, { bodyKind: BODY_KIND.edit, target: 1 }), 'BLOCKED');
-    sequenceOf(direct.send(a, { bodyKind: BODY_KIND.delete, target: 1 }));
+    assertRejected(direct.send(a), 'BLOCKED');
+    assertRejected(direct.send(b), 'BLOCKED');
+    assertRejected(direct.send(a, { bodyKind: BODY_KIND.edit, target: 1 }), 'BLOCKED');
+    getSequence(direct.send(a, { bodyKind: BODY_KIND.delete, target: 1 }));
     shard.block(a, b, true);
     shard.block(b, a, false);
-    assertRefused(direct.send(b), 'BLOCKED');
+    assertRejected(direct.send(b), 'BLOCKED');
     shard.block(a, b, false);
-    assert.equal(sequenceOf(direct.send(b)), 3);
+    assert.equal(getSequence(direct.send(b)), 3);
     assert.equal(shard.machine.view(id)?.head, 3);
   });
 
   it('creates no visible conversation before the first message, and survives a restart', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     const { shard, id, a, b } = direct;
     shard.block(b, a, true);
     assert.equal(shard.machine.view(id), undefined);
     shard.restart();
-    assertRefused(direct.send(a), 'BLOCKED');
-    assertRefused(shard.mark(id, b, { read: 1 }), 'CONVERSATION_UNKNOWN');
+    assertRejected(direct.send(a), 'BLOCKED');
+    assertRejected(shard.mark(id, b, { read: 1 }), 'CONVERSATION_UNKNOWN');
     shard.block(b, a, false);
-    assert.equal(sequenceOf(direct.send(a)), 1);
-    assert.equal(shard.me(id, b).unreadCount, 1);
+    assert.equal(getSequence(direct.send(a)), 1);
+    assert.equal(shard.getMyView(id, b).unreadCount, 1);
   });
 
   it('hides each user’s delivery and read markers from the other until it is lifted', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     const { shard, id, a, b } = direct;
     shard.settings({});
     for (let i = 0; i < 3; i++) direct.send(a);
@@ -437,7 +437,7 @@ describe('a block', () => {
     const seen = (): unknown[] => {
       const view = shard.machine.view(id);
       const marks = view?.member(b, a);
-      const counts = view?.receipts({ from: 2, through: 2 }).counts(2, a, a);
+      const counts = view?.computeReceipts({ from: 2, through: 2 }).counts(2, a, a);
       return [marks?.deliveredThrough, marks?.readThrough, counts?.delivered, counts?.read];
     };
     shard.block(b, a, true);
@@ -445,7 +445,7 @@ describe('a block', () => {
     assert.deepEqual(shard.mark(id, b, { read: 3 }).registers, [{ user: b, what: 'hiddenMarks' }]);
     assert.deepEqual(seen(), [1, 1, 0, 0]);
     assert.equal(shard.machine.view(id)?.lastIndex, lastIndex);
-    assert.equal(shard.me(id, b).unreadCount, 0);
+    assert.equal(shard.getMyView(id, b).unreadCount, 0);
     shard.restart();
     shard.block(a, b, true);
     assert.equal(shard.block(b, a, false).registers, undefined);
@@ -455,28 +455,28 @@ describe('a block', () => {
   });
 
   it('does not hide markers until all replicas support it (feature level)', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     const { shard, id, a, b } = direct;
     shard.settings({ featureLevel: FEATURE_LEVEL.rows });
     direct.send(a);
     shard.block(b, a, true);
-    assertRefused(direct.send(a), 'BLOCKED');
+    assertRejected(direct.send(a), 'BLOCKED');
     shard.mark(id, b, { read: 1 });
     assert.equal(shard.machine.view(id)?.member(b, a)?.readThrough, 1);
   });
 
   it('applies only to the caller’s own direct conversation with another user', () => {
-    const { shard, id, a } = new Direct();
+    const { shard, id, a } = new DirectFixture();
     const kind = COMMAND_KIND.setBlock;
     const command = { kind, timeMs: 0, key: id, caller: a, blocked: true };
-    assertRefused(shard.apply(encodeCommand({ ...command, peer: STRANGER })), 'BAD_ID');
-    assertRefused(shard.apply(encodeCommand({ ...command, peer: a })), 'BAD_FIELD');
+    assertRejected(shard.apply(encodeCommand({ ...command, peer: STRANGER })), 'BAD_ID');
+    assertRejected(shard.apply(encodeCommand({ ...command, peer: a })), 'BAD_FIELD');
   });
 });
 
 describe('per-member settings', () => {
   it('are last-write-wins registers that keep absent keys and are not sent to other users', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     const { shard, id, a, b } = direct;
     direct.send(a);
     const applied = shard.setMyState(id, b, { notify: 2, muteUntilMs: 2 ** 53 - 1, pinned: true });
@@ -488,14 +488,14 @@ describe('per-member settings', () => {
       markedUnread: true,
       clearedThrough: 9,
     });
-    const me = shard.me(id, b);
+    const me = shard.getMyView(id, b);
     assert.equal(me.notify, 2);
     assert.equal(me.muteUntilMs, 2 ** 48 - 1);
     assert.deepEqual([me.pinned, me.archived, me.markedUnread], [false, true, true]);
     assert.equal(me.clearedThrough, 1);
-    assert.equal(shard.me(id, a).archived, false);
-    assert.equal(shard.machine.view(id)?.ownChangeIndex(b), shard.index);
+    assert.equal(shard.getMyView(id, a).archived, false);
+    assert.equal(shard.machine.view(id)?.getUserChangeIndex(b), shard.index);
     shard.mark(id, b, { read: 1 });
-    assert.equal(shard.me(id, b).markedUnread, false);
+    assert.equal(shard.getMyView(id, b).markedUnread, false);
   });
 });

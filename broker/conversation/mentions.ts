@@ -29,20 +29,20 @@ export interface HiddenRow {
 }
 
 /** The conversation whose units hold the entries. */
-interface MentionHome {
+interface MentionHost {
   readonly residents: Residents;
   readonly resident: number;
   readonly header: HeaderCursor;
   readonly member: MemberCursor;
   spliceHeader(offset: number, remove: number, insert: number): void;
-  aimMember(slot: number): void;
+  seekMember(slot: number): void;
 }
 
 export class MentionList {
-  readonly #home: MentionHome;
+  readonly #host: MentionHost;
   #slot = 0;
   /** The slot's number within its unit, with HIDDEN set when accessing hidden rows. */
-  #local = 0;
+  #localSlot = 0;
   #view: DataView = EMPTY_CHUNK.view;
   #bytes: Uint8Array = EMPTY_CHUNK.bytes;
   /** The position of the first entry, within the unit and in memory. */
@@ -50,55 +50,55 @@ export class MentionList {
   #at = 0;
   #count = 0;
 
-  constructor(home: MentionHome) {
-    this.#home = home;
+  constructor(home: MentionHost) {
+    this.#host = home;
   }
 
   add(slot: number, sequence: number): void {
-    this.#find(slot);
-    if (this.#countOwn() >= MENTIONS_MAX) this.#remove(0, this.#oldestOwn());
+    this.#seek(slot);
+    if (this.#countSlotEntries() >= MENTIONS_MAX) this.#remove(0, this.#findOldest());
     this.#append(sequence, 0);
   }
 
   /** Drops the entries at or below a sequence. Called when the read marker moves to that sequence. */
   drop(slot: number, through: number): void {
-    this.#find(slot);
+    this.#seek(slot);
     if (this.#count > 0) this.#remove(0, through);
   }
 
   /** Drops the mention of a deleted row. */
   dropOne(slot: number, sequence: number): void {
-    this.#find(slot);
+    this.#seek(slot);
     if (this.#count > 0) this.#remove(sequence, sequence);
   }
 
   count(slot: number): number {
-    this.#find(slot);
-    return this.#countOwn();
+    this.#seek(slot);
+    return this.#countSlotEntries();
   }
 
-  hidden(slot: number): HiddenRow[] {
-    this.#find(slot, HIDDEN);
+  listHidden(slot: number): HiddenRow[] {
+    this.#seek(slot, HIDDEN);
     const rows: HiddenRow[] = [];
     for (let i = 0; i < this.#count; i++) {
-      if (!this.#isOwn(i)) continue;
-      const tag = this.#tag(i);
+      if (!this.#isSlotEntry(i)) continue;
+      const tag = this.#readTag(i);
       const message = (tag & HIDDEN_COUNTS) !== 0;
       const mentionAll = (tag & HIDDEN_MENTIONS_ALL) !== 0;
-      rows.push({ sequence: this.#sequence(i), message, mentionAll });
+      rows.push({ sequence: this.#readSequence(i), message, mentionAll });
     }
     return rows;
   }
 
   hide(slot: number, sequence: number, counts: Omit<HiddenRow, 'sequence'>): void {
-    this.#find(slot, HIDDEN);
+    this.#seek(slot, HIDDEN);
     const message = counts.message ? HIDDEN_COUNTS : 0;
     this.#append(sequence, message | (counts.mentionAll ? HIDDEN_MENTIONS_ALL : 0));
   }
 
   /** Drops the hidden entries up to `through`, because their rows are no longer visible anyway. */
   dropHidden(slot: number, through: number): void {
-    this.#find(slot, HIDDEN);
+    this.#seek(slot, HIDDEN);
     if (this.#count > 0) this.#remove(0, through);
   }
 
@@ -107,45 +107,45 @@ export class MentionList {
    * deleted-message list already excludes it.
    */
   uncountHidden(sequence: number): void {
-    const { header, residents, resident } = this.#home;
-    const units = header.isPaged ? residents.pageCount(resident) : 1;
+    const { header, residents, resident } = this.#host;
+    const units = header.isPaged ? residents.getPageCount(resident) : 1;
     for (let unit = 0; unit < units; unit++) {
-      this.#find(unit * PAGE_SLOTS, HIDDEN);
+      this.#seek(unit * PAGE_SLOTS, HIDDEN);
       for (let i = 0; i < this.#count; i++) {
-        if ((this.#tag(i) & HIDDEN) === 0 || this.#sequence(i) !== sequence) continue;
-        this.#view.setUint16(this.#at + i * MENTION_BYTES, this.#tag(i) & OWNER, true);
+        if ((this.#readTag(i) & HIDDEN) === 0 || this.#readSequence(i) !== sequence) continue;
+        this.#view.setUint16(this.#at + i * MENTION_BYTES, this.#readTag(i) & OWNER, true);
         const ref = header.isPaged
-          ? residents.pageRef(resident, unit)
-          : residents.headerRef(resident);
+          ? residents.getPageRef(resident, unit)
+          : residents.getHeaderRef(resident);
         residents.markChanged(resident, ref);
       }
     }
   }
 
   /** Removes the entries from a header and returns a copy of their bytes. */
-  takeOfHeader(): Uint8Array {
-    const { header } = this.#home;
+  takeFromHeader(): Uint8Array {
+    const { header } = this.#host;
     const offset = header.mentionsOffset;
     const from = header.at + offset;
     const taken = header.bytes.slice(from, from + header.mentionCount * MENTION_BYTES);
     header.mentionCount = 0;
-    this.#home.spliceHeader(offset, taken.length, 0);
+    this.#host.spliceHeader(offset, taken.length, 0);
     return taken;
   }
 
   #append(sequence: number, flags: number): void {
     this.#splice(this.#offset + this.#count * MENTION_BYTES, 0, MENTION_BYTES);
     const at = this.#at + this.#count * MENTION_BYTES;
-    this.#view.setUint16(at, this.#local | flags, true);
+    this.#view.setUint16(at, this.#localSlot | flags, true);
     writeU48(this.#view, at + 2, sequence);
     this.#setCount(this.#count + 1);
   }
 
-  #find(slot: number, kind = 0): void {
-    const { header, residents, resident } = this.#home;
+  #seek(slot: number, kind = 0): void {
+    const { header, residents, resident } = this.#host;
     this.#slot = slot;
     if (!header.isPaged) {
-      this.#local = slot | kind;
+      this.#localSlot = slot | kind;
       this.#view = header.view;
       this.#bytes = header.bytes;
       this.#offset = header.mentionsOffset;
@@ -153,10 +153,10 @@ export class MentionList {
       this.#count = header.mentionCount;
       return;
     }
-    const ref = residents.pageRef(resident, Math.floor(slot / PAGE_SLOTS));
-    const { bytes, view } = residents.arena.chunkOf(ref);
-    const unit = residents.arena.offsetOf(ref) + UNIT_PREFIX_BYTES;
-    this.#local = (slot % PAGE_SLOTS) | kind;
+    const ref = residents.getPageRef(resident, Math.floor(slot / PAGE_SLOTS));
+    const { bytes, view } = residents.arena.getChunk(ref);
+    const unit = residents.arena.getOffset(ref) + UNIT_PREFIX_BYTES;
+    this.#localSlot = (slot % PAGE_SLOTS) | kind;
     this.#view = view;
     this.#bytes = bytes;
     this.#offset = PAGE_FIXED_BYTES + (bytes[unit + 1] ?? 0) * MEMBER_BYTES;
@@ -164,26 +164,26 @@ export class MentionList {
     this.#count = view.getUint32(unit + 4, true);
   }
 
-  #tag(i: number): number {
+  #readTag(i: number): number {
     return this.#view.getUint16(this.#at + i * MENTION_BYTES, true);
   }
 
-  #isOwn(i: number): boolean {
-    return (this.#tag(i) & OWNER) === this.#local;
+  #isSlotEntry(i: number): boolean {
+    return (this.#readTag(i) & OWNER) === this.#localSlot;
   }
 
-  #sequence(i: number): number {
+  #readSequence(i: number): number {
     return readU48(this.#view, this.#at + i * MENTION_BYTES + 2);
   }
 
-  #countOwn(): number {
+  #countSlotEntries(): number {
     let own = 0;
-    for (let i = 0; i < this.#count; i++) if (this.#isOwn(i)) own += 1;
+    for (let i = 0; i < this.#count; i++) if (this.#isSlotEntry(i)) own += 1;
     return own;
   }
 
-  #oldestOwn(): number {
-    for (let i = 0; i < this.#count; i++) if (this.#isOwn(i)) return this.#sequence(i);
+  #findOldest(): number {
+    for (let i = 0; i < this.#count; i++) if (this.#isSlotEntry(i)) return this.#readSequence(i);
     return 0;
   }
 
@@ -191,8 +191,8 @@ export class MentionList {
     const count = this.#count;
     let kept = 0;
     for (let i = 0; i < count; i++) {
-      const sequence = this.#sequence(i);
-      if (this.#isOwn(i) && sequence >= from && sequence <= through) continue;
+      const sequence = this.#readSequence(i);
+      if (this.#isSlotEntry(i) && sequence >= from && sequence <= through) continue;
       const entry = this.#at + i * MENTION_BYTES;
       if (kept < i)
         this.#bytes.copyWithin(this.#at + kept * MENTION_BYTES, entry, entry + MENTION_BYTES);
@@ -205,18 +205,18 @@ export class MentionList {
 
   /** Marks the unit as changed and locates it again, because it may have moved. */
   #splice(offset: number, remove: number, insert: number): void {
-    const home = this.#home;
+    const home = this.#host;
     if (home.header.isPaged) {
-      const ref = home.residents.pageRef(home.resident, Math.floor(this.#slot / PAGE_SLOTS));
+      const ref = home.residents.getPageRef(home.resident, Math.floor(this.#slot / PAGE_SLOTS));
       home.residents.splice(home.resident, ref, { offset, remove, insert });
-      if (home.member.slot >= 0) home.aimMember(home.member.slot);
+      if (home.member.slot >= 0) home.seekMember(home.member.slot);
     } else home.spliceHeader(offset, remove, insert);
-    this.#find(this.#slot, this.#local & HIDDEN);
+    this.#seek(this.#slot, this.#localSlot & HIDDEN);
   }
 
   #setCount(count: number): void {
     this.#count = count;
-    if (this.#home.header.isPaged) this.#view.setUint32(this.#at - this.#offset + 4, count, true);
-    else this.#home.header.mentionCount = count;
+    if (this.#host.header.isPaged) this.#view.setUint32(this.#at - this.#offset + 4, count, true);
+    else this.#host.header.mentionCount = count;
   }
 }

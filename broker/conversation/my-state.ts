@@ -3,16 +3,16 @@
  * the last write wins.
  */
 import type { SetMyStateCommand } from '../../core/command.ts';
-import { refused, registered, type Applying } from './applying.ts';
-import type { Applied } from './contract.ts';
-import { forbidsAsStranger } from './group.ts';
+import { reject, registerResult, type ApplyContext } from './applying.ts';
+import type { ApplyResult } from './contract.ts';
+import { checkMembership } from './group.ts';
 import { MEMBER_FLAG, type MemberCursor } from './member.ts';
 import { U48_MAX } from './packed.ts';
 
-export function applyMyState(applying: Applying, command: SetMyStateCommand): Applied {
+export function applyMyState(applying: ApplyContext, command: SetMyStateCommand): ApplyResult {
   const { live, conversation, index } = applying;
-  const stranger = forbidsAsStranger(applying, command.caller);
-  if (stranger !== undefined) return refused(applying, stranger);
+  const stranger = checkMembership(applying, command.caller);
+  if (stranger !== undefined) return reject(applying, stranger);
   const { member, header } = live;
   setFlags(member, command);
   if (command.notify !== undefined) member.notify = command.notify & 255;
@@ -25,12 +25,12 @@ export function applyMyState(applying: Applying, command: SetMyStateCommand): Ap
     );
   const { slot } = member;
   if (command.clearedThrough !== undefined) live.mentions.dropHidden(slot, member.clearedThrough);
-  live.aimMember(slot);
+  live.seekMember(slot);
   member.ownChangeIndex = index;
-  live.memberChanged(slot);
+  live.markMemberDirty(slot);
   return {
     conversation,
-    answer: registered(applying),
+    answer: registerResult(applying),
     registers: [{ user: member.user.slice(), what: 'settings' }],
   };
 }

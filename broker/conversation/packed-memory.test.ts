@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import fc from 'fast-check';
-import { newChunk } from '../../core/bytes.ts';
+import { allocateChunk } from '../../core/bytes.ts';
 import { Arena } from './arena.ts';
 import { IdTable } from './id-table.ts';
 import { IdWords, readU48, U48_MAX, writeU48 } from './packed.ts';
 import { RecencyList } from './recency-list.ts';
-import { RowSpace } from './row-space.ts';
+import { RowAllocator } from './row-space.ts';
 
 describe('an arena', () => {
   it('allocates non-overlapping blocks of sufficient size and frees them', () => {
@@ -22,15 +22,15 @@ describe('an arena', () => {
               arena.free(gone?.ref ?? 0);
             }
             const ref = arena.allocate(bytes);
-            const at = arena.offsetOf(ref);
-            assert.ok(arena.capacityOf(ref) >= bytes);
+            const at = arena.getOffset(ref);
+            assert.ok(arena.getCapacity(ref) >= bytes);
             assert.equal(at % 8, 0);
-            arena.chunkOf(ref).bytes.fill(i & 255, at, at + bytes);
+            arena.getChunk(ref).bytes.fill(i & 255, at, at + bytes);
             held.push({ ref, bytes, fill: i & 255 });
           }
           for (const { ref, bytes, fill } of held) {
-            const at = arena.offsetOf(ref);
-            const block = arena.chunkOf(ref).bytes.subarray(at, at + bytes);
+            const at = arena.getOffset(ref);
+            const block = arena.getChunk(ref).bytes.subarray(at, at + bytes);
             assert.ok(block.every((byte) => byte === fill));
           }
           for (const { ref } of held) arena.free(ref);
@@ -44,7 +44,7 @@ describe('an arena', () => {
   it('wastes at most a fifth of a block', () => {
     const arena = new Arena();
     for (let bytes = 64; bytes <= 16_384; bytes += 13) {
-      const capacity = arena.capacityOf(arena.allocate(bytes));
+      const capacity = arena.getCapacity(arena.allocate(bytes));
       assert.ok(capacity >= bytes && capacity <= bytes * 1.26 + 16, `${bytes}: ${capacity}`);
     }
   });
@@ -102,7 +102,7 @@ describe('a recency list', () => {
     list.touch(50);
     list.remove(2);
     const order: number[] = [];
-    list.eachOldest((number) => order.push(number) > 0);
+    list.forEachOldest((number) => order.push(number) > 0);
     assert.deepEqual(order.slice(0, 3), [3, 4, 5]);
     assert.deepEqual(order.slice(-4), [99, 1, 100, 50]);
     assert.equal(order.length, 99);
@@ -111,9 +111,9 @@ describe('a recency list', () => {
 
 describe('the row allocator', () => {
   it('returns zeroed, unshared memory and gives large rows their own buffers', () => {
-    const space = new RowSpace(newChunk);
+    const space = new RowAllocator(allocateChunk);
     for (const bytes of [100, 16_384, 16_384, 16_384, 16_384, 60_000, 300]) {
-      space.take(bytes);
+      space.allocate(bytes);
       const taken = space.chunk.bytes.subarray(space.at, space.at + bytes);
       assert.equal(taken.length, bytes);
       assert.ok(taken.every((byte) => byte === 0));

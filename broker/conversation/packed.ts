@@ -14,7 +14,7 @@ export interface Chunk {
   readonly view: DataView;
 }
 
-export function chunkOver(bytes: Uint8Array): Chunk {
+export function toChunk(bytes: Uint8Array): Chunk {
   return { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength) };
 }
 
@@ -29,7 +29,7 @@ export function writeU48(view: DataView, at: number, value: number): void {
 }
 
 /** Whether two 16-byte IDs are equal. */
-export function sameIdAt(a: Uint8Array, aAt: number, b: Uint8Array, bAt: number): boolean {
+export function isSameIdAt(a: Uint8Array, aAt: number, b: Uint8Array, bAt: number): boolean {
   for (let i = 0; i < 16; i++) if (a[aAt + i] !== b[bAt + i]) return false;
   return true;
 }
@@ -60,4 +60,4 @@ export class IdWords {
 }
 
 /** The target of a cursor before its first use. */
-export const EMPTY_CHUNK: Chunk = chunkOver(new Uint8Array(0));
+export const EMPTY_CHUNK: Chunk = toChunk(new Uint8Array(0));

@@ -43,24 +43,24 @@ export function changeReactions(
   part: Uint8Array,
   { emoji, slot, isRemoved }: ReactionChange,
 ): Uint8Array | 'same' | 'full' {
-  const { kinds, rest } = read(part);
+  const { kinds, rest } = decodeReactions(part);
   const i = kinds.findIndex((kind) => sameBytes(kind.emoji, emoji));
   const kind = kinds[i];
   if (hasBit(kind, slot) !== isRemoved) return 'same';
   if (kind === undefined) {
     if (kinds.length >= REACTION_KINDS_MAX) return 'full';
-    kinds.push(flipped({ emoji, begin: slot >>> 3, bits: EMPTY }, slot));
-    return write(kinds, rest);
+    kinds.push(flipBit({ emoji, begin: slot >>> 3, bits: EMPTY }, slot));
+    return encodeReactions(kinds, rest);
   }
-  const next = flipped(kind, slot);
+  const next = flipBit(kind, slot);
   kinds.splice(i, 1, ...(next.bits.length === 0 ? [] : [next]));
-  return write(kinds, rest);
+  return encodeReactions(kinds, rest);
 }
 
 /** Returns the kinds in order of first use. `slot` is the reader's slot, or -1 if none. */
 export function tallyReactions(part: Uint8Array, slot: number): readonly ReactionTally[] {
   if (part.length === 0) return [];
-  return read(part).kinds.map((kind) => ({
+  return decodeReactions(part).kinds.map((kind) => ({
     emoji: text(kind.emoji),
     count: countBits(kind.bits),
     me: hasBit(kind, slot),
@@ -68,11 +68,11 @@ export function tallyReactions(part: Uint8Array, slot: number): readonly Reactio
 }
 
 /** Returns the emojis of each member who reacted, in slot order starting at `from`, for at most `limit` members. */
-export function reactorsOf(
+export function listReactors(
   part: Uint8Array,
   { from, limit, emoji }: { readonly from: number; readonly limit: number; readonly emoji: string },
 ): readonly { readonly slot: number; readonly emojis: readonly string[] }[] {
-  const all = part.length === 0 ? [] : read(part).kinds;
+  const all = part.length === 0 ? [] : decodeReactions(part).kinds;
   const kinds = all
     .map((kind) => ({ ...kind, name: text(kind.emoji) }))
     .filter(({ name }) => emoji === '' || canonicalEmoji(name) === canonicalEmoji(emoji));
@@ -91,7 +91,7 @@ function hasBit(kind: ReactionKind | undefined, slot: number): boolean {
 }
 
 /** Returns the kind with one bit flipped. Empty `bits` means that no members remain. */
-function flipped({ emoji, begin, bits }: ReactionKind, slot: number): ReactionKind {
+function flipBit({ emoji, begin, bits }: ReactionKind, slot: number): ReactionKind {
   const byte = slot >>> 3;
   const from = Math.min(begin, byte);
   const all = new Uint8Array(Math.max(begin + bits.length, byte + 1) - from);
@@ -110,7 +110,10 @@ function countBits(bits: Uint8Array): number {
 }
 
 /** `rest` holds parts added by later versions, which are preserved unchanged. */
-function read(part: Uint8Array): { readonly kinds: ReactionKind[]; readonly rest: Uint8Array } {
+function decodeReactions(part: Uint8Array): {
+  readonly kinds: ReactionKind[];
+  readonly rest: Uint8Array;
+} {
   if (part[0] !== PART) return { kinds: [], rest: part };
   const input = new ByteReader(part, 1);
   const kinds = Array.from({ length: input.u8() }, () => ({
@@ -121,7 +124,7 @@ function read(part: Uint8Array): { readonly kinds: ReactionKind[]; readonly rest
   return { kinds, rest: input.rest() };
 }
 
-function write(kinds: readonly ReactionKind[], rest: Uint8Array): Uint8Array {
+function encodeReactions(kinds: readonly ReactionKind[], rest: Uint8Array): Uint8Array {
   if (kinds.length === 0) return rest;
   const out = new ByteWriter(64).u8(PART).u8(kinds.length);
   for (const { emoji, begin, bits } of kinds)

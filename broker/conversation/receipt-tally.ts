@@ -5,31 +5,31 @@
  */
 import { invariant } from '../../core/invariant.ts';
 import type { ReceiptCounter, ReceiptCounts, ReceiptSpan } from './contract.ts';
-import { shownMarks } from './frozen-marks.ts';
+import { getVisibleMarkers } from './frozen-marks.ts';
 import type { LiveConversation } from './live-conversation.ts';
 import { MEMBER_FLAG } from './member.ts';
 
 export class ReceiptTally implements ReceiptCounter {
   readonly #live: LiveConversation;
   readonly #span: ReceiptSpan;
-  readonly #joined: MarkTally;
-  readonly #delivered: MarkTally;
+  readonly #joined: MarkerHistogram;
+  readonly #delivered: MarkerHistogram;
   /** Members who share their read receipts. */
-  readonly #openJoined: MarkTally;
-  readonly #read: MarkTally;
+  readonly #sharingJoined: MarkerHistogram;
+  readonly #read: MarkerHistogram;
   /** Members who are offline. */
-  readonly #awayDelivered: MarkTally;
+  readonly #offlineDelivered: MarkerHistogram;
 
   /** The tally is valid only as long as the view it was created for. */
   constructor(live: LiveConversation, span: ReceiptSpan) {
     this.#live = live;
     this.#span = span;
-    const tally = (): MarkTally => new MarkTally(span);
+    const tally = (): MarkerHistogram => new MarkerHistogram(span);
     this.#joined = tally();
     this.#delivered = tally();
-    this.#openJoined = tally();
+    this.#sharingJoined = tally();
     this.#read = tally();
-    this.#awayDelivered = tally();
+    this.#offlineDelivered = tally();
     const slots = live.header.slotCount;
     for (let slot = 0; slot < slots; slot++) this.#add(slot);
   }
@@ -38,14 +38,14 @@ export class ReceiptTally implements ReceiptCounter {
     const { from, through, isReachable } = this.#span;
     invariant(sequence >= from && sequence <= through, 'receipts.row-in-span', { sequence });
     const { member } = this.#live;
-    const seesReads = !this.#live.aimAt(viewer) || !member.has(MEMBER_FLAG.hidesReads);
-    const later = this.#joined.atLeast(sequence);
+    const seesReads = !this.#live.seekUser(viewer) || !member.has(MEMBER_FLAG.hidesReads);
+    const later = this.#joined.countAtLeast(sequence);
     let of = this.#joined.members - later;
-    let delivered = this.#delivered.atLeast(sequence) - later;
-    let read = this.#read.atLeast(sequence) - this.#openJoined.atLeast(sequence);
-    let queued = this.#awayDelivered.members - this.#awayDelivered.atLeast(sequence);
-    if (this.#live.aimAt(sender) && member.isPresent && member.joinSequence < sequence) {
-      const { deliveredThrough, readThrough } = shownMarks(this.#live.header, member);
+    let delivered = this.#delivered.countAtLeast(sequence) - later;
+    let read = this.#read.countAtLeast(sequence) - this.#sharingJoined.countAtLeast(sequence);
+    let queued = this.#offlineDelivered.members - this.#offlineDelivered.countAtLeast(sequence);
+    if (this.#live.seekUser(sender) && member.isPresent && member.joinSequence < sequence) {
+      const { deliveredThrough, readThrough } = getVisibleMarkers(this.#live.header, member);
       const hasIt = deliveredThrough >= sequence;
       of -= 1;
       if (hasIt) delivered -= 1;
@@ -57,50 +57,51 @@ export class ReceiptTally implements ReceiptCounter {
 
   #add(slot: number): void {
     const { member } = this.#live;
-    this.#live.aimMember(slot);
+    this.#live.seekMember(slot);
     if (!member.isPresent) return;
     const { joinSequence } = member;
-    const { deliveredThrough, readThrough } = shownMarks(this.#live.header, member);
+    const { deliveredThrough, readThrough } = getVisibleMarkers(this.#live.header, member);
     this.#joined.add(joinSequence);
     this.#delivered.add(deliveredThrough);
-    if (this.#span.isReachable?.(member.user) === false) this.#awayDelivered.add(deliveredThrough);
+    if (this.#span.isReachable?.(member.user) === false)
+      this.#offlineDelivered.add(deliveredThrough);
     if (member.has(MEMBER_FLAG.hidesReads)) return;
-    this.#openJoined.add(joinSequence);
+    this.#sharingJoined.add(joinSequence);
     this.#read.add(readThrough);
   }
 }
 
 /** Counts members by one of their markers. */
-class MarkTally {
+class MarkerHistogram {
   readonly #from: number;
   /**
    * For each row in the span, the number of members whose marker is at that row. Markers above the span count toward
    * its last row.
    */
-  readonly #marks: Int32Array;
+  readonly #counts: Int32Array;
   #isSummed = false;
   members = 0;
 
   constructor({ from, through }: ReceiptSpan) {
     this.#from = from;
-    this.#marks = new Int32Array(through - from + 1);
+    this.#counts = new Int32Array(through - from + 1);
   }
 
   add(mark: number): void {
     this.members += 1;
-    const i = Math.min(mark - this.#from, this.#marks.length - 1);
-    if (i >= 0) this.#marks[i] = (this.#marks[i] ?? 0) + 1;
+    const i = Math.min(mark - this.#from, this.#counts.length - 1);
+    if (i >= 0) this.#counts[i] = (this.#counts[i] ?? 0) + 1;
   }
 
   /** Returns the number of members whose marker is at or above the row. Nothing can be added after the first call. */
-  atLeast(sequence: number): number {
+  countAtLeast(sequence: number): number {
     if (!this.#isSummed) this.#sum();
-    return this.#marks[sequence - this.#from] ?? 0;
+    return this.#counts[sequence - this.#from] ?? 0;
   }
 
   #sum(): void {
     this.#isSummed = true;
-    for (let i = this.#marks.length - 2; i >= 0; i--)
-      this.#marks[i] = (this.#marks[i] ?? 0) + (this.#marks[i + 1] ?? 0);
+    for (let i = this.#counts.length - 2; i >= 0; i--)
+      this.#counts[i] = (this.#counts[i] ?? 0) + (this.#counts[i + 1] ?? 0);
   }
 }

@@ -31,7 +31,7 @@ export class RecencyList {
   }
 
   /** Iterates from the oldest number until `each` returns false. `each` may remove the number passed to it. */
-  eachOldest(each: (number: number) => boolean): void {
+  forEachOldest(each: (number: number) => boolean): void {
     for (let number = this.#newer[0] ?? 0; number !== 0; ) {
       const next = this.#newer[number] ?? 0;
       if (!each(number)) return;

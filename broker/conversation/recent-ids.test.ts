@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { hex } from '../../core/bytes.ts';
-import { nameChange } from '../../core/change-name.ts';
+import { appendChangeKey } from '../../core/change-name.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
 import { COMMAND_KIND } from '../../core/command.ts';
 import { directConversationRaw } from '../../core/ids.ts';
 import { setOriginTime } from '../../core/origin-time.ts';
-import type { Applied } from './contract.ts';
+import type { ApplyResult } from './contract.ts';
 import { FEATURE_LEVEL } from './features.ts';
-import { RECENT_IDS_MAX, RecentIds, TICK_MS, TICKS_KEPT } from './recent-ids.ts';
+import { RECENT_IDS_MAX, RecentIds, TICK_MS, RETAINED_TICKS } from './recent-ids.ts';
 import {
-  assertRefused,
+  assertRejected,
   assertReplayed,
-  Direct,
-  idOf,
-  sendCommand,
-  sequenceOf,
+  DirectFixture,
+  testId,
+  buildSendCommand,
+  getSequence,
   Shard,
 } from './test-kit.ts';
 
@@ -29,19 +29,19 @@ class Publisher {
 
   constructor(shard: Shard, from = 11, to = 12) {
     this.shard = shard;
-    const [sender, peer] = [idOf(from), idOf(to)];
+    const [sender, peer] = [testId(from), testId(to)];
     this.#address = { to: directConversationRaw(sender, peer), from: sender, peer };
   }
 
   command(id: number, text = 'hello'): Uint8Array {
-    return sendCommand({ ...this.#address, clientMessageId: idOf(id, 9), text });
+    return buildSendCommand({ ...this.#address, clientMessageId: testId(id, 9), text });
   }
 
-  send(id: number, text?: string): Applied {
+  send(id: number, text?: string): ApplyResult {
     return this.shard.apply(this.command(id, text));
   }
 
-  sendRange(first: number, last: number): Applied[] {
+  sendRange(first: number, last: number): ApplyResult[] {
     return Array.from({ length: last - first + 1 }, (_, i) => this.send(first + i));
   }
 }
@@ -54,16 +54,16 @@ function newShard(recentIdsMax = RECENT_IDS_MAX): Shard {
 
 /** Advances time while other users write, as on a busy shard. */
 function passTime(shard: Shard, durationMs: number): void {
-  const other = new Direct(shard);
+  const other = new DirectFixture(shard);
   for (let leftMs = durationMs; leftMs > 0; leftMs -= 1000) {
     shard.nowMs += 999;
-    sequenceOf(other.send(other.a));
+    getSequence(other.send(other.a));
   }
 }
 
 function storedPages(shard: Shard): number[] {
   shard.flush();
-  const units = [...(shard.stored.get(idOf(0, 5).join())?.values() ?? [])];
+  const units = [...(shard.stored.get(testId(0, 5).join())?.values() ?? [])];
   return units.filter(({ kind }) => kind === 1).map(({ page }) => page);
 }
 
@@ -78,8 +78,8 @@ describe('recent message ids', () => {
     shard.restart();
     passTime(shard, 5 * MINUTE_MS);
     for (const [i, original] of sent.entries()) assertReplayed(publisher.send(i + 1), original);
-    assertRefused(publisher.send(1, 'other content'), 'IDEMPOTENCY_CONFLICT');
-    assert.equal(sequenceOf(publisher.send(3001)), 3001);
+    assertRejected(publisher.send(1, 'other content'), 'IDEMPOTENCY_CONFLICT');
+    assert.equal(getSequence(publisher.send(3001)), 3001);
   });
 
   it('belong to one sender in one conversation', () => {
@@ -97,7 +97,7 @@ describe('recent message ids', () => {
     assert.deepEqual(storedPages(publisher.shard), [0, 1, 2]);
     passTime(publisher.shard, 12 * MINUTE_MS);
     assert.deepEqual(storedPages(publisher.shard), []);
-    assert.equal(sequenceOf(publisher.send(1)), 601);
+    assert.equal(getSequence(publisher.send(1)), 601);
     assert.deepEqual(storedPages(publisher.shard), [0]);
   });
 
@@ -109,7 +109,7 @@ describe('recent message ids', () => {
     assertReplayed(publisher.send(1), first);
     publisher.shard.nowMs += DAY_MS / 2;
     const reused = publisher.send(1, 'another day');
-    assert.equal(sequenceOf(reused), 101);
+    assert.equal(getSequence(reused), 101);
     publisher.sendRange(101, 200);
     assertReplayed(publisher.send(1, 'another day'), reused);
   });
@@ -124,7 +124,7 @@ describe('recent message ids', () => {
 
   it('cover an import whose rows are years apart', () => {
     const publisher = new Publisher(newShard());
-    const importRow = (id: number): Applied => {
+    const importRow = (id: number): ApplyResult => {
       const command = publisher.command(id);
       setOriginTime(command, 1_000_000_000_000 + id * 10 * DAY_MS);
       return publisher.shard.apply(command);
@@ -136,15 +136,15 @@ describe('recent message ids', () => {
 
   it('cover a group change that a gateway retries after 100 sends by the same user', () => {
     const shard = newShard();
-    const [caller, user] = [idOf(1), idOf(2)];
+    const [caller, user] = [testId(1), testId(2)];
     const { id: key } = shard.createGroup(caller, []);
     const kind = COMMAND_KIND.addMembers;
     const command = encodeCommand({ kind, timeMs: 0, key, caller, users: [user], role: 0 });
-    const added = shard.apply(nameChange(command, idOf(1, 3)));
+    const added = shard.apply(appendChangeKey(command, testId(1, 3)));
     shard.remove(key, caller, user);
     for (let id = 1; id <= 100; id++)
-      shard.send({ to: key, from: caller, clientMessageId: idOf(id, 9) });
-    assertReplayed(shard.apply(nameChange(command, idOf(1, 3))), added);
+      shard.send({ to: key, from: caller, clientMessageId: testId(id, 9) });
+    assertReplayed(shard.apply(appendChangeKey(command, testId(1, 3))), added);
   });
 
   it('flush only the changed pages, and nothing for sends with an outbox', () => {
@@ -165,7 +165,7 @@ describe('recent message ids', () => {
     shard.settings({ featureLevel: FEATURE_LEVEL.hardening - 1 });
     const publisher = new Publisher(shard);
     publisher.sendRange(1, 65);
-    assert.equal(sequenceOf(publisher.send(1)), 66);
+    assert.equal(getSequence(publisher.send(1)), 66);
     assert.deepEqual(storedPages(shard), []);
   });
 });
@@ -176,27 +176,27 @@ describe('a shard that has no room for more recent ids', () => {
     const first = publisher.send(1);
     publisher.sendRange(2, 140);
     const details = { limit: 'recentIds', retryAfterMs: TICK_MS - 140 };
-    assertRefused(publisher.send(141), 'OVERLOADED', details);
+    assertRejected(publisher.send(141), 'OVERLOADED', details);
     assertReplayed(publisher.send(1), first);
     // There are no other writers, so the retries alone must cause ids to expire.
     let retries = 0;
     for (let { answer } = publisher.send(141); answer.is === 'refused'; retries++) {
-      assert.ok(retries <= TICKS_KEPT);
+      assert.ok(retries <= RETAINED_TICKS);
       publisher.shard.nowMs += Number(answer.details['retryAfterMs']);
       ({ answer } = publisher.send(141));
     }
-    assert.equal(sequenceOf(publisher.send(142)), 142);
+    assert.equal(getSequence(publisher.send(142)), 142);
   });
 
   it('accepts other senders up to the limit, and sends with an outbox beyond it', () => {
     const shard = newShard(160);
     new Publisher(shard).sendRange(1, 200);
     const other = new Publisher(shard, 13, 14);
-    assert.equal(other.sendRange(1, 20).map(sequenceOf).at(-1), 20);
-    assertRefused(other.send(21), 'OVERLOADED');
-    assertRefused(new Publisher(shard, 15, 16).send(1), 'OVERLOADED');
-    const direct = new Direct(shard);
-    assert.equal(sequenceOf(direct.send(direct.a)), 1);
+    assert.equal(other.sendRange(1, 20).map(getSequence).at(-1), 20);
+    assertRejected(other.send(21), 'OVERLOADED');
+    assertRejected(new Publisher(shard, 15, 16).send(1), 'OVERLOADED');
+    const direct = new DirectFixture(shard);
+    assert.equal(getSequence(direct.send(direct.a)), 1);
   });
 });
 
@@ -218,7 +218,7 @@ describe('a stored page of recent ids', () => {
     const pages = publisher.shard.flush().filter(({ kind }) => kind === 1);
     assert.deepEqual(
       pages.map(({ conversation, page, value }) => [conversation, page, hex(value)]),
-      [[idOf(0, 5), 1, PAGE]],
+      [[testId(0, 5), 1, PAGE]],
     );
   });
 

@@ -13,19 +13,19 @@
  *   16 entries (32 each): 12 bytes of keyed digest, 8 bytes of payload hash, u48 sequence, u48 time
  */
 import { EMPTY, u32At } from '../../core/bytes.ts';
-import { COMMAND_AT } from '../../core/command.ts';
+import { COMMAND_OFFSET } from '../../core/command.ts';
 import { ID_BYTES } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import { payloadHash } from '../../core/payload-hash.ts';
+import { hashPayload } from '../../core/payload-hash.ts';
 import type { StateUnit } from './contract.ts';
-import { chunkOver, readU48, writeU48, type Chunk } from './packed.ts';
-import { KEY_LIFE_MS, type Earlier, type KeyQuestion } from './send-window.ts';
+import { toChunk, readU48, writeU48, type Chunk } from './packed.ts';
+import { KEY_TTL_MS, type DedupResult, type KeyQuery } from './send-window.ts';
 
 /** These three constants affect the result of `apply`, so changing them requires a new feature level. */
 export const RECENT_IDS_MAX: number = 2 ** 20;
 export const TICK_MS = 30_000;
 /** Ten minutes, plus two extra ticks in case an outage or a clock jump cuts ticks short. */
-export const TICKS_KEPT = 22;
+export const RETAINED_TICKS = 22;
 
 const PAGE_VERSION = 1;
 const PAGE_AT = { tick: 4, tickStartMs: 10, entries: 16 } as const;
@@ -37,7 +37,7 @@ const HASH_BYTES = 8;
 const BUCKETS: number = 2 ** 16;
 
 /** An ID to look up or record. */
-export interface RecentId extends KeyQuestion {
+export interface RecentId extends KeyQuery {
   /** A digest of the conversation, sender and ID. It is keyed, so a client cannot craft IDs that all land in one bucket. */
   readonly digest: Uint8Array;
 }
@@ -53,11 +53,14 @@ interface Page extends Chunk {
   count: number;
 }
 
-export function recentIdOf(hashKey: Uint8Array, question: KeyQuestion): RecentId {
+export function toRecentId(hashKey: Uint8Array, question: KeyQuery): RecentId {
   const { command, idAt, hashAt } = question;
   const id = command.subarray(idAt, idAt + ID_BYTES);
-  const conversationAndSender = command.subarray(COMMAND_AT.key, COMMAND_AT.caller + ID_BYTES);
-  return { command, idAt, hashAt, digest: payloadHash(hashKey, id, conversationAndSender) };
+  const conversationAndSender = command.subarray(
+    COMMAND_OFFSET.key,
+    COMMAND_OFFSET.caller + ID_BYTES,
+  );
+  return { command, idAt, hashAt, digest: hashPayload(hashKey, id, conversationAndSender) };
 }
 
 export class RecentIds {
@@ -100,7 +103,7 @@ export class RecentIds {
     const { tick, tickStartMs } = this.#pages[this.#pages.length - 1] as Page;
     if (stampMs - tickStartMs >= TICK_MS) {
       this.#addPage(tick + 1, stampMs);
-      this.#dropBefore(tick + 1 - TICKS_KEPT);
+      this.#dropBefore(tick + 1 - RETAINED_TICKS);
     } else if (tickStartMs - stampMs >= TICK_MS) {
       // The clock moved backward. Restart the tick, because otherwise a full table would stay full until the clock
       // caught up.
@@ -109,17 +112,17 @@ export class RecentIds {
   }
 
   /** Returns the earlier result for this ID, or undefined if the ID is new. */
-  find({ digest, command, hashAt }: RecentId): Earlier | undefined {
-    let position = this.#newest?.[bucketAt(digest, 0)] ?? -1;
+  find({ digest, command, hashAt }: RecentId): DedupResult | undefined {
+    let position = this.#newest?.[getBucket(digest, 0)] ?? -1;
     for (;;) {
-      const page = this.#page(Math.floor(position / PAGE_ENTRIES));
+      const page = this.#getPage(Math.floor(position / PAGE_ENTRIES));
       if (page === undefined) return undefined;
       const index = position % PAGE_ENTRIES;
-      const at = entryAt(index);
+      const at = getEntryOffset(index);
       position = page.older[index] ?? -1;
       if (!hasBytesAt(page.bytes, at, digest, DIGEST_BYTES)) continue;
       // An idle shard rarely ticks, but its IDs must still become reusable after a day.
-      if (this.#stampMs - page.tickStartMs > KEY_LIFE_MS) return undefined;
+      if (this.#stampMs - page.tickStartMs > KEY_TTL_MS) return undefined;
       if (!hasBytesAt(page.bytes, at + ENTRY_AT.hash, command.subarray(hashAt), HASH_BYTES))
         return { is: 'conflict' };
       const sequence = readU48(page.view, at + ENTRY_AT.sequence);
@@ -131,7 +134,7 @@ export class RecentIds {
     invariant(!this.isFull, 'recent-ids.within-bound');
     let page = this.#pages.at(-1) ?? this.#addPage(0, this.#stampMs);
     if (page.count === PAGE_ENTRIES) page = this.#addPage(page.tick, page.tickStartMs);
-    const at = entryAt(page.count);
+    const at = getEntryOffset(page.count);
     page.bytes.set(id.digest.subarray(0, DIGEST_BYTES), at);
     page.bytes.set(id.command.subarray(id.hashAt, id.hashAt + HASH_BYTES), at + ENTRY_AT.hash);
     writeU48(page.view, at + ENTRY_AT.sequence, accepted.sequence);
@@ -149,8 +152,12 @@ export class RecentIds {
       invariant(isKnown, 'recent-ids.page-known', { number, length: value.length });
       const last = this.#pages.at(-1);
       invariant(last === undefined || number === last.number + 1, 'recent-ids.dense', { number });
-      const { view } = chunkOver(value);
-      const page = newPage(number, readU48(view, PAGE_AT.tick), readU48(view, PAGE_AT.tickStartMs));
+      const { view } = toChunk(value);
+      const page = createPage(
+        number,
+        readU48(view, PAGE_AT.tick),
+        readU48(view, PAGE_AT.tickStartMs),
+      );
       page.bytes.set(value);
       this.#pages.push(page);
       while (page.count < count) this.#linkNext(page);
@@ -160,20 +167,20 @@ export class RecentIds {
   /** Returns copies of the pages that changed since the last call. An empty value means that the page should be deleted. */
   takeChanged(): RecentIdsPage[] {
     const changed = [...this.#changed].map((number) => {
-      const page = this.#page(number);
-      return { page: number, value: page?.bytes.slice(0, entryAt(page.count)) ?? EMPTY };
+      const page = this.#getPage(number);
+      return { page: number, value: page?.bytes.slice(0, getEntryOffset(page.count)) ?? EMPTY };
     });
     this.#changed.clear();
     return changed;
   }
 
-  #page(number: number): Page | undefined {
+  #getPage(number: number): Page | undefined {
     const index = number - (this.#pages[0]?.number ?? 0);
     return index < 0 ? undefined : this.#pages[index];
   }
 
   #addPage(tick: number, tickStartMs: number): Page {
-    const page = newPage((this.#pages.at(-1)?.number ?? -1) + 1, tick, tickStartMs);
+    const page = createPage((this.#pages.at(-1)?.number ?? -1) + 1, tick, tickStartMs);
     this.#pages.push(page);
     this.#changed.add(page.number);
     return page;
@@ -182,7 +189,7 @@ export class RecentIds {
   /** Adds the page's next entry to the count and the hash index. The entry's bytes must already be written. */
   #linkNext(page: Page): void {
     this.#newest ??= new Float64Array(BUCKETS).fill(-1);
-    const bucket = bucketAt(page.bytes, entryAt(page.count));
+    const bucket = getBucket(page.bytes, getEntryOffset(page.count));
     page.older[page.count] = this.#newest[bucket] ?? -1;
     this.#newest[bucket] = page.number * PAGE_ENTRIES + page.count;
     page.count += 1;
@@ -203,8 +210,8 @@ export class RecentIds {
   }
 }
 
-function newPage(number: number, tick: number, tickStartMs: number): Page {
-  const { bytes, view } = chunkOver(new Uint8Array(entryAt(PAGE_ENTRIES)));
+function createPage(number: number, tick: number, tickStartMs: number): Page {
+  const { bytes, view } = toChunk(new Uint8Array(getEntryOffset(PAGE_ENTRIES)));
   bytes[0] = PAGE_VERSION;
   writeU48(view, PAGE_AT.tick, tick);
   writeU48(view, PAGE_AT.tickStartMs, tickStartMs);
@@ -212,11 +219,11 @@ function newPage(number: number, tick: number, tickStartMs: number): Page {
   return { bytes, view, number, tick, tickStartMs, older, count: 0 };
 }
 
-function entryAt(index: number): number {
+function getEntryOffset(index: number): number {
   return PAGE_AT.entries + index * ENTRY_BYTES;
 }
 
-function bucketAt(digest: Uint8Array, at: number): number {
+function getBucket(digest: Uint8Array, at: number): number {
   return u32At(digest, at) & (BUCKETS - 1);
 }
 

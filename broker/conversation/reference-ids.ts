@@ -32,7 +32,7 @@ export class ModelIds {
   }
 
   find(conversation: object, by: string, key: string, nowMs: number): KeyEntry | undefined {
-    const ring = this.#ring(conversation, by);
+    const ring = this.#getRing(conversation, by);
     const recent = this.#recent.filter(({ tickStartMs }) => this.#stampMs - tickStartMs <= DAY_MS);
     return (
       ring.find((entry) => entry.key === key && nowMs - entry.timeMs <= DAY_MS) ??
@@ -43,18 +43,18 @@ export class ModelIds {
   }
 
   isThrottled(conversation: object, by: string, nowMs: number): boolean {
-    const ring = this.#ring(conversation, by);
+    const ring = this.#getRing(conversation, by);
     const isBulk = ring.length === 64 && nowMs - (ring[0]?.timeMs ?? 0) <= 600_000;
     return this.#recent.length >= this.#countMax * (isBulk ? 7 / 8 : 1);
   }
 
-  remember(conversation: object, by: string, entry: KeyEntry): void {
+  record(conversation: object, by: string, entry: KeyEntry): void {
     const added = { ...entry, conversation, by, tick: this.#tick, tickStartMs: this.#tickStartMs };
     this.#all.push(added);
     this.#recent.push(added);
   }
 
-  #ring(conversation: object, by: string): readonly KeyEntry[] {
+  #getRing(conversation: object, by: string): readonly KeyEntry[] {
     return this.#all
       .filter((entry) => entry.conversation === conversation && entry.by === by)
       .slice(-64);

@@ -5,8 +5,14 @@
  */
 import { ROLE } from '../../core/facts.ts';
 import type { ModelIds } from './reference-ids.ts';
-import type { Change, Keys, ModelMember, ModelRow, Window } from './reference-state.ts';
-import { contentOf, keyOf, mismatchOf, type Order, type Settings } from './reference-order.ts';
+import type { Change, KeyState, ModelMember, ModelRow, Window } from './reference-state.ts';
+import {
+  getSendContent,
+  getSendKey,
+  checkEncryption,
+  type ModelCommand,
+  type Settings,
+} from './reference-order.ts';
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -33,7 +39,7 @@ export class ModelConversation {
   /** Rows before this sequence have been removed. */
   firstKept = 0;
   name = 'a group';
-  mls: Keys | undefined;
+  mls: KeyState | undefined;
   isClosed = false;
   isKnown = false;
   lastMs = 0;
@@ -54,7 +60,7 @@ export class ModelConversation {
   }
 
   /** Returns the command's result: `commit <sequence>`, `replay <sequence>` or an error reason. */
-  apply(by: string, order: Order, stampMs: number): string {
+  apply(by: string, order: ModelCommand, stampMs: number): string {
     const nowMs = Math.max(stampMs, this.isKnown ? this.lastMs : 0);
     this.#clockMs = stampMs;
     this.#ids.advance(stampMs);
@@ -94,28 +100,31 @@ export class ModelConversation {
       case 'remove':
         return this.#remove(by, member, order.user, nowMs);
       case 'role':
-        return this.#role(by, member, order, nowMs);
+        return this.#setRole(by, member, order, nowMs);
       case 'update':
         return this.#update(by, member, order, nowMs);
       case 'close':
         if (this.isDirect || member.role !== ROLE.owner) return 'ROLE_REQUIRED';
         if (this.isClosed) return `replay ${this.head}`;
         this.isClosed = true;
-        return this.#server(by, 'update', nowMs);
+        return this.#appendFact(by, 'update', nowMs);
     }
   }
 
   /** Counts by scanning every row. */
-  unread(user: string): number {
+  countUnread(user: string): number {
     const member = this.members.get(user);
     if (member === undefined) return 0;
     return this.rows.filter(
       (row, i) =>
-        i + 1 > member.read && row.counts && row.by !== user && !this.#isGone(i + 1, member),
+        i + 1 > member.read &&
+        row.counts &&
+        row.by !== user &&
+        !this.#isHiddenOrDeleted(i + 1, member),
     ).length;
   }
 
-  mentions(user: string): number {
+  countMentions(user: string): number {
     const member = this.members.get(user);
     if (member === undefined) return 0;
     const naming = this.rows.filter(
@@ -123,17 +132,17 @@ export class ModelConversation {
         i + 1 > member.read &&
         row.counts &&
         row.by !== user &&
-        !this.#isGone(i + 1, member) &&
+        !this.#isHiddenOrDeleted(i + 1, member) &&
         (row.mentionAll || row.mentions.includes(user)),
     );
     return Math.min(naming.length, 256);
   }
 
-  #isGone(sequence: number, { hidden }: ModelMember): boolean {
+  #isHiddenOrDeleted(sequence: number, { hidden }: ModelMember): boolean {
     return hidden.has(sequence) || (this.changes.get(sequence)?.deletedBy ?? 0) > 0;
   }
 
-  counts(sequence: number, sender: string): { of: number; delivered: number; read: number } {
+  countReceipts(sequence: number, sender: string): { of: number; delivered: number; read: number } {
     const recipients = [...this.members].filter(
       ([user, member]) => user !== sender && member.isPresent && member.joined < sequence,
     );
@@ -153,10 +162,10 @@ export class ModelConversation {
     return this.windows.get(`${user}/${outbox}`)?.last ?? 0;
   }
 
-  #trim({ deletes, ...order }: Extract<Order, { do: 'trim' }>, nowMs: number): string {
+  #trim({ deletes, ...order }: Extract<ModelCommand, { do: 'trim' }>, nowMs: number): string {
     if (this.head === 0) return 'CONVERSATION_UNKNOWN';
     const sequence = deletes ? order.sequence : Math.min(order.sequence, this.head);
-    const change = this.#changeOf(sequence);
+    const change = this.#getChange(sequence);
     const isRead = this.present.every((user) => (this.members.get(user)?.read ?? 0) >= sequence);
     const isOld = sequence < Math.max(this.firstKept, 1) || sequence > this.head;
     const isMessage = this.rows[sequence - 1]?.kind === 'message';
@@ -171,10 +180,10 @@ export class ModelConversation {
       this.firstKept = sequence + 1;
       for (const pin of this.pins.keys()) if (pin <= sequence) this.pins.delete(pin);
     }
-    return this.#server('server', 'trim', nowMs);
+    return this.#appendFact('server', 'trim', nowMs);
   }
 
-  #changeOf(sequence: number): Change {
+  #getChange(sequence: number): Change {
     return (
       this.changes.get(sequence) ?? {
         deletedBy: 0,
@@ -186,13 +195,15 @@ export class ModelConversation {
     );
   }
 
-  #send(by: string, order: Extract<Order, { do: 'send' }>, nowMs: number): string {
+  #send(by: string, order: Extract<ModelCommand, { do: 'send' }>, nowMs: number): string {
     const isFirst = this.head === 0;
     const member = this.members.get(by);
     if (isFirst ? !(this.pair.includes(by) && order.direct) : !member?.everJoined)
       return 'CONVERSATION_UNKNOWN';
     const earlier =
-      order.outbox === '' ? this.#byKey(by, order, nowMs) : this.#byNumber(by, order, nowMs);
+      order.outbox === ''
+        ? this.#dedupeByKey(by, order, nowMs)
+        : this.#dedupeByNumber(by, order, nowMs);
     if (earlier !== undefined) return earlier;
     if (!isFirst && !member?.isPresent) return 'NOT_A_MEMBER';
     if (isFirst || order.kind !== 'delete') {
@@ -214,12 +225,12 @@ export class ModelConversation {
     const answersNothing =
       order.target > this.head || order.target < Math.max(member?.historyFrom ?? 1, this.firstKept);
     if (order.kind === 'message' && order.target > 0 && answersNothing) return 'MESSAGE_UNKNOWN';
-    const mismatch = mismatchOf(order, this.mls, isFirst);
+    const mismatch = checkEncryption(order, this.mls, isFirst);
     if (mismatch !== undefined) return mismatch;
     const isChange = order.kind !== 'message' && order.kind !== 'sealed';
     if (isChange && isFirst) return 'MESSAGE_UNKNOWN';
     if (order.outbox === '' && this.#ids.isThrottled(this, by, nowMs)) return 'OVERLOADED';
-    if (isChange) return this.#change(by, order, nowMs);
+    if (isChange) return this.#applyControl(by, order, nowMs);
     if (isFirst && order.kind === 'sealed') this.mls = { mlsEpoch: 0, mlsCommit: 0 };
     if (isFirst) for (const user of this.pair) this.#join(user, 0, ROLE.member, 1);
     const counts = !order.silent;
@@ -228,18 +239,19 @@ export class ModelConversation {
     const mentions = counts && !mentionAll ? present : [];
     if (counts || order.kind === 'message') this.lastMessageMs.set(by, this.#clockMs);
     const kind = order.kind === 'sealed' && order.isCommit ? 'commit' : 'message';
-    const answer = this.#sent(by, order, nowMs, { kind, counts, mentions, mentionAll });
+    const answer = this.#appendSent(by, order, nowMs, { kind, counts, mentions, mentionAll });
     if (kind === 'commit') this.mls = { mlsEpoch: this.head, mlsCommit: this.head };
     return answer;
   }
 
-  #change(by: string, order: Extract<Order, { do: 'send' }>, nowMs: number): string {
+  #applyControl(by: string, order: Extract<ModelCommand, { do: 'send' }>, nowMs: number): string {
     const member = this.members.get(by);
     let target = order.target;
     if (order.targetIsClientSeq)
       target =
-        this.#window(by, order.outbox, nowMs).entries.find((entry) => entry.number === order.target)
-          ?.sequence ?? 0;
+        this.#getWindow(by, order.outbox, nowMs).entries.find(
+          (entry) => entry.number === order.target,
+        )?.sequence ?? 0;
     const row = this.rows[target - 1];
     if (
       row === undefined ||
@@ -248,7 +260,7 @@ export class ModelConversation {
     )
       return 'MESSAGE_UNKNOWN';
     if (row.kind !== 'message') return 'MESSAGE_UNKNOWN';
-    const change = this.#changeOf(target);
+    const change = this.#getChange(target);
     const none = { counts: false, mentions: [], mentionAll: false };
     if (order.kind === 'pin') {
       const leads = member.role === ROLE.owner || member.role === ROLE.admin;
@@ -256,10 +268,10 @@ export class ModelConversation {
       if (change.deletedBy > 0) return 'TARGET_DELETED';
       const pin = this.pins.get(target);
       if ((pin !== undefined) !== order.removes)
-        return this.#as(by, order, nowMs, pin ?? { last: target, lastMs: row.timeMs });
+        return this.#acceptUnchanged(by, order, nowMs, pin ?? { last: target, lastMs: row.timeMs });
       if (order.removes) this.pins.delete(target);
       else this.pins.set(target, { last: this.head + 1, lastMs: nowMs });
-      return this.#sent(by, order, nowMs, { kind: order.kind, ...none });
+      return this.#appendSent(by, order, nowMs, { kind: order.kind, ...none });
     }
     if (order.kind === 'edit') {
       if (row.by !== by) return 'ROLE_REQUIRED';
@@ -269,7 +281,7 @@ export class ModelConversation {
     } else if (order.kind === 'delete') {
       const leads = member.role === ROLE.owner || member.role === ROLE.admin;
       if (row.by !== by && !leads) return 'ROLE_REQUIRED';
-      if (change.deletedBy > 0) return this.#as(by, order, nowMs, change);
+      if (change.deletedBy > 0) return this.#acceptUnchanged(by, order, nowMs, change);
       change.deletedBy = this.head + 1;
       change.reactions.clear();
       this.pins.delete(target);
@@ -278,7 +290,7 @@ export class ModelConversation {
       const who = change.reactions.get(order.emoji) ?? new Set();
       if (who.has(by) !== order.removes) {
         const old = order.removes ? { last: target, lastMs: row.timeMs } : change;
-        return this.#as(by, order, nowMs, old);
+        return this.#acceptUnchanged(by, order, nowMs, old);
       }
       if (who.size === 0 && change.reactions.size === 20) return 'QUOTA_EXCEEDED';
       if (order.removes) who.delete(by);
@@ -289,67 +301,79 @@ export class ModelConversation {
     change.last = this.head + 1;
     change.lastMs = nowMs;
     this.changes.set(target, change);
-    return this.#sent(by, order, nowMs, { kind: order.kind, ...none });
+    return this.#appendSent(by, order, nowMs, { kind: order.kind, ...none });
   }
 
   /** Handles a no-op command by returning the row that produced the current state. */
-  #as(
+  #acceptUnchanged(
     by: string,
-    order: Extract<Order, { do: 'send' }>,
+    order: Extract<ModelCommand, { do: 'send' }>,
     nowMs: number,
     { last, lastMs: timeMs }: Pick<Change, 'last' | 'lastMs'>,
   ): string {
-    this.#remember(by, order, last, { timeMs, nowMs });
+    this.#recordSend(by, order, last, { timeMs, nowMs });
     return `commit ${last}`;
   }
 
-  #sent(
+  #appendSent(
     by: string,
-    order: Extract<Order, { do: 'send' }>,
+    order: Extract<ModelCommand, { do: 'send' }>,
     timeMs: number,
     row: Omit<ModelRow, 'by' | 'timeMs'>,
   ): string {
     this.#append({ by, timeMs, ...row });
-    this.#remember(by, order, this.head, { timeMs, nowMs: timeMs });
+    this.#recordSend(by, order, this.head, { timeMs, nowMs: timeMs });
     return `commit ${this.head}`;
   }
 
-  #byNumber(by: string, order: Extract<Order, { do: 'send' }>, nowMs: number): string | undefined {
-    const window = this.#window(by, order.outbox, nowMs);
+  #dedupeByNumber(
+    by: string,
+    order: Extract<ModelCommand, { do: 'send' }>,
+    nowMs: number,
+  ): string | undefined {
+    const window = this.#getWindow(by, order.outbox, nowMs);
     const hit = window.entries.find((entry) => entry.number === order.clientSeq);
     if (hit !== undefined)
-      return hit.content === contentOf(order) ? `replay ${hit.sequence}` : 'IDEMPOTENCY_CONFLICT';
+      return hit.content === getSendContent(order)
+        ? `replay ${hit.sequence}`
+        : 'IDEMPOTENCY_CONFLICT';
     const lowest = Math.min(...window.entries.map((entry) => entry.number));
     if (window.entries.length === 32 && order.clientSeq < lowest) return 'TOO_OLD';
     const isNext = order.clientSeq > window.last && order.after === window.last;
     return isNext ? undefined : `OUT_OF_ORDER ${window.last}`;
   }
 
-  #byKey(by: string, order: Extract<Order, { do: 'send' }>, nowMs: number): string | undefined {
-    const known = this.#ids.find(this, by, keyOf(order), nowMs);
+  #dedupeByKey(
+    by: string,
+    order: Extract<ModelCommand, { do: 'send' }>,
+    nowMs: number,
+  ): string | undefined {
+    const known = this.#ids.find(this, by, getSendKey(order), nowMs);
     if (known === undefined) return undefined;
-    return known.content === contentOf(order) ? `replay ${known.sequence}` : 'IDEMPOTENCY_CONFLICT';
+    return known.content === getSendContent(order)
+      ? `replay ${known.sequence}`
+      : 'IDEMPOTENCY_CONFLICT';
   }
 
-  #window(by: string, outbox: string, nowMs: number): Window {
+  #getWindow(by: string, outbox: string, nowMs: number): Window {
     const window = this.windows.get(`${by}/${outbox}`);
     const isLive = window !== undefined && nowMs - window.usedMs <= 90 * DAY_MS;
     return isLive ? window : { last: 0, usedMs: nowMs, entries: [] };
   }
 
-  #remember(
+  #recordSend(
     by: string,
-    order: Extract<Order, { do: 'send' }>,
+    order: Extract<ModelCommand, { do: 'send' }>,
     sequence: number,
     when: { readonly timeMs: number; readonly nowMs: number },
   ): void {
     const { timeMs, nowMs } = when;
-    const content = contentOf(order);
+    const content = getSendContent(order);
     if (order.outbox === '') {
-      this.#ids.remember(this, by, { key: keyOf(order), content, sequence, timeMs });
+      this.#ids.record(this, by, { key: getSendKey(order), content, sequence, timeMs });
       return;
     }
-    const window = this.#window(by, order.outbox, nowMs);
+    const window = this.#getWindow(by, order.outbox, nowMs);
     window.entries.push({ number: order.clientSeq, content, sequence, timeMs });
     window.entries = window.entries.slice(-32);
     window.last = order.clientSeq;
@@ -357,7 +381,7 @@ export class ModelConversation {
     this.windows.set(`${by}/${order.outbox}`, window);
   }
 
-  #create(by: string, order: Extract<Order, { do: 'create' }>, nowMs: number): string {
+  #create(by: string, order: Extract<ModelCommand, { do: 'create' }>, nowMs: number): string {
     if (this.isDirect || by !== '0') return 'BAD_ID';
     if (this.isKnown) return 'replay 1';
     const users = [...new Set([by, ...order.members])];
@@ -367,7 +391,7 @@ export class ModelConversation {
       this.name = '';
       this.mls = { mlsEpoch: 0, mlsCommit: 0 };
     }
-    const answer = this.#server(by, 'created', nowMs);
+    const answer = this.#appendFact(by, 'created', nowMs);
     for (const user of users) this.#join(user, 1, user === by ? ROLE.owner : ROLE.member, 1);
     return answer;
   }
@@ -375,7 +399,7 @@ export class ModelConversation {
   #add(
     by: string,
     member: ModelMember,
-    order: Extract<Order, { do: 'add' }>,
+    order: Extract<ModelCommand, { do: 'add' }>,
     nowMs: number,
   ): string {
     if (this.isDirect) return 'ROLE_REQUIRED';
@@ -391,7 +415,7 @@ export class ModelConversation {
     const users = [...new Set(order.users)].filter((user) => !this.members.get(user)?.isPresent);
     if (users.length === 0) return `replay ${this.head}`;
     if (this.present.length + users.length > this.#membersMax) return 'GROUP_FULL';
-    const answer = this.#server(by, 'member', nowMs);
+    const answer = this.#appendFact(by, 'member', nowMs);
     for (const user of users)
       this.#join(user, this.head, order.role, this.settings.historyAll ? 1 : this.head);
     return answer;
@@ -407,15 +431,15 @@ export class ModelConversation {
     if (user !== by && member.role === ROLE.admin && targetLeads) return 'ROLE_REQUIRED';
     if (user === by && this.#isLastOwner(user)) return 'LAST_OWNER';
     target.isPresent = false;
-    const answer = this.#server(by, 'member', nowMs);
+    const answer = this.#appendFact(by, 'member', nowMs);
     if (this.mls !== undefined) this.mls.mlsEpoch = this.head;
     return answer;
   }
 
-  #role(
+  #setRole(
     by: string,
     member: ModelMember,
-    order: Extract<Order, { do: 'role' }>,
+    order: Extract<ModelCommand, { do: 'role' }>,
     nowMs: number,
   ): string {
     if (this.isDirect || member.role !== ROLE.owner) return 'ROLE_REQUIRED';
@@ -425,13 +449,13 @@ export class ModelConversation {
     if (target.role === order.role) return `replay ${this.head}`;
     if (this.#isLastOwner(order.user)) return 'LAST_OWNER';
     target.role = order.role;
-    return this.#server(by, 'member', nowMs);
+    return this.#appendFact(by, 'member', nowMs);
   }
 
   #update(
     by: string,
     member: ModelMember,
-    order: Extract<Order, { do: 'update' }>,
+    order: Extract<ModelCommand, { do: 'update' }>,
     nowMs: number,
   ): string {
     const leads = member.role === ROLE.owner || member.role === ROLE.admin;
@@ -444,7 +468,7 @@ export class ModelConversation {
     if (isSame) return `replay ${this.head}`;
     this.name = name;
     this.settings = order.settings;
-    return this.#server(by, 'update', nowMs);
+    return this.#appendFact(by, 'update', nowMs);
   }
 
   #block(by: string, blocked: boolean): string {
@@ -484,7 +508,7 @@ export class ModelConversation {
     });
   }
 
-  #server(by: string, kind: string, timeMs: number): string {
+  #appendFact(by: string, kind: string, timeMs: number): string {
     this.#append({ by, kind, counts: false, mentions: [], mentionAll: false, timeMs });
     return `commit ${this.head}`;
   }

@@ -1,7 +1,7 @@
 /** The commands that simulated users issue to a conversation state machine and its model in randomized tests. For tests only. */
-import type { Keys } from './reference-state.ts';
+import type { KeyState } from './reference-state.ts';
 
-export type Order =
+export type ModelCommand =
   | {
       readonly do: 'send';
       readonly kind: 'message' | 'edit' | 'delete' | 'reaction' | 'pin' | 'sealed';
@@ -46,19 +46,22 @@ export interface Settings {
   readonly slowModeMs: number;
 }
 
-export function keyOf(order: { readonly clientSeq: number }): string {
+export function getSendKey(order: { readonly clientSeq: number }): string {
   return `key ${order.clientSeq}`;
 }
 
 /** Without an outbox, the client message ID replaces the number and is part of the content. */
-export function contentOf(order: { readonly clientSeq: number; readonly text: string }): string {
+export function getSendContent(order: {
+  readonly clientSeq: number;
+  readonly text: string;
+}): string {
   return `${order.clientSeq} ${order.text}`;
 }
 
 /** Returns the rejection reason if the send violates the encryption rules. */
-export function mismatchOf(
-  order: Extract<Order, { do: 'send' }>,
-  keys: Keys | undefined,
+export function checkEncryption(
+  order: Extract<ModelCommand, { do: 'send' }>,
+  keys: KeyState | undefined,
   isFirst: boolean,
 ): string | undefined {
   const isSealed = order.kind === 'sealed';

@@ -26,7 +26,7 @@ export interface ModelRow {
  * The key state of an encrypted conversation: the latest row that changed either the keys or the membership, and the
  * latest row that changed the keys.
  */
-export interface Keys {
+export interface KeyState {
   mlsEpoch: number;
   mlsCommit: number;
 }

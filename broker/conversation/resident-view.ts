@@ -9,18 +9,18 @@ import type {
   ReceiptCounter,
   ReceiptSpan,
 } from './contract.ts';
-import { deletedUnread } from './deleted-unread.ts';
-import { shownMarks } from './frozen-marks.ts';
+import { countDeletedUnread } from './deleted-unread.ts';
+import { getVisibleMarkers } from './frozen-marks.ts';
 import { BUCKET_BYTES, SETTINGS_BIT } from './header.ts';
-import { guestsByInvitation, invitationsOf } from './invitations.ts';
+import { groupGuestsByInvitation, readInvitations } from './invitations.ts';
 import { LiveConversation } from './live-conversation.ts';
 import { MEMBER_FLAG } from './member.ts';
 import { readU48 } from './packed.ts';
 import { MENTIONS_MAX } from './mentions.ts';
-import { pinsOf } from './pins.ts';
+import { listPins } from './pins.ts';
 import { ReceiptTally } from './receipt-tally.ts';
 import type { Residents } from './residents.ts';
-import { membersMaxOf } from './sealed-rows.ts';
+import { getMembersMax } from './sealed-rows.ts';
 import type { ShardSettings } from './shard-settings.ts';
 
 const DIRECT_MEMBERS_MAX = 2;
@@ -36,7 +36,7 @@ export class ResidentView implements ConversationView {
   }
 
   get conversation(): Uint8Array {
-    return this.#live.residents.idOf(this.#live.resident);
+    return this.#live.residents.getId(this.#live.resident);
   }
   get kind(): 'direct' | 'group' {
     return this.#live.header.isDirect ? 'direct' : 'group';
@@ -64,7 +64,7 @@ export class ResidentView implements ConversationView {
   }
   get membersMax(): number {
     const { isDirect, isSealed } = this.#live.header;
-    return isDirect ? DIRECT_MEMBERS_MAX : membersMaxOf(this.#settings, isSealed);
+    return isDirect ? DIRECT_MEMBERS_MAX : getMembersMax(this.#settings, isSealed);
   }
   get settings(): ConversationView['settings'] {
     const { settings, slowModeMs } = this.#live.header;
@@ -96,7 +96,7 @@ export class ResidentView implements ConversationView {
     return Math.max(this.#live.header.firstKept, 1);
   }
   get pins(): readonly number[] {
-    return pinsOf(this.#live.header);
+    return listPins(this.#live.header);
   }
   get epoch(): number {
     return this.#settings.epoch;
@@ -137,24 +137,24 @@ export class ResidentView implements ConversationView {
     });
   }
 
-  ownChangeIndex(user: Uint8Array): number {
-    return this.#live.aimAt(user) ? this.#live.member.ownChangeIndex : 0;
+  getUserChangeIndex(user: Uint8Array): number {
+    return this.#live.seekUser(user) ? this.#live.member.ownChangeIndex : 0;
   }
 
-  membership(user: Uint8Array): 'member' | 'left' | undefined {
-    if (!this.#live.aimAt(user)) return undefined;
+  getMembership(user: Uint8Array): 'member' | 'left' | undefined {
+    if (!this.#live.seekUser(user)) return undefined;
     return this.#live.member.isPresent ? 'member' : 'left';
   }
 
   me(user: Uint8Array): MyView | undefined {
     const live = this.#live;
-    if (!this.#aimAtPresent(user)) return undefined;
+    if (!this.#seekPresentMember(user)) return undefined;
     const { header, member, sender } = live;
     const wrote = live.openSender(member.slot);
     const others = header.ordinal - (wrote ? sender.own : 0);
     const othersMentionAll = header.mentionAllOrdinal - (wrote ? sender.ownMentionAll : 0);
-    const deleted = deletedUnread(header, member);
-    const hidden = live.mentions.hidden(member.slot);
+    const deleted = countDeletedUnread(header, member);
+    const hidden = live.mentions.listHidden(member.slot);
     const unread = hidden.filter(({ sequence }) => sequence > member.readThrough);
     const mentionAlls =
       othersMentionAll -
@@ -186,19 +186,19 @@ export class ResidentView implements ConversationView {
     };
   }
 
-  slotOf(user: Uint8Array): number {
-    return this.#live.slotOf(user, 0);
+  findSlot(user: Uint8Array): number {
+    return this.#live.findSlot(user, 0);
   }
 
-  userIn(slot: number): Uint8Array {
-    this.#live.aimMember(slot);
+  getUserAt(slot: number): Uint8Array {
+    this.#live.seekMember(slot);
     return this.#live.member.user.slice();
   }
 
   peer(user: Uint8Array): Uint8Array | undefined {
     const live = this.#live;
-    if (!live.header.isDirect || !live.aimAt(user)) return undefined;
-    live.aimMember(live.header.slotCount - 1 - live.member.slot);
+    if (!live.header.isDirect || !live.seekUser(user)) return undefined;
+    live.seekMember(live.header.slotCount - 1 - live.member.slot);
     return live.member.user.slice();
   }
 
@@ -206,11 +206,11 @@ export class ResidentView implements ConversationView {
     const live = this.#live;
     const isOwn = sameBytes(user, viewer);
     const seesReads = isOwn || !this.#hidesReads(viewer);
-    if (!this.#aimAtPresent(user)) return undefined;
+    if (!this.#seekPresentMember(user)) return undefined;
     const { member } = live;
     const inviter = member.inviterSlot;
     const showsReads = isOwn || (seesReads && !member.has(MEMBER_FLAG.hidesReads));
-    const marks = isOwn ? member : shownMarks(live.header, member);
+    const marks = isOwn ? member : getVisibleMarkers(live.header, member);
     const view = {
       user: member.user.slice(),
       role: member.role,
@@ -222,45 +222,45 @@ export class ResidentView implements ConversationView {
       readTimeMs: showsReads ? marks.readTimeMs : 0,
     };
     if (inviter < 0) return { ...view, invitedBy: new Uint8Array(0) };
-    live.aimMember(inviter);
+    live.seekMember(inviter);
     return { ...view, invitedBy: live.member.user.slice() };
   }
 
-  eachMember(each: (user: Uint8Array, role: number) => boolean | undefined): void {
+  forEachMember(each: (user: Uint8Array, role: number) => boolean | undefined): void {
     const { header, member } = this.#live;
     const slots = header.slotCount;
     for (let slot = 0; slot < slots; slot++) {
-      this.#live.aimMember(slot);
+      this.#live.seekMember(slot);
       if (member.isPresent && each(member.user, member.role) === false) return;
     }
   }
 
-  eachReader(sequence: number, each: (user: Uint8Array, mayRead: boolean) => void): void {
+  forEachReader(sequence: number, each: (user: Uint8Array, mayRead: boolean) => void): void {
     const live = this.#live;
-    this.eachMember((user) => {
+    this.forEachMember((user) => {
       each(user, sequence >= live.firstReadable && sequence > live.member.clearedThrough);
       return true;
     });
   }
 
-  invitations(): readonly InvitationView[] {
-    const guests = guestsByInvitation(this.#live);
-    return invitationsOf(this.#live.header).map(({ makerSlot, number, ...invitation }) => ({
+  listInvitations(): readonly InvitationView[] {
+    const guests = groupGuestsByInvitation(this.#live);
+    return readInvitations(this.#live.header).map(({ makerSlot, number, ...invitation }) => ({
       ...invitation,
-      maker: this.userIn(makerSlot),
-      guests: (guests.get(number) ?? []).map((slot) => this.userIn(slot)),
+      maker: this.getUserAt(makerSlot),
+      guests: (guests.get(number) ?? []).map((slot) => this.getUserAt(slot)),
     }));
   }
 
-  receipts(span: ReceiptSpan): ReceiptCounter {
+  computeReceipts(span: ReceiptSpan): ReceiptCounter {
     return new ReceiptTally(this.#live, span);
   }
 
   #hidesReads(viewer: Uint8Array): boolean {
-    return this.#live.aimAt(viewer) && this.#live.member.has(MEMBER_FLAG.hidesReads);
+    return this.#live.seekUser(viewer) && this.#live.member.has(MEMBER_FLAG.hidesReads);
   }
 
-  #aimAtPresent(user: Uint8Array): boolean {
-    return this.#live.aimAt(user) && this.#live.member.isPresent;
+  #seekPresentMember(user: Uint8Array): boolean {
+    return this.#live.seekUser(user) && this.#live.member.isPresent;
   }
 }

@@ -7,7 +7,7 @@
  * refs. A small conversation is stored as a single value, with the sender records after the header (stored-header.ts).
  * Other conversations store each unit under its own key.
  */
-import { EMPTY, type NewChunk } from '../../core/bytes.ts';
+import { EMPTY, type ChunkAllocator } from '../../core/bytes.ts';
 import { NO_ID } from '../../core/command.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { Arena } from './arena.ts';
@@ -24,14 +24,14 @@ import { MEMBER_BYTES } from './member.ts';
 import { PAGE_FIXED_BYTES, PAGE_VERSION } from './member-page.ts';
 import { IdWords } from './packed.ts';
 import { RecencyList } from './recency-list.ts';
-import { RowSpace } from './row-space.ts';
+import { RowAllocator } from './row-space.ts';
 import {
-  INSIDE_BYTES_MAX,
-  INSIDE_PREFIX_BYTES,
-  putInside,
+  INLINE_BYTES_MAX,
+  INLINE_PREFIX_BYTES,
+  writeInlinePrefix,
   readStoredHeader,
 } from './stored-header.ts';
-import { UNIT_KIND, UNIT_PREFIX_BYTES, Units, type UnitPlace } from './units.ts';
+import { UNIT_KIND, UNIT_PREFIX_BYTES, Units, type UnitLocation } from './units.ts';
 
 /**
  * Resident flags. The resident is in `#changed` if a unit changed, and in `#taken` if a flush has taken units that are
@@ -68,10 +68,10 @@ export class Residents {
   #flags: Uint8Array = new Uint8Array(64);
   #changed: number[] = [];
   #taken: number[] = [];
-  readonly #copies: RowSpace;
+  readonly #copies: RowAllocator;
 
-  constructor(newChunk: NewChunk) {
-    this.#copies = new RowSpace(newChunk);
+  constructor(newChunk: ChunkAllocator) {
+    this.#copies = new RowAllocator(newChunk);
   }
 
   get count(): number {
@@ -108,13 +108,13 @@ export class Residents {
     }
     const stored = readStoredHeader(header.value);
     this.#restore(resident, { ...header, value: stored.header }, 0);
-    this.aimHeader(resident, this.#header);
+    this.seekHeader(resident, this.#header);
     if (this.#header.isPaged) this.#restorePages(resident, units);
     for (const { slot, user, value } of stored.senders)
       this.#restore(resident, { kind: UNIT_KIND.sender, page: 0, user, value }, slot);
     for (const unit of units) {
       if (unit.kind !== UNIT_KIND.sender) continue;
-      const slot = this.slotOf(resident, this.#header, unit.user, 0);
+      const slot = this.findSlot(resident, this.#header, unit.user, 0);
       invariant(slot >= 0, 'residents.sender-has-a-slot', { units: units.length });
       this.#restore(resident, unit, slot);
     }
@@ -125,8 +125,8 @@ export class Residents {
   evict(resident: number): boolean {
     if (!this.isEvictable(resident)) return false;
     const group = this.#groups.get(resident);
-    if (group !== undefined) this.#forgetSlots(resident, group);
-    this.#eachUnit(resident, (ref) => this.arena.free(ref));
+    if (group !== undefined) this.#unindexSlots(resident, group);
+    this.#forEachUnit(resident, (ref) => this.arena.free(ref));
     this.#groups.delete(resident);
     this.#table.remove(this.#words.read(this.#ids, resident * 16), 0);
     this.#recency.remove(resident);
@@ -140,8 +140,8 @@ export class Residents {
   }
 
   /** Calls `each` with evictable residents, least recently used first, until it returns false. */
-  eachEvictable(each: (resident: number) => boolean): void {
-    this.#recency.eachOldest((resident) => !this.isEvictable(resident) || each(resident));
+  forEachEvictable(each: (resident: number) => boolean): void {
+    this.#recency.forEachOldest((resident) => !this.isEvictable(resident) || each(resident));
   }
 
   touch(resident: number): void {
@@ -149,7 +149,7 @@ export class Residents {
   }
 
   /** Returns a copy of the resident's conversation ID. */
-  idOf(resident: number): Uint8Array {
+  getId(resident: number): Uint8Array {
     return this.#ids.slice(resident * 16, resident * 16 + 16);
   }
 
@@ -165,31 +165,31 @@ export class Residents {
 
   // ---- Units
 
-  headerRef(resident: number): number {
+  getHeaderRef(resident: number): number {
     return this.#headers[resident] ?? 0;
   }
 
-  aimHeader(resident: number, cursor: HeaderCursor): void {
+  seekHeader(resident: number, cursor: HeaderCursor): void {
     const ref = this.#headers[resident] ?? 0;
-    cursor.aim(this.arena.chunkOf(ref), this.arena.offsetOf(ref) + UNIT_PREFIX_BYTES);
+    cursor.seek(this.arena.getChunk(ref), this.arena.getOffset(ref) + UNIT_PREFIX_BYTES);
   }
 
-  pageRef(resident: number, page: number): number {
+  getPageRef(resident: number, page: number): number {
     const ref = this.#groups.get(resident)?.pages[page] ?? 0;
     invariant(ref !== 0, 'residents.page-resident', { resident, page });
     return ref;
   }
 
-  pageCount(resident: number): number {
+  getPageCount(resident: number): number {
     return this.#groups.get(resident)?.pages.length ?? 0;
   }
 
   /** Returns the ref of a member slot's sender record, or 0 if the member has never sent anything. */
-  senderRef(resident: number, slot: number): number {
+  getSenderRef(resident: number, slot: number): number {
     const group = this.#groups.get(resident);
     if (group !== undefined) return group.senders[slot] ?? 0;
-    for (let ref = this.#senders[resident] ?? 0; ref !== 0; ref = this.#units.nextOf(ref))
-      if (this.#units.placeOf(ref) === slot) return ref;
+    for (let ref = this.#senders[resident] ?? 0; ref !== 0; ref = this.#units.getNext(ref))
+      if (this.#units.getPosition(ref) === slot) return ref;
     return 0;
   }
 
@@ -197,7 +197,7 @@ export class Residents {
    * Returns the user's slot, or -1 if the user does not have one. Current members, former members and blocked
    * non-members all have slots.
    */
-  slotOf(resident: number, header: HeaderCursor, user: Uint8Array, at: number): number {
+  findSlot(resident: number, header: HeaderCursor, user: Uint8Array, at: number): number {
     const words = this.#words.read(user, at);
     if (header.isPaged) return this.#slots.find(words, resident);
     let member = header.at + HEADER_FIXED_BYTES;
@@ -210,14 +210,14 @@ export class Residents {
   /** Creates a zero-filled unit that starts out dirty. `place` is the page number or the sender's slot. */
   createUnit(
     resident: number,
-    unit: UnitPlace & { readonly user: Uint8Array },
+    unit: UnitLocation & { readonly user: Uint8Array },
     length: number,
   ): number {
     const ref = this.#units.allocate(unit, length);
-    this.#units.bytesOf(ref).fill(0);
+    this.#units.getBytes(ref).fill(0);
     this.#link(resident, ref, unit);
     this.markChanged(resident, ref);
-    if (unit.kind === UNIT_KIND.sender) this.#sendersGrew(resident);
+    if (unit.kind === UNIT_KIND.sender) this.#checkSendersSize(resident);
     return ref;
   }
 
@@ -236,7 +236,7 @@ export class Residents {
       this.arena.free(ref);
     }
     this.markChanged(resident, result);
-    if (this.#units.kindOf(result) === UNIT_KIND.sender) this.#sendersGrew(resident);
+    if (this.#units.getKind(result) === UNIT_KIND.sender) this.#checkSendersSize(resident);
     return result;
   }
 
@@ -249,22 +249,22 @@ export class Residents {
   }
 
   /** Called when the members no longer fit in the header. From then on, members are looked up in a table. */
-  becomeLarge(resident: number): void {
-    this.#keepSendersApart(resident);
-    this.#giveTables(resident);
+  promoteToLarge(resident: number): void {
+    this.#separateSenders(resident);
+    this.#createGroupTables(resident);
   }
 
-  #giveTables(resident: number): void {
+  #createGroupTables(resident: number): void {
     const senders: number[] = [];
-    for (let ref = this.#senders[resident] ?? 0; ref !== 0; ref = this.#units.nextOf(ref))
-      senders[this.#units.placeOf(ref)] = ref;
+    for (let ref = this.#senders[resident] ?? 0; ref !== 0; ref = this.#units.getNext(ref))
+      senders[this.#units.getPosition(ref)] = ref;
     for (let slot = 0; slot < INLINE_SLOTS_MAX; slot++) senders[slot] ??= 0;
     this.#groups.set(resident, { pages: [], senders });
     this.#senders[resident] = 0;
   }
 
   /** Adds a large group's member to the lookup table. */
-  nameSlot(resident: number, user: Uint8Array, slot: number): void {
+  indexSlot(resident: number, user: Uint8Array, slot: number): void {
     this.#slots.insert(this.#words.read(user, 0), resident, slot);
   }
 
@@ -274,11 +274,11 @@ export class Residents {
   takeChanged(): DirtyUnit[] {
     const units: DirtyUnit[] = [];
     for (const resident of this.#changed) {
-      const conversation = this.idOf(resident);
-      this.aimHeader(resident, this.#header);
+      const conversation = this.getId(resident);
+      this.seekHeader(resident, this.#header);
       if (this.#header.areSendersApart)
-        this.#eachUnit(resident, (ref) => this.#takeUnit(conversation, ref, units));
-      else units.push(this.#takeWhole(conversation, resident));
+        this.#forEachUnit(resident, (ref) => this.#takeUnit(conversation, ref, units));
+      else units.push(this.#takeCombined(conversation, resident));
       const flags = this.#flags[resident] ?? 0;
       if ((flags & IN_TAKEN) === 0) this.#taken.push(resident);
       this.#flags[resident] = IN_TAKEN;
@@ -288,7 +288,7 @@ export class Residents {
   }
 
   /** Called when the taken units are durable. Units that have changed again since then stay dirty. */
-  flushed(): void {
+  onFlushed(): void {
     for (const resident of this.#taken)
       this.#flags[resident] = (this.#flags[resident] ?? 0) & ~IN_TAKEN;
     this.#taken = [];
@@ -297,13 +297,13 @@ export class Residents {
   #takeUnit(conversation: Uint8Array, ref: number, units: DirtyUnit[]): void {
     if (!this.#units.isChanged(ref)) return;
     this.#units.setChanged(ref, false);
-    const kind = this.#units.kindOf(ref);
+    const kind = this.#units.getKind(ref);
     // Copy the unit and its prefix together into a shared chunk. Allocating a buffer per unit would dominate the cost.
-    const whole = this.#units.wholeOf(ref);
+    const whole = this.#units.getBlock(ref);
     const copy = this.#copy(whole.length);
     copy.set(whole);
     const value = copy.subarray(UNIT_PREFIX_BYTES);
-    const page = kind === UNIT_KIND.page ? this.#units.placeOf(ref) : 0;
+    const page = kind === UNIT_KIND.page ? this.#units.getPosition(ref) : 0;
     const user = kind === UNIT_KIND.sender ? copy.subarray(16, UNIT_PREFIX_BYTES) : EMPTY;
     units.push({ conversation, kind, page, user, value });
   }
@@ -312,39 +312,40 @@ export class Residents {
    * Concatenates the header and the sender records in slot order, so that the bytes do not depend on the order in which
    * members first wrote.
    */
-  #takeWhole(conversation: Uint8Array, resident: number): DirtyUnit {
-    const header = this.headerRef(resident);
+  #takeCombined(conversation: Uint8Array, resident: number): DirtyUnit {
+    const header = this.getHeaderRef(resident);
     const senders: number[] = [];
-    let length = this.#units.lengthOf(header);
-    this.#eachSender(resident, (ref) => {
+    let length = this.#units.getLength(header);
+    this.#forEachSender(resident, (ref) => {
       senders.push(ref);
-      length += INSIDE_PREFIX_BYTES + this.#units.lengthOf(ref);
+      length += INLINE_PREFIX_BYTES + this.#units.getLength(ref);
     });
-    if (senders.length > 1) senders.sort((a, b) => this.#units.placeOf(a) - this.#units.placeOf(b));
+    if (senders.length > 1)
+      senders.sort((a, b) => this.#units.getPosition(a) - this.#units.getPosition(b));
     const value = this.#copy(length);
     let at = this.#takeInto(header, value, 0);
     for (const ref of senders) {
-      putInside(value, at, this.#units.placeOf(ref), this.#units.lengthOf(ref));
-      at = this.#takeInto(ref, value, at + INSIDE_PREFIX_BYTES);
+      writeInlinePrefix(value, at, this.#units.getPosition(ref), this.#units.getLength(ref));
+      at = this.#takeInto(ref, value, at + INLINE_PREFIX_BYTES);
     }
     return { conversation, kind: UNIT_KIND.header, page: 0, user: EMPTY, value };
   }
 
   /** Copies a unit's bytes and returns the end offset. */
   #takeInto(ref: number, value: Uint8Array, at: number): number {
-    const bytes = this.#units.bytesOf(ref);
+    const bytes = this.#units.getBytes(ref);
     value.set(bytes, at);
     return at + bytes.length;
   }
 
   #copy(length: number): Uint8Array {
-    this.#copies.take(length);
+    this.#copies.allocate(length);
     return this.#copies.chunk.bytes.subarray(this.#copies.at, this.#copies.at + length);
   }
 
   // ---- Internals
 
-  #eachUnit(resident: number, each: (ref: number) => void): void {
+  #forEachUnit(resident: number, each: (ref: number) => void): void {
     const header = this.#headers[resident] ?? 0;
     if (header === 0) return;
     each(header);
@@ -354,43 +355,43 @@ export class Residents {
       for (const ref of group.senders) if (ref !== 0) each(ref);
       return;
     }
-    this.#eachSender(resident, each);
+    this.#forEachSender(resident, each);
   }
 
   /** Calls `each` with the sender records of a small conversation. */
-  #eachSender(resident: number, each: (ref: number) => void): void {
+  #forEachSender(resident: number, each: (ref: number) => void): void {
     for (let ref = this.#senders[resident] ?? 0; ref !== 0; ) {
-      const next = this.#units.nextOf(ref);
+      const next = this.#units.getNext(ref);
       each(ref);
       ref = next;
     }
   }
 
   /** If the sender records grow too large to be stored after the header, moves them permanently to their own keys. */
-  #sendersGrew(resident: number): void {
+  #checkSendersSize(resident: number): void {
     let bytes = 0;
     if (!this.#groups.has(resident))
-      this.#eachSender(resident, (ref) => void (bytes += this.#units.lengthOf(ref)));
-    if (bytes > INSIDE_BYTES_MAX) this.#keepSendersApart(resident);
+      this.#forEachSender(resident, (ref) => void (bytes += this.#units.getLength(ref)));
+    if (bytes > INLINE_BYTES_MAX) this.#separateSenders(resident);
   }
 
-  #keepSendersApart(resident: number): void {
-    this.aimHeader(resident, this.#header);
+  #separateSenders(resident: number): void {
+    this.seekHeader(resident, this.#header);
     if (this.#header.areSendersApart) return;
     this.#header.flags |= HEADER_FLAG.sendersApart;
-    this.#eachUnit(resident, (ref) => this.markChanged(resident, ref));
+    this.#forEachUnit(resident, (ref) => this.markChanged(resident, ref));
   }
 
   #restore(resident: number, unit: StateUnit, slot: number): void {
     const place = unit.kind === UNIT_KIND.page ? unit.page : slot;
     const user = unit.kind === UNIT_KIND.sender ? unit.user : NO_ID;
     const ref = this.#units.allocate({ kind: unit.kind, place, user }, unit.value.length);
-    this.#units.bytesOf(ref).set(unit.value);
+    this.#units.getBytes(ref).set(unit.value);
     this.#link(resident, ref, { kind: unit.kind, place });
   }
 
   #restorePages(resident: number, units: readonly StateUnit[]): void {
-    this.#giveTables(resident);
+    this.#createGroupTables(resident);
     const pages = units
       .filter((unit) => unit.kind === UNIT_KIND.page)
       .sort((a, b) => a.page - b.page);
@@ -404,7 +405,7 @@ export class Residents {
       const count = page.value[1] ?? 0;
       for (let i = 0; i < count; i++, slot++) {
         const at = PAGE_FIXED_BYTES + i * MEMBER_BYTES;
-        this.nameSlot(resident, page.value.subarray(at, at + 16), slot);
+        this.indexSlot(resident, page.value.subarray(at, at + 16), slot);
       }
     }
     invariant(slot === this.#header.slotCount, 'residents.pages-hold-all-slots', {
@@ -413,7 +414,7 @@ export class Residents {
     });
   }
 
-  #link(resident: number, ref: number, unit: UnitPlace): void {
+  #link(resident: number, ref: number, unit: UnitLocation): void {
     if (unit.kind === UNIT_KIND.header) {
       this.#headers[resident] = ref;
       return;
@@ -433,8 +434,8 @@ export class Residents {
 
   /** Updates the references to a unit that has moved. */
   #relink(resident: number, from: number, to: number): void {
-    const kind = this.#units.kindOf(to);
-    const place = this.#units.placeOf(to);
+    const kind = this.#units.getKind(to);
+    const place = this.#units.getPosition(to);
     const group = this.#groups.get(resident);
     if (kind === UNIT_KIND.header) this.#headers[resident] = to;
     else if (kind === UNIT_KIND.page && group !== undefined) group.pages[place] = to;
@@ -442,17 +443,17 @@ export class Residents {
     else if (this.#senders[resident] === from) this.#senders[resident] = to;
     else {
       let before = this.#senders[resident] ?? 0;
-      while (before !== 0 && this.#units.nextOf(before) !== from)
-        before = this.#units.nextOf(before);
+      while (before !== 0 && this.#units.getNext(before) !== from)
+        before = this.#units.getNext(before);
       invariant(before !== 0, 'residents.sender-linked', { resident });
       this.#units.setNext(before, to);
     }
   }
 
-  #forgetSlots(resident: number, group: LargeGroup): void {
+  #unindexSlots(resident: number, group: LargeGroup): void {
     for (const ref of group.pages) {
-      const { bytes } = this.arena.chunkOf(ref);
-      const at = this.arena.offsetOf(ref) + UNIT_PREFIX_BYTES;
+      const { bytes } = this.arena.getChunk(ref);
+      const at = this.arena.getOffset(ref) + UNIT_PREFIX_BYTES;
       const count = bytes[at + 1] ?? 0;
       invariant(count <= PAGE_SLOTS, 'page.slots-within', { count });
       for (let i = 0; i < count; i++)
@@ -465,15 +466,15 @@ export class Residents {
 
   #grow(): void {
     const size = this.#headers.length * 2;
-    this.#ids = grown(this.#ids, new Uint8Array(size * 16));
-    this.#headers = grown(this.#headers, new Int32Array(size));
-    this.#senders = grown(this.#senders, new Int32Array(size));
-    this.#pins = grown(this.#pins, new Uint32Array(size));
-    this.#flags = grown(this.#flags, new Uint8Array(size));
+    this.#ids = copyInto(this.#ids, new Uint8Array(size * 16));
+    this.#headers = copyInto(this.#headers, new Int32Array(size));
+    this.#senders = copyInto(this.#senders, new Int32Array(size));
+    this.#pins = copyInto(this.#pins, new Uint32Array(size));
+    this.#flags = copyInto(this.#flags, new Uint8Array(size));
   }
 }
 
-function grown<T extends Uint8Array | Int32Array | Uint32Array>(from: T, to: T): T {
+function copyInto<T extends Uint8Array | Int32Array | Uint32Array>(from: T, to: T): T {
   to.set(from);
   return to;
 }

@@ -3,33 +3,33 @@
  * of 64 KiB chunks, because allocating a buffer per row would cost more than the rest of `apply`. A chunk is freed when
  * its last row is released. Chunks are short-lived because all rows in a chunk are written at about the same time.
  */
-import type { NewChunk } from '../../core/bytes.ts';
-import { chunkOver, EMPTY_CHUNK, type Chunk } from './packed.ts';
+import type { ChunkAllocator } from '../../core/bytes.ts';
+import { toChunk, EMPTY_CHUNK, type Chunk } from './packed.ts';
 
 const CHUNK_BYTES = 65_536;
 const SHARED_ROW_BYTES_MAX = 16_384;
 
-export class RowSpace {
-  readonly #newChunk: NewChunk;
+export class RowAllocator {
+  readonly #newChunk: ChunkAllocator;
   #chunk: Chunk = EMPTY_CHUNK;
   #used = CHUNK_BYTES;
   /** The chunk and offset of the most recently allocated row. */
   chunk: Chunk = EMPTY_CHUNK;
   at = 0;
 
-  constructor(newChunk: NewChunk) {
+  constructor(newChunk: ChunkAllocator) {
     this.#newChunk = newChunk;
   }
 
   /** Allocates zero-filled space of the given length, at offset `at` in `chunk`. */
-  take(bytes: number): void {
+  allocate(bytes: number): void {
     if (bytes > SHARED_ROW_BYTES_MAX) {
-      this.chunk = chunkOver(new Uint8Array(bytes));
+      this.chunk = toChunk(new Uint8Array(bytes));
       this.at = 0;
       return;
     }
     if (this.#used + bytes > CHUNK_BYTES) {
-      this.#chunk = chunkOver(this.#newChunk(CHUNK_BYTES));
+      this.#chunk = toChunk(this.#newChunk(CHUNK_BYTES));
       this.#used = 0;
     }
     this.chunk = this.#chunk;

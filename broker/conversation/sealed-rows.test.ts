@@ -7,17 +7,17 @@ import { groupConversationRaw } from '../../core/ids.ts';
 import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import {
-  assertRefused,
+  assertRejected,
   assertReplayed,
-  Direct,
-  idOf,
+  DirectFixture,
+  testId,
   OPEN_GROUP,
-  sequenceOf,
+  getSequence,
   Shard,
   type SendOptions,
 } from './test-kit.ts';
 
-const [OWNER, ONE, TWO] = [idOf(1), idOf(2), idOf(3)];
+const [OWNER, ONE, TWO] = [testId(1), testId(2), testId(3)];
 
 const commitAt = (mlsEpoch: number): Partial<SendOptions> => ({
   bodyKind: BODY_KIND.sealed,
@@ -30,10 +30,10 @@ const sealedAt = (mlsEpoch: number, flags: number = SEND_FLAG.countable): Partia
   target: mlsEpoch,
 });
 
-function direct(featureLevel?: number): Direct {
+function direct(featureLevel?: number): DirectFixture {
   const shard = new Shard();
   shard.settings(featureLevel === undefined ? {} : { featureLevel });
-  return new Direct(shard);
+  return new DirectFixture(shard);
 }
 
 /** Creates an encrypted group and a function that sends to it. */
@@ -50,7 +50,7 @@ function group(members: readonly Uint8Array[] = [ONE]): {
     shard,
     id,
     send: (from, options) =>
-      shard.send({ to: id, from, clientMessageId: idOf(++name, 9), ...options }),
+      shard.send({ to: id, from, clientMessageId: testId(++name, 9), ...options }),
   };
 }
 
@@ -59,36 +59,39 @@ describe('an encrypted conversation', () => {
     const chat = direct();
     const { shard, id, a } = chat;
     const first = chat.send(a, commitAt(0));
-    assert.deepEqual([sequenceOf(first), first.members?.length], [1, 2]);
+    assert.deepEqual([getSequence(first), first.members?.length], [1, 2]);
     assert.ok(first.row !== undefined && new RowView(first.row).has(ROW_FLAG.mlsCommit));
     assert.deepEqual(shard.machine.view(id)?.keys, { mlsEpoch: 1, mlsCommit: 1 });
-    assertRefused(chat.send(chat.b), 'ENCRYPTION_MISMATCH');
-    const message = sequenceOf(chat.send(chat.b, sealedAt(1)));
+    assertRejected(chat.send(chat.b), 'ENCRYPTION_MISMATCH');
+    const message = getSequence(chat.send(chat.b, sealedAt(1)));
     for (const bodyKind of [BODY_KIND.edit, BODY_KIND.reaction, BODY_KIND.pin])
-      assertRefused(chat.send(chat.b, { bodyKind, target: message }), 'ENCRYPTION_MISMATCH');
-    assert.equal(shard.me(id, a).unreadCount, 1);
+      assertRejected(chat.send(chat.b, { bodyKind, target: message }), 'ENCRYPTION_MISMATCH');
+    assert.equal(shard.getMyView(id, a).unreadCount, 1);
     const deleted = chat.send(chat.b, { bodyKind: BODY_KIND.delete, target: message });
     assert.equal(deleted.overlay?.erased, true);
-    assert.equal(shard.me(id, a).unreadCount, 0);
+    assert.equal(shard.getMyView(id, a).unreadCount, 0);
   });
 
   it('starts only with a commit at 0, and a plaintext conversation stays plaintext', () => {
     const chat = direct();
-    assertRefused(chat.send(chat.a, sealedAt(0)), 'ENCRYPTION_MISMATCH');
-    assertRefused(chat.send(chat.a, commitAt(4)), 'ENCRYPTION_MISMATCH');
+    assertRejected(chat.send(chat.a, sealedAt(0)), 'ENCRYPTION_MISMATCH');
+    assertRejected(chat.send(chat.a, commitAt(4)), 'ENCRYPTION_MISMATCH');
     assert.equal(chat.shard.machine.view(chat.id), undefined);
-    sequenceOf(chat.send(chat.a));
+    getSequence(chat.send(chat.a));
     assert.equal(chat.shard.machine.view(chat.id)?.keys, undefined);
-    assertRefused(chat.send(chat.b, commitAt(0)), 'ENCRYPTION_MISMATCH');
-    assertRefused(chat.send(chat.b, commitAt(1)), 'ENCRYPTION_MISMATCH');
+    assertRejected(chat.send(chat.b, commitAt(0)), 'ENCRYPTION_MISMATCH');
+    assertRejected(chat.send(chat.b, commitAt(1)), 'ENCRYPTION_MISMATCH');
   });
 
   it('accepts one of two racing commits and tells the loser which commit came first (case 53)', () => {
     const chat = direct();
     const first = chat.send(chat.a, commitAt(0));
-    assertRefused(chat.send(chat.b, commitAt(0)), 'MLS_EPOCH_CONFLICT', { mlsEpoch: 1 });
-    sequenceOf(chat.send(chat.b, commitAt(1)));
-    assertRefused(chat.send(chat.a, sealedAt(1)), 'STALE_MLS_EPOCH', { mlsEpoch: 2, mlsCommit: 2 });
+    assertRejected(chat.send(chat.b, commitAt(0)), 'MLS_EPOCH_CONFLICT', { mlsEpoch: 1 });
+    getSequence(chat.send(chat.b, commitAt(1)));
+    assertRejected(chat.send(chat.a, sealedAt(1)), 'STALE_MLS_EPOCH', {
+      mlsEpoch: 2,
+      mlsCommit: 2,
+    });
     // A retry gets the original response, regardless of what happened since.
     const again = { ...commitAt(0), clientSeq: 1, after: 0 };
     assertReplayed(chat.send(chat.a, again), first);
@@ -98,7 +101,7 @@ describe('an encrypted conversation', () => {
     const { shard, id, send } = group();
     const keys = (): unknown => shard.machine.view(id)?.keys;
     assert.deepEqual(keys(), { mlsEpoch: 1, mlsCommit: 0 });
-    assertRefused(send(OWNER, sealedAt(0)), 'STALE_MLS_EPOCH', { mlsEpoch: 1, mlsCommit: 0 });
+    assertRejected(send(OWNER, sealedAt(0)), 'STALE_MLS_EPOCH', { mlsEpoch: 1, mlsCommit: 0 });
     const changes = [
       () => shard.add(id, OWNER, [TWO]),
       () => shard.remove(id, OWNER, TWO),
@@ -106,74 +109,74 @@ describe('an encrypted conversation', () => {
     ];
     let newest = 1;
     for (const change of changes) {
-      const commit = sequenceOf(send(OWNER, commitAt(newest)));
-      sequenceOf(send(OWNER, sealedAt(commit)));
-      newest = sequenceOf(change());
+      const commit = getSequence(send(OWNER, commitAt(newest)));
+      getSequence(send(OWNER, sealedAt(commit)));
+      newest = getSequence(change());
       const now = { mlsEpoch: newest, mlsCommit: commit };
       assert.deepEqual(keys(), now);
-      assertRefused(send(OWNER, sealedAt(commit)), 'STALE_MLS_EPOCH', now);
-      assertRefused(send(OWNER, commitAt(commit)), 'MLS_EPOCH_CONFLICT', { mlsEpoch: newest });
+      assertRejected(send(OWNER, sealedAt(commit)), 'STALE_MLS_EPOCH', now);
+      assertRejected(send(OWNER, commitAt(commit)), 'MLS_EPOCH_CONFLICT', { mlsEpoch: newest });
     }
-    newest = sequenceOf(shard.add(id, OWNER, [ONE]));
-    const commit = sequenceOf(send(ONE, commitAt(newest)));
-    sequenceOf(shard.setRole(id, OWNER, ONE, ROLE.admin));
-    sequenceOf(send(ONE, sealedAt(commit)));
+    newest = getSequence(shard.add(id, OWNER, [ONE]));
+    const commit = getSequence(send(ONE, commitAt(newest)));
+    getSequence(shard.setRole(id, OWNER, ONE, ROLE.admin));
+    getSequence(send(ONE, sealedAt(commit)));
   });
 
   it('keeps its key state across a restart and settings changes', () => {
     const { shard, id, send } = group();
-    const commit = sequenceOf(send(OWNER, commitAt(1)));
-    sequenceOf(shard.update(id, OWNER, { settings: { ...OPEN_GROUP, historyAll: true } }));
+    const commit = getSequence(send(OWNER, commitAt(1)));
+    getSequence(shard.update(id, OWNER, { settings: { ...OPEN_GROUP, historyAll: true } }));
     shard.restart();
     shard.load(id);
     assert.deepEqual(shard.machine.view(id)?.keys, { mlsEpoch: commit, mlsCommit: commit });
-    sequenceOf(send(ONE, sealedAt(commit)));
+    getSequence(send(ONE, sealedAt(commit)));
   });
 
   it('has no name, description or guests, but may have an image', () => {
     const { shard, id } = group();
     for (const change of [{ name: 'x' }, { description: 'x' }])
-      assertRefused(shard.update(id, OWNER, change), 'ENCRYPTION_MISMATCH');
-    sequenceOf(shard.update(id, OWNER, { pictureMediaId: 'x' }));
-    sequenceOf(shard.invite(id, OWNER));
-    assertRefused(shard.accept(id, TWO, { isGuest: true }), 'ENCRYPTION_MISMATCH');
-    const joined = sequenceOf(shard.accept(id, TWO));
+      assertRejected(shard.update(id, OWNER, change), 'ENCRYPTION_MISMATCH');
+    getSequence(shard.update(id, OWNER, { pictureMediaId: 'x' }));
+    getSequence(shard.invite(id, OWNER));
+    assertRejected(shard.accept(id, TWO, { isGuest: true }), 'ENCRYPTION_MISMATCH');
+    const joined = getSequence(shard.accept(id, TWO));
     assert.equal(shard.machine.view(id)?.keys?.mlsEpoch, joined);
-    const requestId = idOf(2, 6);
+    const requestId = testId(2, 6);
     const named = encodeCommand({
       ...{ kind: COMMAND_KIND.createGroup, timeMs: 0, caller: OWNER, requestId, members: [] },
       ...{ key: groupConversationRaw(OWNER, requestId), name: 'x', settings: OPEN_GROUP },
       isSealed: true,
     });
-    assertRefused(shard.apply(named), 'ENCRYPTION_MISMATCH');
+    assertRejected(shard.apply(named), 'ENCRYPTION_MISMATCH');
   });
 
   it('follows the sender’s flags for counting and expiry, and does not treat commits as messages', () => {
     const { shard, id, send } = group();
-    const commit = sequenceOf(send(OWNER, commitAt(1)));
+    const commit = getSequence(send(OWNER, commitAt(1)));
     const expiring = send(OWNER, { ...sealedAt(commit), expireAfterS: 60 });
     const reaction = send(OWNER, sealedAt(commit, 0));
     const row = new RowView(expiring.row ?? assert.fail());
     assert.deepEqual([row.bodyKind, row.dueMs], [BODY_KIND.sealed, row.timeMs + 60_000]);
-    assert.deepEqual([shard.me(id, ONE).unreadCount, sequenceOf(reaction)], [1, 4]);
+    assert.deepEqual([shard.getMyView(id, ONE).unreadCount, getSequence(reaction)], [1, 4]);
     const { sequence } = row;
     const trimmed = shard.trim(id, { deletes: true, from: sequence, through: sequence });
     assert.equal(trimmed.overlay?.erased, true);
-    assert.equal(shard.me(id, ONE).unreadCount, 0);
+    assert.equal(shard.getMyView(id, ONE).unreadCount, 0);
     const erased = send(OWNER, { bodyKind: BODY_KIND.delete, target: commit });
-    assertRefused(erased, 'MESSAGE_UNKNOWN');
-    assertRefused(shard.hide(id, ONE, commit), 'MESSAGE_UNKNOWN');
+    assertRejected(erased, 'MESSAGE_UNKNOWN');
+    assertRejected(shard.hide(id, ONE, commit), 'MESSAGE_UNKNOWN');
     const over = shard.trim(id, { deletes: true, from: commit, through: commit });
     assert.equal(over.overlay, undefined);
   });
 
   it('applies slow mode to messages but not to reactions', () => {
     const { shard, id, send } = group();
-    const commit = sequenceOf(send(OWNER, commitAt(1)));
-    sequenceOf(shard.update(id, OWNER, { settings: { ...OPEN_GROUP, slowModeMs: 60_000 } }));
-    sequenceOf(send(ONE, sealedAt(commit, 0)));
-    sequenceOf(send(ONE, sealedAt(commit)));
-    sequenceOf(send(ONE, sealedAt(commit, 0)));
+    const commit = getSequence(send(OWNER, commitAt(1)));
+    getSequence(shard.update(id, OWNER, { settings: { ...OPEN_GROUP, slowModeMs: 60_000 } }));
+    getSequence(send(ONE, sealedAt(commit, 0)));
+    getSequence(send(ONE, sealedAt(commit)));
+    getSequence(send(ONE, sealedAt(commit, 0)));
     const { answer } = send(ONE, sealedAt(commit));
     assert.equal(answer.is === 'refused' && answer.reason, 'SLOW_MODE');
   });
@@ -181,18 +184,18 @@ describe('an encrypted conversation', () => {
   it('accepts commits from every member, even if only admins may send', () => {
     const { shard, id, send } = group();
     const settings = { ...OPEN_GROUP, sendAdminsOnly: true };
-    sequenceOf(shard.update(id, OWNER, { settings }));
-    const commit = sequenceOf(send(ONE, commitAt(1)));
-    assertRefused(send(ONE, sealedAt(commit)), 'ROLE_REQUIRED');
-    sequenceOf(send(OWNER, sealedAt(commit)));
+    getSequence(shard.update(id, OWNER, { settings }));
+    const commit = getSequence(send(ONE, commitAt(1)));
+    assertRejected(send(ONE, sealedAt(commit)), 'ROLE_REQUIRED');
+    getSequence(send(OWNER, sealedAt(commit)));
   });
 
   it('is rejected as an unknown kind until all replicas of the shard support it', () => {
     const chat = direct(FEATURE_LEVEL.imports);
-    assertRefused(chat.send(chat.a, commitAt(0)), 'FEATURE_DISABLED');
-    sequenceOf(chat.send(chat.a));
+    assertRejected(chat.send(chat.a, commitAt(0)), 'FEATURE_DISABLED');
+    getSequence(chat.send(chat.a));
     const expiring = { ...sealedAt(0), expireAfterS: 60 };
     for (const sealed of [commitAt(1), sealedAt(0), expiring])
-      assertRefused(chat.send(chat.b, sealed), 'FEATURE_DISABLED');
+      assertRejected(chat.send(chat.b, sealed), 'FEATURE_DISABLED');
   });
 });

@@ -6,27 +6,27 @@
  */
 import { SEND_FLAG, type SendView } from '../../core/command.ts';
 import { BODY_KIND } from '../../core/row.ts';
-import { refusal, type Applying, type Refusal } from './applying.ts';
+import { createRejection, type ApplyContext, type Rejection } from './applying.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import type { ShardSettings } from './shard-settings.ts';
 
 const SEALED_MEMBERS_MAX = 350;
 
 /** Returns an error if a send to an existing conversation violates the encryption rules, or undefined if the send is allowed. */
-export function forbidsByKeys(applying: Applying, send: SendView): Refusal | undefined {
+export function checkEncryption(applying: ApplyContext, send: SendView): Rejection | undefined {
   const { header } = applying.live;
   const isSealed = send.bodyKind === BODY_KIND.sealed;
-  if (isSealed && !knowsSealed(applying)) return notYet();
-  if (!header.isSealed) return isSealed ? unfit() : undefined;
-  if (!isSealed) return send.bodyKind === BODY_KIND.delete ? undefined : unfit();
+  if (isSealed && !supportsEncryption(applying)) return featureDisabledError();
+  if (!header.isSealed) return isSealed ? encryptionMismatchError() : undefined;
+  if (!isSealed) return send.bodyKind === BODY_KIND.delete ? undefined : encryptionMismatchError();
   const { mlsEpoch, mlsCommit } = header;
   if (send.has(SEND_FLAG.mlsCommit))
     return send.target === mlsEpoch
       ? undefined
-      : refusal('MLS_EPOCH_CONFLICT', 'the keys or members have changed', { mlsEpoch });
+      : createRejection('MLS_EPOCH_CONFLICT', 'the keys or members have changed', { mlsEpoch });
   return send.target === mlsCommit && mlsCommit === mlsEpoch
     ? undefined
-    : refusal(
+    : createRejection(
         'STALE_MLS_EPOCH',
         'the keys or members have changed since the message was encrypted',
         {
@@ -40,28 +40,28 @@ export function forbidsByKeys(applying: Applying, send: SendView): Refusal | und
  * The equivalent check for the first row of a direct conversation. A commit creates the conversation, which then stays
  * encrypted permanently.
  */
-export function forbidsFirstSealed(applying: Applying, send: SendView): Refusal | undefined {
-  if (!knowsSealed(applying)) return notYet();
-  return send.has(SEND_FLAG.mlsCommit) && send.target === 0 ? undefined : unfit();
+export function checkFirstEncrypted(applying: ApplyContext, send: SendView): Rejection | undefined {
+  if (!supportsEncryption(applying)) return featureDisabledError();
+  return send.has(SEND_FLAG.mlsCommit) && send.target === 0 ? undefined : encryptionMismatchError();
 }
 
 /** Replicas running older versions reject encrypted sends as an unknown kind. */
-function knowsSealed({ settings }: Applying): boolean {
+function supportsEncryption({ settings }: ApplyContext): boolean {
   return settings.featureLevel >= FEATURE_LEVEL.sealed;
 }
 
-export function unfit(): Refusal {
-  return refusal(
+export function encryptionMismatchError(): Rejection {
+  return createRejection(
     'ENCRYPTION_MISMATCH',
     'this content does not match the encryption mode of the conversation',
   );
 }
 
-export function notYet(): Refusal {
-  return refusal('FEATURE_DISABLED', 'this type of content is disabled on this server');
+export function featureDisabledError(): Rejection {
+  return createRejection('FEATURE_DISABLED', 'this type of content is disabled on this server');
 }
 
 /** Returns the maximum group size. A commit contains data for every member, so the maximum row size limits the size of encrypted groups. */
-export function membersMaxOf({ membersMax }: ShardSettings, isSealed: boolean): number {
+export function getMembersMax({ membersMax }: ShardSettings, isSealed: boolean): number {
   return isSealed ? Math.min(SEALED_MEMBERS_MAX, membersMax) : membersMax;
 }

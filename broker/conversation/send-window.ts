@@ -9,7 +9,7 @@
 import { readU53, writeU53 } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { LiveConversation } from './live-conversation.ts';
-import { readU48, sameIdAt, writeU48 } from './packed.ts';
+import { readU48, isSameIdAt, writeU48 } from './packed.ts';
 import {
   KEY_ENTRY_BYTES,
   SENDER_FIXED_BYTES,
@@ -23,19 +23,19 @@ export const OUTBOXES_MAX = 64;
 export const KEYS_MAX = 64;
 /** Measured in log time. A window that has been idle for longer is treated as absent. */
 const WINDOW_IDLE_MS: number = 90 * 24 * 3_600_000;
-export const KEY_LIFE_MS: number = 24 * 3_600_000;
+export const KEY_TTL_MS: number = 24 * 3_600_000;
 const CAPACITY_AT_FIRST = 4;
 const HASH_BYTES = 8;
 
 /** The lookup result for a number that was already used or cannot be used now. */
-export type Earlier =
+export type DedupResult =
   | { readonly is: 'hit'; readonly sequence: number; readonly timeMs: number }
   | { readonly is: 'conflict' }
   | { readonly is: 'too-old' }
   | { readonly is: 'out-of-order'; readonly lastAccepted: number };
 
 /** The offsets, within the encoded command, of the fields used for window lookups (see command.ts). */
-export interface WindowQuestion {
+export interface WindowQuery {
   readonly command: Uint8Array;
   readonly outboxAt: number;
   readonly hashAt: number;
@@ -45,28 +45,28 @@ export interface WindowQuestion {
 }
 
 /** The offsets, within the encoded command, of the fields used for key ring lookups. */
-export interface KeyQuestion {
+export interface KeyQuery {
   readonly command: Uint8Array;
   readonly idAt: number;
   readonly hashAt: number;
 }
 
 /** Looks up a number in an outbox's window. Returns undefined if the number is new and in order. */
-export function askWindow(sender: SenderCursor, question: WindowQuestion): Earlier | undefined {
+export function lookupWindow(sender: SenderCursor, question: WindowQuery): DedupResult | undefined {
   const { clientSeq, after } = question;
-  const window = liveWindow(sender, question);
+  const window = findLiveWindow(sender, question);
   if (window < 0) {
     return after === 0 && clientSeq > 0 ? undefined : { is: 'out-of-order', lastAccepted: 0 };
   }
   const lastAccepted = readU53(sender.view, window + 16);
-  if (clientSeq <= lastAccepted) return askUsed(sender, window, question);
+  if (clientSeq <= lastAccepted) return lookupUsedNumber(sender, window, question);
   return after === lastAccepted ? undefined : { is: 'out-of-order', lastAccepted };
 }
 
 /** Records an accepted number as the latest for its outbox. */
-export function remember(
+export function recordNumber(
   live: LiveConversation,
-  question: WindowQuestion,
+  question: WindowQuery,
   accepted: { readonly sequence: number; readonly timeMs: number },
 ): void {
   const sender = live.sender;
@@ -96,30 +96,30 @@ export function remember(
 }
 
 /** Returns the sequence assigned to an outbox number, or 0 if the number is not in the window. */
-export function sequenceOfNumber(
+export function findSequence(
   sender: SenderCursor,
-  question: Pick<WindowQuestion, 'command' | 'outboxAt' | 'nowMs'>,
+  question: Pick<WindowQuery, 'command' | 'outboxAt' | 'nowMs'>,
   clientSeq: number,
 ): number {
-  const window = liveWindow(sender, question);
+  const window = findLiveWindow(sender, question);
   if (window < 0) return 0;
   const entry = findEntry(sender, window, clientSeq);
   return entry < 0 ? 0 : readU48(sender.view, entry + 16);
 }
 
 /** Looks up a client message ID in the key ring. Returns undefined if the ID is new. */
-export function askKeys(
+export function lookupKey(
   sender: SenderCursor,
-  question: KeyQuestion,
+  question: KeyQuery,
   nowMs: number,
-): Earlier | undefined {
+): DedupResult | undefined {
   const { command, idAt, hashAt } = question;
   let entry = sender.at + sender.keysOffset;
   for (let left = sender.keyCount; left > 0; left--, entry += KEY_ENTRY_BYTES) {
-    if (!sameIdAt(sender.bytes, entry, command, idAt)) continue;
+    if (!isSameIdAt(sender.bytes, entry, command, idAt)) continue;
     const timeMs = readU48(sender.view, entry + 30);
-    if (nowMs - timeMs > KEY_LIFE_MS) continue;
-    return sameHash(sender.bytes, entry + 16, command, hashAt)
+    if (nowMs - timeMs > KEY_TTL_MS) continue;
+    return isSameHash(sender.bytes, entry + 16, command, hashAt)
       ? { is: 'hit', sequence: readU48(sender.view, entry + 24), timeMs }
       : { is: 'conflict' };
   }
@@ -133,9 +133,9 @@ export function isRingFullSince(sender: SenderCursor, sinceMs: number): boolean 
   return readU48(sender.view, oldest + 30) >= sinceMs;
 }
 
-export function rememberKey(
+export function recordKey(
   live: LiveConversation,
-  question: KeyQuestion,
+  question: KeyQuery,
   accepted: { readonly sequence: number; readonly timeMs: number },
 ): void {
   const sender = live.sender;
@@ -156,10 +156,14 @@ export function rememberKey(
   sender.keyNext = next + 1 === KEYS_MAX ? 0 : next + 1;
 }
 
-function askUsed(sender: SenderCursor, window: number, question: WindowQuestion): Earlier {
+function lookupUsedNumber(
+  sender: SenderCursor,
+  window: number,
+  question: WindowQuery,
+): DedupResult {
   const entry = findEntry(sender, window, question.clientSeq);
   if (entry >= 0)
-    return sameHash(sender.bytes, entry + 8, question.command, question.hashAt)
+    return isSameHash(sender.bytes, entry + 8, question.command, question.hashAt)
       ? {
           is: 'hit',
           sequence: readU48(sender.view, entry + 16),
@@ -174,9 +178,9 @@ function askUsed(sender: SenderCursor, window: number, question: WindowQuestion)
     : { is: 'out-of-order', lastAccepted: readU53(sender.view, window + 16) };
 }
 
-function liveWindow(
+function findLiveWindow(
   sender: SenderCursor,
-  question: Pick<WindowQuestion, 'command' | 'outboxAt' | 'nowMs'>,
+  question: Pick<WindowQuery, 'command' | 'outboxAt' | 'nowMs'>,
 ): number {
   const window = findWindow(sender, question.command, question.outboxAt);
   return window >= 0 && isIdle(sender, window, question.nowMs) ? -1 : window;
@@ -186,8 +190,8 @@ function liveWindow(
 function findWindow(sender: SenderCursor, command: Uint8Array, outboxAt: number): number {
   let offset = SENDER_FIXED_BYTES;
   for (let left = sender.windowCount; left > 0; left--) {
-    if (sameIdAt(sender.bytes, sender.at + offset, command, outboxAt)) return sender.at + offset;
-    offset += sender.windowBytes(offset);
+    if (isSameIdAt(sender.bytes, sender.at + offset, command, outboxAt)) return sender.at + offset;
+    offset += sender.getWindowBytes(offset);
   }
   return -1;
 }
@@ -209,10 +213,10 @@ function findEntry(sender: SenderCursor, window: number, clientSeq: number): num
 }
 
 /** Drops windows that have been idle for 90 days. If all 64 are still in use, drops the least recently used window. */
-function addWindow(live: LiveConversation, question: WindowQuestion): number {
+function addWindow(live: LiveConversation, question: WindowQuery): number {
   const sender = live.sender;
   dropIdle(live, question.nowMs);
-  if (sender.windowCount === OUTBOXES_MAX) dropWindow(live, longestIdle(sender));
+  if (sender.windowCount === OUTBOXES_MAX) dropWindow(live, findLongestIdle(sender));
   const offset = sender.keysOffset;
   live.spliceSender(offset, 0, WINDOW_FIXED_BYTES + CAPACITY_AT_FIRST * WINDOW_ENTRY_BYTES);
   sender.windowCount += 1;
@@ -227,11 +231,11 @@ function dropIdle(live: LiveConversation, nowMs: number): void {
   let offset = SENDER_FIXED_BYTES;
   for (let left = sender.windowCount; left > 0; left--) {
     if (isIdle(sender, sender.at + offset, nowMs)) dropWindow(live, offset);
-    else offset += sender.windowBytes(offset);
+    else offset += sender.getWindowBytes(offset);
   }
 }
 
-function longestIdle(sender: SenderCursor): number {
+function findLongestIdle(sender: SenderCursor): number {
   let offset = SENDER_FIXED_BYTES;
   let found = offset;
   let oldestMs = Number.MAX_SAFE_INTEGER;
@@ -241,13 +245,13 @@ function longestIdle(sender: SenderCursor): number {
       oldestMs = timeMs;
       found = offset;
     }
-    offset += sender.windowBytes(offset);
+    offset += sender.getWindowBytes(offset);
   }
   return found;
 }
 
 function dropWindow(live: LiveConversation, offset: number): void {
-  live.spliceSender(offset, live.sender.windowBytes(offset), 0);
+  live.spliceSender(offset, live.sender.getWindowBytes(offset), 0);
   live.sender.windowCount -= 1;
 }
 
@@ -255,13 +259,13 @@ function growWindow(live: LiveConversation, window: number): number {
   const sender = live.sender;
   const offset = window - sender.at;
   const capacity = sender.bytes[window + 32] ?? 0;
-  live.spliceSender(offset + sender.windowBytes(offset), 0, capacity * WINDOW_ENTRY_BYTES);
+  live.spliceSender(offset + sender.getWindowBytes(offset), 0, capacity * WINDOW_ENTRY_BYTES);
   const moved = sender.at + offset;
   sender.bytes[moved + 32] = capacity * 2;
   return moved;
 }
 
-function sameHash(a: Uint8Array, aAt: number, b: Uint8Array, bAt: number): boolean {
+function isSameHash(a: Uint8Array, aAt: number, b: Uint8Array, bAt: number): boolean {
   for (let i = 0; i < HASH_BYTES; i++) if (a[aAt + i] !== b[bAt + i]) return false;
   return true;
 }

@@ -3,7 +3,7 @@
  * even if it would now be forbidden. Ordering, permissions and the gateway's veto are checked next. A row is appended
  * only after all checks pass.
  */
-import { COMMAND_AT, SEND_AT, SEND_FLAG, type SendView } from '../../core/command.ts';
+import { COMMAND_OFFSET, SEND_OFFSET, SEND_FLAG, type SendView } from '../../core/command.ts';
 import { isReason, type Reason } from '../../core/errors.ts';
 import { ROLE } from '../../core/facts.ts';
 import { directConversationRaw } from '../../core/ids.ts';
@@ -11,130 +11,141 @@ import { sameBytes, text } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
 import { BODY_KIND } from '../../core/row.ts';
 import {
-  committed,
-  refusal,
-  refused,
-  unknownConversation,
-  type Applying,
-  type Refusal,
+  commitResult,
+  createRejection,
+  reject,
+  unknownConversationError,
+  type ApplyContext,
+  type Rejection,
 } from './applying.ts';
-import type { Applied, MembershipChange } from './contract.ts';
-import { controlOf, forbidsFirstReaction } from './control-rows.ts';
-import { makeDirect } from './direct.ts';
+import type { ApplyResult, MembershipChange } from './contract.ts';
+import { findControlHandler, checkFirstReaction } from './control-rows.ts';
+import { createDirect } from './direct.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import { SETTINGS_BIT } from './header.ts';
-import { forbidsByKeys, forbidsFirstSealed, notYet, unfit } from './sealed-rows.ts';
-import { accept, appendSent, keyQuestion, recentIdOfSend, type Sending } from './sent-row.ts';
-import { askKeys, askWindow, isRingFullSince, type Earlier } from './send-window.ts';
+import {
+  checkEncryption,
+  checkFirstEncrypted,
+  featureDisabledError,
+  encryptionMismatchError,
+} from './sealed-rows.ts';
+import { accept, appendSent, toKeyQuery, getRecentId, type SendContext } from './sent-row.ts';
+import { lookupKey, lookupWindow, isRingFullSince, type DedupResult } from './send-window.ts';
 
 /** Senders who fill their key ring within this period are throttled first. */
 const BULK_SENDER_MS: number = 10 * 60_000;
 
-export function applySend(applying: Applying, send: SendView): Applied {
+export function applySend(applying: ApplyContext, send: SendView): ApplyResult {
   const { live, nowMs } = applying;
   const hasOutbox = send.has(SEND_FLAG.outbox);
-  const sending: Sending = {
+  const sending: SendContext = {
     send,
     hasOutbox,
-    recentId: hasOutbox ? undefined : recentIdOfSend(applying, send),
+    recentId: hasOutbox ? undefined : getRecentId(applying, send),
     question: {
       command: send.bytes,
-      outboxAt: SEND_AT.outbox,
-      hashAt: SEND_AT.payloadHash,
+      outboxAt: SEND_OFFSET.outbox,
+      hashAt: SEND_OFFSET.payloadHash,
       clientSeq: send.clientSeq,
       after: send.after,
       nowMs,
     },
   };
   if (!live.isCreated) return applyFirst(applying, sending);
-  if (!live.aimAt(send.bytes, COMMAND_AT.caller)) {
-    const refusal = admitAuthor(applying, sending);
-    if (refusal !== undefined) return refused(applying, refusal);
+  if (!live.seekUser(send.bytes, COMMAND_OFFSET.caller)) {
+    const rejection = admitAuthor(applying, sending);
+    if (rejection !== undefined) return reject(applying, rejection);
   }
   live.openSender(live.member.slot);
-  const earlier = askEarlier(applying, sending);
-  if (earlier !== undefined) return answerEarlier(applying, earlier);
+  const earlier = lookupEarlier(applying, sending);
+  if (earlier !== undefined) return toDedupResponse(applying, earlier);
   const forbidden =
-    authorise(applying, send) ??
-    vetoOf(send) ??
-    expiresTooEarly(applying, send) ??
-    repliesToNothing(applying, send) ??
-    forbidsByKeys(applying, send) ??
-    throttle(applying, sending);
-  if (forbidden !== undefined) return refused(applying, forbidden);
+    authorize(applying, send) ??
+    checkVeto(send) ??
+    checkExpirySupport(applying, send) ??
+    checkReplyTarget(applying, send) ??
+    checkEncryption(applying, send) ??
+    checkThrottle(applying, sending);
+  if (forbidden !== undefined) return reject(applying, forbidden);
   if (send.bodyKind === BODY_KIND.message) return applyMessage(applying, sending, undefined);
-  if (send.bodyKind === BODY_KIND.sealed) return applySealed(applying, sending, undefined);
-  const control = controlOf(applying, send.bodyKind);
-  return control === undefined ? refused(applying, notYet()) : control(applying, sending);
+  if (send.bodyKind === BODY_KIND.sealed) return applyEncrypted(applying, sending, undefined);
+  const control = findControlHandler(applying, send.bodyKind);
+  return control === undefined
+    ? reject(applying, featureDisabledError())
+    : control(applying, sending);
 }
 
 /**
  * Assigns a non-member slot to a user who posted or reacted in an imported group, and moves the cursor to that slot.
  * Called when the caller was never a member.
  */
-function admitAuthor(applying: Applying, sending: Sending): Refusal | undefined {
+function admitAuthor(applying: ApplyContext, sending: SendContext): Rejection | undefined {
   const { live } = applying;
   const { send } = sending;
-  if (!applying.isImported || live.header.isDirect) return unknownConversation();
-  if (live.header.isSealed) return unfit();
-  const known = live.slotOf(send.bytes, COMMAND_AT.caller);
+  if (!applying.isImported || live.header.isDirect) return unknownConversationError();
+  if (live.header.isSealed) return encryptionMismatchError();
+  const known = live.findSlot(send.bytes, COMMAND_OFFSET.caller);
   if (known < 0) {
     const isReaction =
       send.bodyKind === BODY_KIND.reaction &&
       applying.settings.featureLevel >= FEATURE_LEVEL.hardening;
-    if (send.bodyKind !== BODY_KIND.message && !isReaction) return unknownConversation();
+    if (send.bodyKind !== BODY_KIND.message && !isReaction) return unknownConversationError();
     const forbidden =
-      vetoOf(send) ??
-      (send.target > live.header.head ? noMessage() : undefined) ??
-      (isReaction ? forbidsFirstReaction(applying, sending) : undefined) ??
-      throttle(applying, sending);
+      checkVeto(send) ??
+      (send.target > live.header.head ? unknownMessageError() : undefined) ??
+      (isReaction ? checkFirstReaction(applying, sending) : undefined) ??
+      checkThrottle(applying, sending);
     if (forbidden !== undefined) return forbidden;
   }
   const slot = known < 0 ? live.addSlot(send.caller) : known;
-  live.aimMember(slot);
-  live.headerChanged();
-  live.memberChanged(slot);
+  live.seekMember(slot);
+  live.markHeaderDirty();
+  live.markMemberDirty(slot);
   return undefined;
 }
 
 /** The first append to an empty direct conversation creates it, provided that the send identifies the other user. */
-function applyFirst(applying: Applying, sending: Sending): Applied {
+function applyFirst(applying: ApplyContext, sending: SendContext): ApplyResult {
   const { live } = applying;
   const { send, question } = sending;
   const isDirect =
     send.has(SEND_FLAG.direct) &&
     sameBytes(directConversationRaw(send.caller, send.peer), applying.conversation);
-  if (!isDirect) return refused(applying, unknownConversation());
+  if (!isDirect) return reject(applying, unknownConversationError());
   if (sending.hasOutbox && (question.after !== 0 || question.clientSeq === 0))
-    return refused(applying, outOfOrder(0));
+    return reject(applying, outOfOrderError(0));
   if (live.isKnown && live.header.isBlocked && !applying.isImported)
-    return refused(applying, blocked());
-  const veto = vetoOf(send);
-  if (veto !== undefined) return refused(applying, veto);
-  const forbidden = forbidsFirst(applying, send) ?? throttle(applying, sending);
-  if (forbidden !== undefined) return refused(applying, forbidden);
-  const members = makeDirect(applying, send.caller, send.peer);
+    return reject(applying, blockedError());
+  const veto = checkVeto(send);
+  if (veto !== undefined) return reject(applying, veto);
+  const forbidden = checkFirstSend(applying, send) ?? checkThrottle(applying, sending);
+  if (forbidden !== undefined) return reject(applying, forbidden);
+  const members = createDirect(applying, send.caller, send.peer);
   const isSealed = send.bodyKind === BODY_KIND.sealed;
-  if (isSealed) live.seal();
-  live.aimAt(send.bytes, COMMAND_AT.caller);
+  if (isSealed) live.markEncrypted();
+  live.seekUser(send.bytes, COMMAND_OFFSET.caller);
   return isSealed
-    ? applySealed(applying, sending, members)
+    ? applyEncrypted(applying, sending, members)
     : applyMessage(applying, sending, members);
 }
 
-function forbidsFirst(applying: Applying, send: SendView): Refusal | undefined {
-  if (send.bodyKind === BODY_KIND.sealed) return forbidsFirstSealed(applying, send);
+function checkFirstSend(applying: ApplyContext, send: SendView): Rejection | undefined {
+  if (send.bodyKind === BODY_KIND.sealed) return checkFirstEncrypted(applying, send);
   if (send.bodyKind !== BODY_KIND.message)
-    return controlOf(applying, send.bodyKind) === undefined ? notYet() : noMessage();
-  return expiresTooEarly(applying, send) ?? (send.target === 0 ? undefined : noMessage());
+    return findControlHandler(applying, send.bodyKind) === undefined
+      ? featureDisabledError()
+      : unknownMessageError();
+  return (
+    checkExpirySupport(applying, send) ?? (send.target === 0 ? undefined : unknownMessageError())
+  );
 }
 
 /** An encrypted send counts as a message if the sender flags it as one. */
-function applySealed(
-  applying: Applying,
-  sending: Sending,
+function applyEncrypted(
+  applying: ApplyContext,
+  sending: SendContext,
   members: readonly MembershipChange[] | undefined,
-): Applied {
+): ApplyResult {
   const applied = applyMessage(applying, sending, members);
   const { header } = applying.live;
   if (sending.send.has(SEND_FLAG.mlsCommit)) {
@@ -145,10 +156,10 @@ function applySealed(
 }
 
 function applyMessage(
-  applying: Applying,
-  sending: Sending,
+  applying: ApplyContext,
+  sending: SendContext,
   members: readonly MembershipChange[] | undefined,
-): Applied {
+): ApplyResult {
   const { live, nowMs } = applying;
   const { row, sequence, countable } = appendSent(applying, sending, 0);
   accept(applying, sending, { sequence, timeMs: nowMs });
@@ -159,9 +170,9 @@ function applyMessage(
     sender.own += 1;
     sender.lastOwnSequence = sequence;
     if (sending.send.has(SEND_FLAG.mentionAll)) sender.ownMentionAll += 1;
-    else if (sending.send.mentionCount > 0) noteMentions(applying, sending.send, sequence);
+    else if (sending.send.mentionCount > 0) recordMentions(applying, sending.send, sequence);
   }
-  const answer = committed(applying, sequence);
+  const answer = commitResult(applying, sequence);
   const { conversation } = applying;
   return members === undefined
     ? { conversation, answer, row }
@@ -169,35 +180,35 @@ function applyMessage(
 }
 
 /** Mentions count once per row, and only for current members other than the sender. */
-function noteMentions(applying: Applying, send: SendView, sequence: number): void {
+function recordMentions(applying: ApplyContext, send: SendView, sequence: number): void {
   const { live } = applying;
   const sender = live.member.slot;
   const { mentions } = send;
   const noted = new Set<number>([sender]);
   for (let at = 0; at < mentions.length; at += 16) {
-    const slot = live.slotOf(mentions, at);
+    const slot = live.findSlot(mentions, at);
     if (slot < 0 || noted.has(slot)) continue;
     noted.add(slot);
-    live.aimMember(slot);
+    live.seekMember(slot);
     if (live.member.isPresent) live.mentions.add(slot, sequence);
   }
-  live.aimMember(sender);
+  live.seekMember(sender);
 }
 
-function askEarlier(applying: Applying, sending: Sending): Earlier | undefined {
+function lookupEarlier(applying: ApplyContext, sending: SendContext): DedupResult | undefined {
   const { sender } = applying.live;
   const { send, question, recentId } = sending;
   if (sender.ref !== 0)
     return sending.hasOutbox
-      ? askWindow(sender, question)
+      ? lookupWindow(sender, question)
       : // During an import, log time can advance by years between two messages.
-        (askKeys(sender, keyQuestion(send), applying.isImported ? 0 : question.nowMs) ??
+        (lookupKey(sender, toKeyQuery(send), applying.isImported ? 0 : question.nowMs) ??
           (recentId && applying.recentIds?.find(recentId)));
   if (!sending.hasOutbox || (question.after === 0 && question.clientSeq > 0)) return undefined;
   return { is: 'out-of-order', lastAccepted: 0 };
 }
 
-function answerEarlier(applying: Applying, earlier: Earlier): Applied {
+function toDedupResponse(applying: ApplyContext, earlier: DedupResult): ApplyResult {
   switch (earlier.is) {
     case 'hit': {
       const { sequence, timeMs } = earlier;
@@ -206,17 +217,20 @@ function answerEarlier(applying: Applying, earlier: Earlier): Applied {
       return { conversation, answer: { is: 'commit', sequence, timeMs, replayed: true } };
     }
     case 'conflict':
-      return refused(
+      return reject(
         applying,
-        refusal(
+        createRejection(
           'IDEMPOTENCY_CONFLICT',
           'this clientSeq or key was already used for different content',
         ),
       );
     case 'too-old':
-      return refused(applying, refusal('TOO_OLD', 'this clientSeq is older than the send window'));
+      return reject(
+        applying,
+        createRejection('TOO_OLD', 'this clientSeq is older than the send window'),
+      );
     case 'out-of-order':
-      return refused(applying, outOfOrder(earlier.lastAccepted));
+      return reject(applying, outOfOrderError(earlier.lastAccepted));
   }
 }
 
@@ -224,12 +238,12 @@ function answerEarlier(applying: Applying, earlier: Earlier): Applied {
  * Rejects a new ID if the shard has no room to record it, because a retry could then duplicate the message. Bulk
  * senders and imports are rejected first, so that they cannot lock out other users.
  */
-function throttle(applying: Applying, sending: Sending): Refusal | undefined {
+function checkThrottle(applying: ApplyContext, sending: SendContext): Rejection | undefined {
   const { recentIds, live, nowMs, isImported } = applying;
   if (sending.recentId === undefined || recentIds?.isNearlyFull !== true) return undefined;
   const isBulk = isImported || isRingFullSince(live.sender, nowMs - BULK_SENDER_MS);
   if (!isBulk && !recentIds.isFull) return undefined;
-  return refusal(
+  return createRejection(
     'OVERLOADED',
     'too many recent message ids to deduplicate; send the same request again after retryAfterMs',
     { limit: 'recentIds', retryAfterMs: recentIds.nextTickInMs },
@@ -237,29 +251,29 @@ function throttle(applying: Applying, sending: Sending): Refusal | undefined {
 }
 
 /** Returns an error if the member at the cursor is not allowed to perform this send, or undefined otherwise. */
-function authorise(applying: Applying, send: SendView): Refusal | undefined {
+function authorize(applying: ApplyContext, send: SendView): Rejection | undefined {
   const { header, member } = applying.live;
   if (applying.isImported) return undefined;
-  if (!member.isPresent) return refusal('NOT_A_MEMBER', 'you are no longer a member');
+  if (!member.isPresent) return createRejection('NOT_A_MEMBER', 'you are no longer a member');
   // Deletion is always allowed, regardless of what has changed since the message was sent.
   if (send.bodyKind === BODY_KIND.delete) return undefined;
-  if (header.isClosed) return refusal('CONVERSATION_CLOSED', 'the conversation is closed');
-  if (header.isBlocked) return blocked();
+  if (header.isClosed) return createRejection('CONVERSATION_CLOSED', 'the conversation is closed');
+  if (header.isBlocked) return blockedError();
   const leads = member.role === ROLE.owner || member.role === ROLE.admin;
   if (leads) return undefined;
   // Commits are exempt because they do not contain message content. Otherwise, a member who lost a device or all their
   // keys would have to wait for an admin to notice.
   if (header.isSealed && send.has(SEND_FLAG.mlsCommit)) return undefined;
   if ((header.settings & SETTINGS_BIT.sendAdminsOnly) !== 0)
-    return refusal('ROLE_REQUIRED', 'only owners and admins can send messages here');
+    return createRejection('ROLE_REQUIRED', 'only owners and admins can send messages here');
   const isMessage =
     send.bodyKind === BODY_KIND.message
-      ? expiresTooEarly(applying, send) === undefined
+      ? checkExpirySupport(applying, send) === undefined
       : header.isSealed && send.has(SEND_FLAG.countable);
-  return isMessage ? slowModeOf(applying) : undefined;
+  return isMessage ? checkSlowMode(applying) : undefined;
 }
 
-function slowModeOf(applying: Applying): Refusal | undefined {
+function checkSlowMode(applying: ApplyContext): Rejection | undefined {
   const { header, sender } = applying.live;
   if (header.slowModeMs === 0 || sender.ref === 0 || sender.lastMessageTimeMs === 0)
     return undefined;
@@ -267,36 +281,38 @@ function slowModeOf(applying: Applying): Refusal | undefined {
   // A negative value means that the clock moved backward, so the time since the last message is unknown.
   if (passedMs < 0 || passedMs >= header.slowModeMs) return undefined;
   const retryAfterMs = header.slowModeMs - passedMs;
-  return refusal('SLOW_MODE', 'slow mode is on: wait before you send another message', {
+  return createRejection('SLOW_MODE', 'slow mode is on: wait before you send another message', {
     retryAfterMs,
   });
 }
 
 /** Rejects a reply to a row that does not exist or that the sender is not allowed to read. The row's kind is not checked. */
-function repliesToNothing(applying: Applying, send: SendView): Refusal | undefined {
+function checkReplyTarget(applying: ApplyContext, send: SendView): Rejection | undefined {
   if (send.bodyKind !== BODY_KIND.message || send.target === 0) return undefined;
   const { header, firstReadable } = applying.live;
   const isThere = send.target <= header.head && send.target >= firstReadable;
-  return isThere ? undefined : noMessage();
+  return isThere ? undefined : unknownMessageError();
 }
 
 /**
  * Rejects an expiring message until all replicas support expiry. Older replicas reject the message as an unknown kind,
  * so this check must return the same reason.
  */
-function expiresTooEarly({ settings }: Applying, send: SendView): Refusal | undefined {
-  return send.expireAfterS > 0 && settings.featureLevel < FEATURE_LEVEL.rows ? notYet() : undefined;
+function checkExpirySupport({ settings }: ApplyContext, send: SendView): Rejection | undefined {
+  return send.expireAfterS > 0 && settings.featureLevel < FEATURE_LEVEL.rows
+    ? featureDisabledError()
+    : undefined;
 }
 
-function noMessage(): Refusal {
-  return refusal('MESSAGE_UNKNOWN', 'message not found');
+function unknownMessageError(): Rejection {
+  return createRejection('MESSAGE_UNKNOWN', 'message not found');
 }
 
-function vetoOf(send: SendView): Refusal | undefined {
+function checkVeto(send: SendView): Rejection | undefined {
   if (!send.has(SEND_FLAG.veto)) return undefined;
   const reason = text(send.body);
   invariant(isReason(reason), 'send.veto-reason-known', { length: reason.length });
-  return refusal(reason, VETOED[reason] ?? 'the gateway rejected the message');
+  return createRejection(reason, VETOED[reason] ?? 'the gateway rejected the message');
 }
 
 /** The user-facing messages for gateway vetoes. */
@@ -311,10 +327,12 @@ const VETOED: Partial<Record<Reason, string>> = {
   ENCRYPTION_MISMATCH: 'this content does not match the encryption mode of the conversation',
 };
 
-function outOfOrder(lastAccepted: number): Refusal {
-  return refusal('OUT_OF_ORDER', '`after` is not the last accepted clientSeq', { lastAccepted });
+function outOfOrderError(lastAccepted: number): Rejection {
+  return createRejection('OUT_OF_ORDER', '`after` is not the last accepted clientSeq', {
+    lastAccepted,
+  });
 }
 
-function blocked(): Refusal {
-  return refusal('BLOCKED', 'one of you has blocked the other');
+function blockedError(): Rejection {
+  return createRejection('BLOCKED', 'one of you has blocked the other');
 }

@@ -31,7 +31,7 @@ export class SenderCursor {
   /** 0 if the user has no sender record. */
   ref = 0;
 
-  aim(chunk: Chunk, at: number, ref: number): void {
+  seek(chunk: Chunk, at: number, ref: number): void {
     this.view = chunk.view;
     this.bytes = chunk.bytes;
     this.at = at;
@@ -91,14 +91,14 @@ export class SenderCursor {
   }
 
   /** Returns the size of the window that starts at the given offset. */
-  windowBytes(offset: number): number {
+  getWindowBytes(offset: number): number {
     return WINDOW_FIXED_BYTES + (this.bytes[this.at + offset + 32] ?? 0) * WINDOW_ENTRY_BYTES;
   }
 
   /** The offset just past the last window, where the key ring starts. */
   get keysOffset(): number {
     let offset = SENDER_FIXED_BYTES;
-    for (let left = this.windowCount; left > 0; left--) offset += this.windowBytes(offset);
+    for (let left = this.windowCount; left > 0; left--) offset += this.getWindowBytes(offset);
     return offset;
   }
 

@@ -1,16 +1,22 @@
 /** Appends the row for a send and records its number. */
-import { COMMAND_AT, NO_ID, SEND_AT, SEND_FLAG, type SendView } from '../../core/command.ts';
+import {
+  COMMAND_OFFSET,
+  NO_ID,
+  SEND_OFFSET,
+  SEND_FLAG,
+  type SendView,
+} from '../../core/command.ts';
 import { writeU53 } from '../../core/bytes.ts';
 import { BODY_KIND, ROW_AT, ROW_FIXED_BYTES, ROW_FLAG, ROW_VERSION } from '../../core/row.ts';
-import { advance, type Applying } from './applying.ts';
-import { sameIdAt } from './packed.ts';
-import { recentIdOf, type RecentId } from './recent-ids.ts';
-import { remember, rememberKey, type KeyQuestion, type WindowQuestion } from './send-window.ts';
+import { advanceHead, type ApplyContext } from './applying.ts';
+import { isSameIdAt } from './packed.ts';
+import { toRecentId, type RecentId } from './recent-ids.ts';
+import { recordNumber, recordKey, type KeyQuery, type WindowQuery } from './send-window.ts';
 
 /** A send together with its cached lookup results. */
-export interface Sending {
+export interface SendContext {
   readonly send: SendView;
-  readonly question: WindowQuestion;
+  readonly question: WindowQuery;
   readonly hasOutbox: boolean;
   /** Undefined if the send has an outbox or has no ID, or if the shard does not track recent IDs yet. */
   readonly recentId: RecentId | undefined;
@@ -18,22 +24,22 @@ export interface Sending {
 
 /** Records an accepted number. The sender record must be open. */
 export function accept(
-  applying: Applying,
-  sending: Sending,
+  applying: ApplyContext,
+  sending: SendContext,
   accepted: { readonly sequence: number; readonly timeMs: number },
 ): void {
   const { live } = applying;
-  if (live.sender.ref === 0) live.makeSender(live.member.slot, live.member.user.slice());
-  if (sending.hasOutbox) remember(live, sending.question, accepted);
-  else if (hasId(sending.send)) rememberKey(live, keyQuestion(sending.send), accepted);
+  if (live.sender.ref === 0) live.createSender(live.member.slot, live.member.user.slice());
+  if (sending.hasOutbox) recordNumber(live, sending.question, accepted);
+  else if (hasId(sending.send)) recordKey(live, toKeyQuery(sending.send), accepted);
   if (sending.recentId !== undefined) applying.recentIds?.add(sending.recentId, accepted);
-  live.senderChanged();
+  live.markSenderDirty();
 }
 
 /** Appends the row of a send. `target` is a sequence. */
 export function appendSent(
-  applying: Applying,
-  sending: Sending,
+  applying: ApplyContext,
+  sending: SendContext,
   target: number,
 ): { readonly row: Uint8Array; readonly sequence: number; readonly countable: boolean } {
   const { live, nowMs } = applying;
@@ -47,15 +53,15 @@ export function appendSent(
     !applying.isImported &&
     (bodyKind === BODY_KIND.message || isSealed);
   const mentionAll = countable && (flags & SEND_FLAG.mentionAll) !== 0;
-  const sequence = advance(applying, countable, mentionAll);
+  const sequence = advanceHead(applying, countable, mentionAll);
   // An imported message counts as read, but conversation lists still show it as the last message.
   if (applying.isImported && bodyKind === BODY_KIND.message)
     live.header.lastMessageSequence = sequence;
   // A reaction's data in the mentions field is needed only by `apply`, so it is not copied to the row.
   const isReaction = bodyKind === BODY_KIND.reaction;
-  const restAt = isReaction ? send.bodyAt : SEND_AT.mentions;
+  const restAt = isReaction ? send.bodyAt : SEND_OFFSET.mentions;
   const length = ROW_FIXED_BYTES + send.bytes.length - restAt;
-  applying.rowSpace.take(length);
+  applying.rowSpace.allocate(length);
   const { at, chunk } = applying.rowSpace;
   const { bytes, view } = chunk;
   view.setUint32(at + ROW_AT.length, length, true);
@@ -76,9 +82,12 @@ export function appendSent(
   writeU53(view, at + ROW_AT.mentionAllOrdinal, live.header.mentionAllOrdinal);
   writeU53(view, at + ROW_AT.clientSeq, hasOutbox ? sending.question.clientSeq : 0);
   writeU53(view, at + ROW_AT.target, target);
-  bytes.set(send.bytes.subarray(COMMAND_AT.caller, COMMAND_AT.caller + 16), at + ROW_AT.sender);
+  bytes.set(
+    send.bytes.subarray(COMMAND_OFFSET.caller, COMMAND_OFFSET.caller + 16),
+    at + ROW_AT.sender,
+  );
   // device, outbox, clientMessageId and payloadHash have the same layout in a send as in a row.
-  bytes.set(send.bytes.subarray(SEND_AT.device, SEND_AT.peer), at + ROW_AT.device);
+  bytes.set(send.bytes.subarray(SEND_OFFSET.device, SEND_OFFSET.peer), at + ROW_AT.device);
   if (!hasOutbox) bytes.fill(0, at + ROW_AT.outbox, at + ROW_AT.clientMessageId);
   view.setUint16(at + ROW_AT.mentionCount, isReaction ? 0 : send.mentionCount, true);
   if (bodyKind === BODY_KIND.message || isSealed)
@@ -89,21 +98,21 @@ export function appendSent(
   return { row, sequence, countable };
 }
 
-export function keyQuestion(send: SendView): KeyQuestion {
+export function toKeyQuery(send: SendView): KeyQuery {
   return {
     command: send.bytes,
-    idAt: SEND_AT.clientMessageId,
-    hashAt: SEND_AT.payloadHash,
+    idAt: SEND_OFFSET.clientMessageId,
+    hashAt: SEND_OFFSET.payloadHash,
   };
 }
 
 /** Returns the recent ID for a send that does not use an outbox. */
-export function recentIdOfSend(applying: Applying, send: SendView): RecentId | undefined {
+export function getRecentId(applying: ApplyContext, send: SendView): RecentId | undefined {
   return applying.recentIds !== undefined && hasId(send)
-    ? recentIdOf(applying.settings.hashKey, keyQuestion(send))
+    ? toRecentId(applying.settings.hashKey, toKeyQuery(send))
     : undefined;
 }
 
 function hasId(send: SendView): boolean {
-  return !sameIdAt(send.bytes, SEND_AT.clientMessageId, NO_ID, 0);
+  return !isSameIdAt(send.bytes, SEND_OFFSET.clientMessageId, NO_ID, 0);
 }

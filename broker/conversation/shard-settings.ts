@@ -25,7 +25,7 @@ export interface ShardSettings {
 }
 
 /** The contract's defaults, which apply until a shard's first settings entry. */
-export const SETTINGS_AT_FIRST: ShardSettings = {
+export const DEFAULT_SETTINGS: ShardSettings = {
   clusterId: new Uint8Array(16),
   epoch: 0,
   membersMax: 500,
@@ -37,7 +37,7 @@ export const SETTINGS_AT_FIRST: ShardSettings = {
 };
 
 /** A settings command does not include holds, so the existing holds are preserved. */
-export function settingsOf(command: ShardSettingsCommand, held: Uint8Array): ShardSettings {
+export function toShardSettings(command: ShardSettingsCommand, held: Uint8Array): ShardSettings {
   invariant(command.hashKey.length === 32, 'shard-settings.key-length', {
     length: command.hashKey.length,
   });

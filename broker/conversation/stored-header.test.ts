@@ -2,10 +2,16 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { hex } from '../../core/bytes.ts';
 import { InvariantViolation } from '../../core/invariant.ts';
-import type { Applied, StateUnit } from './contract.ts';
+import type { ApplyResult, StateUnit } from './contract.ts';
 import { INLINE_SLOTS_MAX } from './header.ts';
-import { INSIDE_BYTES_MAX, readStoredHeader, sendersBeside } from './stored-header.ts';
-import { createConversationMachine, assertReplayed, Direct, idOf, Shard } from './test-kit.ts';
+import { INLINE_BYTES_MAX, readStoredHeader, listSeparateSenders } from './stored-header.ts';
+import {
+  createConversationMachine,
+  assertReplayed,
+  DirectFixture,
+  testId,
+  Shard,
+} from './test-kit.ts';
 
 /** The number of additional messages. Their senders and outboxes vary, so that records grow at different rates. */
 const TURNS = 200;
@@ -21,31 +27,31 @@ function storedOf(shard: Shard, id: Uint8Array): Map<string, string> {
 
 /** Creates a direct conversation whose first user has used so many outboxes that their record outgrows the header. */
 function outgrown(): {
-  direct: Direct;
-  sent: { again: () => Applied; original: Applied }[];
+  direct: DirectFixture;
+  sent: { again: () => ApplyResult; original: ApplyResult }[];
   before: number[];
   after: number[];
 } {
-  const direct = new Direct();
+  const direct = new DirectFixture();
   const { shard, id, a, b } = direct;
-  const sent: { again: () => Applied; original: Applied }[] = [];
+  const sent: { again: () => ApplyResult; original: ApplyResult }[] = [];
   const send = (from: Uint8Array, outbox: Uint8Array, clientSeq: number): void => {
     const peer = from === a ? b : a;
-    const again = (): Applied =>
+    const again = (): ApplyResult =>
       shard.send({ to: id, from, peer, outbox, clientSeq, after: clientSeq - 1 });
     sent.push({ again, original: again() });
   };
-  send(b, idOf(1, 8), 1);
-  send(a, idOf(1, 7), 1);
+  send(b, testId(1, 8), 1);
+  send(a, testId(1, 7), 1);
   const before = kinds(shard.flush());
-  for (let box = 2; box <= 20; box++) send(a, idOf(box, 7), 1);
+  for (let box = 2; box <= 20; box++) send(a, testId(box, 7), 1);
   const after = kinds(shard.flush());
   return { direct, sent, before, after };
 }
 
 describe('a small conversation', () => {
   it('is stored as a single value after any change, and is fully restored from it', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     const { shard, id, a, b } = direct;
     const sent = [direct.send(b), direct.send(a), direct.send(a)];
     assert.deepEqual(kinds(shard.flush()), [0]);
@@ -57,12 +63,12 @@ describe('a small conversation', () => {
       direct.send(a, { clientSeq: 1, after: 0 }),
       direct.send(a, { clientSeq: 2, after: 1 }),
     ];
-    for (const [i, original] of sent.entries()) assertReplayed(again[i] as Applied, original);
-    assert.equal(shard.me(id, b).unreadCount, 2);
+    for (const [i, original] of sent.entries()) assertReplayed(again[i] as ApplyResult, original);
+    assert.equal(shard.getMyView(id, b).unreadCount, 2);
   });
 
   it('has the same bytes regardless of who wrote first or how often it was loaded', () => {
-    const [kept, loaded] = [new Direct(), new Direct()];
+    const [kept, loaded] = [new DirectFixture(), new DirectFixture()];
     const boxes = new Map<number, number>();
     for (let turn = 0; turn < TURNS; turn++) {
       const box = (turn * 7) % 5;
@@ -70,7 +76,7 @@ describe('a small conversation', () => {
       boxes.set(box, last + 1);
       for (const { shard, id, a, b } of [kept, loaded]) {
         const [from, peer] = box % 2 === 0 ? [b, a] : [a, b];
-        const numbers = { outbox: idOf(box, 7), clientSeq: last + 1, after: last };
+        const numbers = { outbox: testId(box, 7), clientSeq: last + 1, after: last };
         shard.send({ to: id, from, peer, ...numbers });
         shard.flush();
       }
@@ -92,22 +98,22 @@ describe('a small conversation', () => {
     for (const { again, original } of sent) assertReplayed(again(), original);
     // A duplicate does not change anything, and a new message changes only the units that it touches.
     assert.deepEqual(kinds(shard.flush()), []);
-    shard.send({ to: id, from: b, peer: direct.a, outbox: idOf(1, 8), clientSeq: 2, after: 1 });
+    shard.send({ to: id, from: b, peer: direct.a, outbox: testId(1, 8), clientSeq: 2, after: 1 });
     const units = shard.flush();
     assert.deepEqual(kinds(units), [0, 2]);
     assert.deepEqual(units[1]?.user, b);
-    assert.ok((units[0]?.value.length ?? 0) < INSIDE_BYTES_MAX);
+    assert.ok((units[0]?.value.length ?? 0) < INLINE_BYTES_MAX);
   });
 
   it('lists the senders whose records are stored separately, and none while the records are inline', () => {
-    const small = new Direct();
+    const small = new DirectFixture();
     small.send(small.a);
     const [whole] = small.shard.flush();
-    assert.equal(sendersBeside(whole?.value ?? new Uint8Array(0))?.length, 0);
+    assert.equal(listSeparateSenders(whole?.value ?? new Uint8Array(0))?.length, 0);
     const { shard, id, a, b } = outgrown().direct;
     const header = shard.stored.get(id.join())?.get('0/0/')?.value ?? new Uint8Array(0);
     assert.equal(
-      hex(sendersBeside(header) ?? new Uint8Array(0)),
+      hex(listSeparateSenders(header) ?? new Uint8Array(0)),
       [a, b]
         .map((user) => hex(user))
         .sort()
@@ -117,25 +123,25 @@ describe('a small conversation', () => {
 
   it('keeps every window when it becomes large', () => {
     const shard = new Shard();
-    const [owner, other] = [idOf(1), idOf(2)];
+    const [owner, other] = [testId(1), testId(2)];
     const { id } = shard.createGroup(owner, [other]);
-    const send = (from: Uint8Array): Applied =>
-      shard.send({ to: id, from, outbox: idOf(1, 7), clientSeq: 1 });
+    const send = (from: Uint8Array): ApplyResult =>
+      shard.send({ to: id, from, outbox: testId(1, 7), clientSeq: 1 });
     const sent = [send(owner), send(other)];
     assert.deepEqual(kinds(shard.flush()), [0]);
-    const more = Array.from({ length: INLINE_SLOTS_MAX }, (_, i) => idOf(i + 3));
+    const more = Array.from({ length: INLINE_SLOTS_MAX }, (_, i) => testId(i + 3));
     shard.add(id, owner, more);
     assert.deepEqual(
       kinds(shard.flush()).sort((x, y) => x - y),
       [0, 1, 2, 2],
     );
     shard.restart();
-    assertReplayed(send(owner), sent[0] as Applied);
-    assertReplayed(send(other), sent[1] as Applied);
+    assertReplayed(send(owner), sent[0] as ApplyResult);
+    assertReplayed(send(other), sent[1] as ApplyResult);
   });
 
   it('is rejected if it is truncated at any point', () => {
-    const direct = new Direct();
+    const direct = new DirectFixture();
     direct.send(direct.a);
     direct.send(direct.b);
     const value = direct.shard.flush()[0]?.value ?? new Uint8Array(0);

@@ -8,26 +8,26 @@
  * Sender records get their own keys if they total more than 2 KiB (enough for two full windows) or if the group's
  * members are stored in pages. A header flag indicates this. In version 1, all sender records had their own keys.
  */
-import { EMPTY, viewOf } from '../../core/bytes.ts';
+import { EMPTY, toDataView } from '../../core/bytes.ts';
 import { ID_BYTES } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
 import { HEADER_FIXED_BYTES, HEADER_FLAG, HEADER_VERSION, HeaderCursor } from './header.ts';
 import { MEMBER_BYTES } from './member.ts';
-import { chunkOver } from './packed.ts';
+import { toChunk } from './packed.ts';
 
 /** Above this size, rewriting the records on every change costs more than storing them under separate keys. */
-export const INSIDE_BYTES_MAX = 2048;
-export const INSIDE_PREFIX_BYTES = 4;
+export const INLINE_BYTES_MAX = 2048;
+export const INLINE_PREFIX_BYTES = 4;
 
 const VERSION_APART = 1;
 
 interface StoredHeader {
   /** The header only, in the current version's format. */
   readonly header: Uint8Array;
-  readonly senders: readonly InsideSender[];
+  readonly senders: readonly InlineSender[];
 }
 
-interface InsideSender {
+interface InlineSender {
   readonly slot: number;
   readonly user: Uint8Array;
   readonly value: Uint8Array;
@@ -35,16 +35,16 @@ interface InsideSender {
 
 /** Rejects a value that is truncated or was written in a newer format version. */
 export function readStoredHeader(value: Uint8Array): StoredHeader {
-  const cursor = aimed(value);
+  const cursor = openCursor(value);
   const length = cursor.lengthBytes;
-  const senders: InsideSender[] = [];
+  const senders: InlineSender[] = [];
   let at = length;
-  while (at + INSIDE_PREFIX_BYTES <= value.length && !cursor.areSendersApart) {
-    const slot = viewOf(value).getUint16(at, true);
-    const begin = at + INSIDE_PREFIX_BYTES;
-    at = begin + viewOf(value).getUint16(at + 2, true);
+  while (at + INLINE_PREFIX_BYTES <= value.length && !cursor.areSendersApart) {
+    const slot = toDataView(value).getUint16(at, true);
+    const begin = at + INLINE_PREFIX_BYTES;
+    at = begin + toDataView(value).getUint16(at + 2, true);
     invariant(slot < cursor.slotCount, 'header.sender-has-a-slot', { slot });
-    const user = userOf(cursor, slot);
+    const user = readSlotUser(cursor, slot);
     senders.push({ slot, user, value: value.subarray(begin, at) });
   }
   invariant(at === value.length, 'header.length-matches', { length: value.length, at });
@@ -55,24 +55,29 @@ export function readStoredHeader(value: Uint8Array): StoredHeader {
  * Returns the users (16 bytes each) whose sender records may be stored separately from this header. The result is empty
  * if the records are inline, and undefined if the members are stored in pages.
  */
-export function sendersBeside(value: Uint8Array): Uint8Array | undefined {
-  const cursor = aimed(value);
+export function listSeparateSenders(value: Uint8Array): Uint8Array | undefined {
+  const cursor = openCursor(value);
   if (cursor.isPaged) return undefined;
   if (!cursor.areSendersApart) return EMPTY;
   const users = new Uint8Array(cursor.slotCount * ID_BYTES);
   for (let slot = 0; slot < cursor.slotCount; slot++)
-    users.set(userOf(cursor, slot), slot * ID_BYTES);
+    users.set(readSlotUser(cursor, slot), slot * ID_BYTES);
   return users;
 }
 
 /** Writes the prefix of a sender record. */
-export function putInside(value: Uint8Array, at: number, slot: number, bytes: number): void {
-  const view = viewOf(value);
+export function writeInlinePrefix(
+  value: Uint8Array,
+  at: number,
+  slot: number,
+  bytes: number,
+): void {
+  const view = toDataView(value);
   view.setUint16(at, slot, true);
   view.setUint16(at + 2, bytes, true);
 }
 
-function aimed(value: Uint8Array): HeaderCursor {
+function openCursor(value: Uint8Array): HeaderCursor {
   const cursor = new HeaderCursor();
   let bytes = value;
   if (value[0] === VERSION_APART) {
@@ -80,11 +85,11 @@ function aimed(value: Uint8Array): HeaderCursor {
     bytes[0] = HEADER_VERSION;
     bytes[2] = (bytes[2] ?? 0) | HEADER_FLAG.sendersApart;
   }
-  cursor.aim(chunkOver(bytes), 0);
+  cursor.seek(toChunk(bytes), 0);
   return cursor;
 }
 
-function userOf(cursor: HeaderCursor, slot: number): Uint8Array {
+function readSlotUser(cursor: HeaderCursor, slot: number): Uint8Array {
   const at = HEADER_FIXED_BYTES + slot * MEMBER_BYTES;
   return cursor.bytes.subarray(at, at + ID_BYTES);
 }

@@ -17,14 +17,14 @@ interface Target {
   isTaken: boolean;
 }
 
-interface Targeted {
+interface ConversationTargets {
   readonly rows: Map<number, Target>;
   /** The number of in-flight control rows in this conversation. */
   pins: number;
 }
 
-export class Targets {
-  readonly #conversations: Map<number, Targeted> = new Map();
+export class TargetCache {
+  readonly #conversations: Map<number, ConversationTargets> = new Map();
   #count = 0;
   #changed: [resident: number, target: Target][] = [];
   #taken: [resident: number, target: Target][] = [];
@@ -60,7 +60,7 @@ export class Targets {
   }
 
   pin(resident: number): void {
-    this.#of(resident).pins += 1;
+    this.#getOrCreate(resident).pins += 1;
   }
 
   unpin(resident: number): void {
@@ -81,7 +81,7 @@ export class Targets {
     return true;
   }
 
-  forget(resident: number): void {
+  evict(resident: number): void {
     this.#count -= this.#conversations.get(resident)?.rows.size ?? 0;
     this.#conversations.delete(resident);
   }
@@ -97,18 +97,23 @@ export class Targets {
     this.#changed = [];
   }
 
-  flushed(): void {
+  onFlushed(): void {
     for (const [, target] of this.#taken) target.isTaken = false;
     this.#taken = [];
     if (this.#count > IDLE_TARGETS_MAX) this.#dropIdle();
   }
 
   #add(resident: number, sequence: number, row: Uint8Array, overlay: Uint8Array): void {
-    this.#of(resident).rows.set(sequence, { row, overlay, isChanged: false, isTaken: false });
+    this.#getOrCreate(resident).rows.set(sequence, {
+      row,
+      overlay,
+      isChanged: false,
+      isTaken: false,
+    });
     this.#count += 1;
   }
 
-  #of(resident: number): Targeted {
+  #getOrCreate(resident: number): ConversationTargets {
     let targeted = this.#conversations.get(resident);
     if (targeted === undefined) {
       targeted = { rows: new Map(), pins: 0 };

@@ -16,11 +16,11 @@ import {
 } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
 import { directConversationRaw, groupConversationRaw } from '../../core/ids.ts';
-import { payloadHash } from '../../core/payload-hash.ts';
+import { hashPayload } from '../../core/payload-hash.ts';
 import { BODY_KIND, RowView } from '../../core/row.ts';
-import { newChunk, utf8 } from '../../core/bytes.ts';
+import { allocateChunk, utf8 } from '../../core/bytes.ts';
 import type { Reason } from '../../core/errors.ts';
-import type { Applied, ConversationView, DirtyUnit, MyView } from './contract.ts';
+import type { ApplyResult, ConversationView, DirtyUnit, MyView } from './contract.ts';
 import { FEATURE_LEVEL_MAX } from './features.ts';
 import { type ConversationMachineOptions, PackedConversationMachine } from './machine.ts';
 
@@ -34,7 +34,7 @@ export const OPEN_GROUP: GroupSettings = {
 };
 
 /** A 16-byte id that is the same in every run. */
-export function idOf(number: number, space = 1): Uint8Array {
+export function testId(number: number, space = 1): Uint8Array {
   const raw = new Uint8Array(16).fill(space);
   new DataView(raw.buffer).setUint32(12, number, false);
   return raw;
@@ -62,15 +62,15 @@ export interface SendOptions {
 
 const HASH_KEY: Uint8Array = new Uint8Array(32).fill(7);
 
-export function sendCommand(options: SendOptions): Uint8Array {
+export function buildSendCommand(options: SendOptions): Uint8Array {
   const { outbox, peer } = options;
-  const clientMessageId = options.clientMessageId ?? idOf(options.clientSeq ?? 0, 9);
+  const clientMessageId = options.clientMessageId ?? testId(options.clientSeq ?? 0, 9);
   const bodyKind = options.bodyKind ?? BODY_KIND.message;
   const body = options.body ?? utf8(options.text ?? 'hello');
   const mentions =
     options.emoji === undefined
       ? new Uint8Array((options.mentions ?? []).flatMap((user) => [...user]))
-      : filledUp(utf8(options.emoji));
+      : padBytes(utf8(options.emoji));
   return encodeSend({
     timeMs: 0,
     key: options.to,
@@ -84,10 +84,10 @@ export function sendCommand(options: SendOptions): Uint8Array {
     clientSeq: options.clientSeq ?? 0,
     after: options.after ?? 0,
     target: options.target ?? 0,
-    device: idOf(1, 8),
+    device: testId(1, 8),
     outbox: outbox ?? NO_ID,
     clientMessageId,
-    payloadHash: payloadHash(HASH_KEY, clientMessageId, body),
+    payloadHash: hashPayload(HASH_KEY, clientMessageId, body),
     peer: peer ?? NO_ID,
     expireAfterS: options.expireAfterS ?? 0,
     mentions: mentions.length === 0 ? new Uint8Array(0) : mentions,
@@ -95,7 +95,7 @@ export function sendCommand(options: SendOptions): Uint8Array {
   });
 }
 
-function filledUp(bytes: Uint8Array): Uint8Array {
+function padBytes(bytes: Uint8Array): Uint8Array {
   const filled = new Uint8Array(Math.ceil(bytes.length / 16) * 16);
   filled.set(bytes);
   return filled;
@@ -105,7 +105,7 @@ function filledUp(bytes: Uint8Array): Uint8Array {
 export function createConversationMachine(
   options: Partial<ConversationMachineOptions> = {},
 ): PackedConversationMachine {
-  return new PackedConversationMachine({ newChunk, ...options });
+  return new PackedConversationMachine({ newChunk: allocateChunk, ...options });
 }
 
 /**
@@ -131,18 +131,18 @@ export class Shard {
     this.machine = createConversationMachine(options);
   }
 
-  apply(command: Uint8Array): Applied {
+  apply(command: Uint8Array): ApplyResult {
     return this.commit(this.propose(command));
   }
 
   /** Runs every step before the log append, and returns the command as it would be appended. */
   propose(command: Uint8Array): Uint8Array {
     const key = commandKey(command);
-    this.meet(command);
+    this.loadPrerequisites(command);
     this.machine.pin(command);
     let entry = command;
     if (commandKind(command) === COMMAND_KIND.mark) {
-      const range = this.machine.markNeedsRows(command);
+      const range = this.machine.getMarkerScanRange(command);
       if (range !== undefined) entry = this.#complete(command, key, range);
     }
     stampCommand(entry, ++this.nowMs, this.aheadMs);
@@ -159,20 +159,20 @@ export class Shard {
     const rows = this.rows.get(key.join()) ?? [];
     for (let at = from; at < to; at += ROWS_AT_ONCE)
       tally?.add(rows.slice(at, Math.min(at + ROWS_AT_ONCE, to)));
-    return this.machine.completeMark(command, tally);
+    return this.machine.completeMarker(command, tally);
   }
 
-  meet(command: Uint8Array): void {
+  loadPrerequisites(command: Uint8Array): void {
     const key = commandKey(command);
     for (;;) {
-      const needs = this.machine.needs(command);
+      const needs = this.machine.getPrerequisites(command);
       if (!needs.conversation && needs.target === 0) return;
       if (needs.conversation) this.load(key);
       else this.loadTarget(key, needs.target);
     }
   }
 
-  commit(entry: Uint8Array): Applied {
+  commit(entry: Uint8Array): ApplyResult {
     const applied = this.machine.apply(++this.index, entry);
     const key = applied.conversation.join();
     const rows = this.rows.get(key) ?? [];
@@ -201,7 +201,7 @@ export class Shard {
   flush(): readonly DirtyUnit[] {
     const units = this.machine.takeDirty();
     this.store(units);
-    this.machine.flushed();
+    this.machine.onFlushed();
     return units;
   }
 
@@ -228,20 +228,20 @@ export class Shard {
     }
   }
 
-  outbox(): Uint8Array {
-    return idOf(++this.#outboxNumber, 7);
+  createOutbox(): Uint8Array {
+    return testId(++this.#outboxNumber, 7);
   }
 
-  send(options: SendOptions): Applied {
-    return this.apply(sendCommand(options));
+  send(options: SendOptions): ApplyResult {
+    return this.apply(buildSendCommand(options));
   }
 
   mark(
     conversation: Uint8Array,
     user: Uint8Array,
-    marks: Parameters<typeof markCommand>[2],
-  ): Applied {
-    return this.apply(markCommand(conversation, user, marks));
+    marks: Parameters<typeof buildMarkCommand>[2],
+  ): ApplyResult {
+    return this.apply(buildMarkCommand(conversation, user, marks));
   }
 
   createGroup(
@@ -249,8 +249,8 @@ export class Shard {
     members: readonly Uint8Array[],
     { isSealed = false, ...settings }: Partial<GroupSettings> & { isSealed?: boolean } = {},
     request = 1,
-  ): { readonly id: Uint8Array; readonly applied: Applied } {
-    const requestId = idOf(request, 6);
+  ): { readonly id: Uint8Array; readonly applied: ApplyResult } {
+    const requestId = testId(request, 6);
     const id = groupConversationRaw(creator, requestId);
     const applied = this.apply(
       encodeCommand({
@@ -268,17 +268,17 @@ export class Shard {
     return { id, applied };
   }
 
-  add(id: Uint8Array, caller: Uint8Array, users: readonly Uint8Array[], role = 0): Applied {
+  add(id: Uint8Array, caller: Uint8Array, users: readonly Uint8Array[], role = 0): ApplyResult {
     const kind = COMMAND_KIND.addMembers;
     return this.apply(encodeCommand({ kind, timeMs: 0, key: id, caller, users, role }));
   }
 
-  remove(id: Uint8Array, caller: Uint8Array, user: Uint8Array): Applied {
+  remove(id: Uint8Array, caller: Uint8Array, user: Uint8Array): ApplyResult {
     const kind = COMMAND_KIND.removeMember;
     return this.apply(encodeCommand({ kind, timeMs: 0, key: id, caller, user }));
   }
 
-  setRole(id: Uint8Array, caller: Uint8Array, user: Uint8Array, role: number): Applied {
+  setRole(id: Uint8Array, caller: Uint8Array, user: Uint8Array, role: number): ApplyResult {
     const kind = COMMAND_KIND.setRole;
     return this.apply(encodeCommand({ kind, timeMs: 0, key: id, caller, user, role }));
   }
@@ -292,12 +292,12 @@ export class Shard {
         'name' | 'description' | 'pictureMediaId' | 'settings' | 'keepMs' | 'encrypt' | 'ifVersion'
       >
     >,
-  ): Applied {
+  ): ApplyResult {
     const kind = COMMAND_KIND.updateConversation;
     return this.apply(encodeCommand({ kind, timeMs: 0, key: id, caller, ifVersion: 0, ...change }));
   }
 
-  close(id: Uint8Array, caller: Uint8Array): Applied {
+  close(id: Uint8Array, caller: Uint8Array): ApplyResult {
     const kind = COMMAND_KIND.closeConversation;
     return this.apply(encodeCommand({ kind, timeMs: 0, key: id, caller }));
   }
@@ -306,20 +306,20 @@ export class Shard {
     id: Uint8Array,
     caller: Uint8Array,
     state: Omit<SetMyStateCommand, 'kind' | 'timeMs' | 'key' | 'caller'>,
-  ): Applied {
+  ): ApplyResult {
     const kind = COMMAND_KIND.setMyState;
     return this.apply(encodeCommand({ kind, timeMs: 0, key: id, caller, ...state }));
   }
 
   /** Simulates the leader expiring one message, or all messages through a given sequence. */
-  trim(id: Uint8Array, trim: { deletes: boolean; from: number; through: number }): Applied {
+  trim(id: Uint8Array, trim: { deletes: boolean; from: number; through: number }): ApplyResult {
     const kind = COMMAND_KIND.trim;
     return this.apply(
       encodeCommand({ kind, timeMs: 0, key: id, caller: NO_ID, dueMs: 0, ...trim }),
     );
   }
 
-  hide(key: Uint8Array, caller: Uint8Array, sequence: number): Applied {
+  hide(key: Uint8Array, caller: Uint8Array, sequence: number): ApplyResult {
     const kind = COMMAND_KIND.hideMessage;
     return this.apply(encodeCommand({ kind, timeMs: 0, key, caller, sequence }));
   }
@@ -328,16 +328,20 @@ export class Shard {
     key: Uint8Array,
     caller: Uint8Array,
     invite: Partial<Omit<CreateInviteCommand, 'kind' | 'key' | 'caller'>> = {},
-  ): Applied {
+  ): ApplyResult {
     const kind = COMMAND_KIND.createInvite;
     const limits = { target: NO_ID, usesMax: 0, expireTimeMs: 0 };
-    const names = { invite: idOf(1, 5), secret: idOf(1, 5).slice(8) };
+    const names = { invite: testId(1, 5), secret: testId(1, 5).slice(8) };
     return this.apply(
       encodeCommand({ kind, timeMs: 0, key, caller, ...names, ...limits, ...invite }),
     );
   }
 
-  revokeInvite(key: Uint8Array, caller: Uint8Array, invite: Uint8Array = idOf(1, 5)): Applied {
+  revokeInvite(
+    key: Uint8Array,
+    caller: Uint8Array,
+    invite: Uint8Array = testId(1, 5),
+  ): ApplyResult {
     const kind = COMMAND_KIND.revokeInvite;
     return this.apply(encodeCommand({ kind, timeMs: 0, key, caller, invite }));
   }
@@ -346,13 +350,13 @@ export class Shard {
     key: Uint8Array,
     caller: Uint8Array,
     how: { readonly secret?: Uint8Array; readonly isGuest?: boolean } = {},
-  ): Applied {
-    const { secret = idOf(1, 5).slice(8), isGuest = false } = how;
+  ): ApplyResult {
+    const { secret = testId(1, 5).slice(8), isGuest = false } = how;
     const kind = COMMAND_KIND.acceptInvite;
     return this.apply(encodeCommand({ kind, timeMs: 0, key, caller, secret, isGuest }));
   }
 
-  block(caller: Uint8Array, peer: Uint8Array, blocked: boolean): Applied {
+  block(caller: Uint8Array, peer: Uint8Array, blocked: boolean): ApplyResult {
     const key = directConversationRaw(caller, peer);
     const kind = COMMAND_KIND.setBlock;
     return this.apply(encodeCommand({ kind, timeMs: 0, key, caller, peer, blocked }));
@@ -363,14 +367,14 @@ export class Shard {
     editWindowMs?: number;
     editsMax?: number;
     featureLevel?: number;
-  }): Applied {
+  }): ApplyResult {
     return this.apply(
       encodeCommand({
         kind: COMMAND_KIND.shardSettings,
         timeMs: 0,
-        key: idOf(0, 5),
+        key: testId(0, 5),
         caller: NO_ID,
-        clusterId: idOf(1, 4),
+        clusterId: testId(1, 4),
         epoch: 1_700_000_000,
         membersMax: settings.membersMax ?? 500,
         editWindowMs: settings.editWindowMs ?? 48 * 3_600_000,
@@ -381,7 +385,7 @@ export class Shard {
     );
   }
 
-  me(conversation: Uint8Array, user: Uint8Array): MyView {
+  getMyView(conversation: Uint8Array, user: Uint8Array): MyView {
     if (!this.machine.isResident(conversation)) this.load(conversation);
     const me = this.machine.view(conversation)?.me(user);
     assert.ok(me !== undefined);
@@ -390,17 +394,17 @@ export class Shard {
 }
 
 /** Returns the `of`, `delivered` and `read` counts for one row. */
-export function countsOf(
+export function getReceiptCounts(
   view: ConversationView | undefined,
   row: { readonly sequence: number; readonly sender: Uint8Array; readonly viewer?: Uint8Array },
 ): { readonly of: number; readonly delivered: number; readonly read: number } {
   const { sequence, sender, viewer = sender } = row;
-  const counter = view?.receipts({ from: sequence, through: sequence });
+  const counter = view?.computeReceipts({ from: sequence, through: sequence });
   const { of, delivered, read } = counter?.counts(sequence, sender, viewer) ?? assert.fail();
   return { of, delivered, read };
 }
 
-export function markCommand(
+export function buildMarkCommand(
   conversation: Uint8Array,
   user: Uint8Array,
   marks: { readonly read?: number; readonly delivered?: number; readonly hidesReads?: boolean },
@@ -417,10 +421,10 @@ export function markCommand(
 }
 
 /** A direct conversation between two users, with a sender outbox that assigns numbers automatically. */
-export class Direct {
+export class DirectFixture {
   readonly shard: Shard;
-  readonly a: Uint8Array = idOf(1);
-  readonly b: Uint8Array = idOf(2);
+  readonly a: Uint8Array = testId(1);
+  readonly b: Uint8Array = testId(2);
   readonly id: Uint8Array = directConversationRaw(this.a, this.b);
   readonly #numbers: Map<string, { outbox: Uint8Array; last: number }> = new Map();
 
@@ -428,9 +432,9 @@ export class Direct {
     this.shard = shard;
   }
 
-  send(from: Uint8Array, options: Partial<SendOptions> = {}): Applied {
+  send(from: Uint8Array, options: Partial<SendOptions> = {}): ApplyResult {
     const key = from.join();
-    const numbers = this.#numbers.get(key) ?? { outbox: this.shard.outbox(), last: 0 };
+    const numbers = this.#numbers.get(key) ?? { outbox: this.shard.createOutbox(), last: 0 };
     this.#numbers.set(key, numbers);
     const clientSeq = numbers.last + 1;
     const applied = this.shard.send({
@@ -446,20 +450,20 @@ export class Direct {
     return applied;
   }
 
-  outboxOf(user: Uint8Array): Uint8Array {
+  getOutbox(user: Uint8Array): Uint8Array {
     const numbers = this.#numbers.get(user.join());
     assert.ok(numbers !== undefined);
     return numbers.outbox;
   }
 }
 
-export function sequenceOf(applied: Applied): number {
+export function getSequence(applied: ApplyResult): number {
   assert.equal(applied.answer.is, 'commit', JSON.stringify(applied.answer));
   return applied.answer.is === 'commit' ? applied.answer.sequence : 0;
 }
 
 /** Asserts that the command was rejected for the given reason and that nothing was appended. */
-export function assertRefused(applied: Applied, reason: Reason, details?: object): void {
+export function assertRejected(applied: ApplyResult, reason: Reason, details?: object): void {
   assert.equal(applied.answer.is, 'refused', JSON.stringify(applied.answer));
   if (applied.answer.is !== 'refused') return;
   assert.equal(applied.answer.reason, reason);
@@ -469,7 +473,7 @@ export function assertRefused(applied: Applied, reason: Reason, details?: object
 }
 
 /** Asserts that a retry returned the original result and did not append a row. */
-export function assertReplayed(applied: Applied, original: Applied): void {
+export function assertReplayed(applied: ApplyResult, original: ApplyResult): void {
   assert.deepEqual(applied.answer, { ...original.answer, replayed: true });
   assert.equal(applied.row, undefined);
 }

@@ -10,7 +10,7 @@ import type { Chunk } from './packed.ts';
 export const UNIT_PREFIX_BYTES = 32;
 export const UNIT_KIND = { header: 0, page: 1, sender: 2 } as const;
 
-export interface UnitPlace {
+export interface UnitLocation {
   readonly kind: 0 | 1 | 2;
   /** The page's number or the sender's slot. */
   readonly place: number;
@@ -20,10 +20,10 @@ export class Units {
   readonly arena: Arena = new Arena();
 
   /** The new unit is not marked as changed, and its bytes are uninitialized. */
-  allocate(unit: UnitPlace & { readonly user: Uint8Array }, length: number): number {
+  allocate(unit: UnitLocation & { readonly user: Uint8Array }, length: number): number {
     const ref = this.arena.allocate(length + UNIT_PREFIX_BYTES);
-    const { bytes, view } = this.arena.chunkOf(ref);
-    const at = this.arena.offsetOf(ref);
+    const { bytes, view } = this.arena.getChunk(ref);
+    const at = this.arena.getOffset(ref);
     bytes.fill(0, at, at + UNIT_PREFIX_BYTES);
     view.setUint32(at, length, true);
     bytes[at + 5] = unit.kind;
@@ -33,45 +33,45 @@ export class Units {
   }
 
   /** Returns a view of the unit's bytes without copying. */
-  bytesOf(ref: number): Uint8Array {
-    const begin = this.arena.offsetOf(ref) + UNIT_PREFIX_BYTES;
-    return this.arena.chunkOf(ref).bytes.subarray(begin, begin + this.lengthOf(ref));
+  getBytes(ref: number): Uint8Array {
+    const begin = this.arena.getOffset(ref) + UNIT_PREFIX_BYTES;
+    return this.arena.getChunk(ref).bytes.subarray(begin, begin + this.getLength(ref));
   }
 
   /** Returns a view of the unit's prefix and bytes without copying. */
-  wholeOf(ref: number): Uint8Array {
-    const begin = this.arena.offsetOf(ref);
-    const end = begin + UNIT_PREFIX_BYTES + this.lengthOf(ref);
-    return this.arena.chunkOf(ref).bytes.subarray(begin, end);
+  getBlock(ref: number): Uint8Array {
+    const begin = this.arena.getOffset(ref);
+    const end = begin + UNIT_PREFIX_BYTES + this.getLength(ref);
+    return this.arena.getChunk(ref).bytes.subarray(begin, end);
   }
 
-  lengthOf(ref: number): number {
-    return this.#view(ref).getUint32(this.arena.offsetOf(ref), true);
+  getLength(ref: number): number {
+    return this.#getView(ref).getUint32(this.arena.getOffset(ref), true);
   }
 
   isChanged(ref: number): boolean {
-    return this.arena.chunkOf(ref).bytes[this.arena.offsetOf(ref) + 4] !== 0;
+    return this.arena.getChunk(ref).bytes[this.arena.getOffset(ref) + 4] !== 0;
   }
 
   setChanged(ref: number, isChanged: boolean): void {
-    this.arena.chunkOf(ref).bytes[this.arena.offsetOf(ref) + 4] = isChanged ? 1 : 0;
+    this.arena.getChunk(ref).bytes[this.arena.getOffset(ref) + 4] = isChanged ? 1 : 0;
   }
 
-  kindOf(ref: number): 0 | 1 | 2 {
-    return this.arena.chunkOf(ref).bytes[this.arena.offsetOf(ref) + 5] as 0 | 1 | 2;
+  getKind(ref: number): 0 | 1 | 2 {
+    return this.arena.getChunk(ref).bytes[this.arena.getOffset(ref) + 5] as 0 | 1 | 2;
   }
 
   /** Returns the page number for a page, or the slot for a sender record. */
-  placeOf(ref: number): number {
-    return this.#view(ref).getUint32(this.arena.offsetOf(ref) + 12, true);
+  getPosition(ref: number): number {
+    return this.#getView(ref).getUint32(this.arena.getOffset(ref) + 12, true);
   }
 
-  nextOf(ref: number): number {
-    return this.#view(ref).getUint32(this.arena.offsetOf(ref) + 8, true);
+  getNext(ref: number): number {
+    return this.#getView(ref).getUint32(this.arena.getOffset(ref) + 8, true);
   }
 
   setNext(ref: number, next: number): void {
-    this.#view(ref).setUint32(this.arena.offsetOf(ref) + 8, next, true);
+    this.#getView(ref).setUint32(this.arena.getOffset(ref) + 8, next, true);
   }
 
   /** Replaces `remove` bytes at the offset with `insert` zeros. If the returned ref is new, the caller must free the old ref. */
@@ -80,9 +80,9 @@ export class Units {
     change: { readonly offset: number; readonly remove: number; readonly insert: number },
   ): number {
     const { offset, remove, insert } = change;
-    const from = this.arena.chunkOf(ref);
-    const begin = this.arena.offsetOf(ref);
-    const length = this.lengthOf(ref);
+    const from = this.arena.getChunk(ref);
+    const begin = this.arena.getOffset(ref);
+    const length = this.getLength(ref);
     invariant(offset + remove <= length, 'residents.splice-within', { offset, remove, length });
     const tail = begin + UNIT_PREFIX_BYTES + offset;
     const end = begin + UNIT_PREFIX_BYTES + length;
@@ -90,10 +90,10 @@ export class Units {
     let result = ref;
     let to: Chunk = from;
     let toBegin = begin;
-    if (grown + UNIT_PREFIX_BYTES > this.arena.capacityOf(ref)) {
+    if (grown + UNIT_PREFIX_BYTES > this.arena.getCapacity(ref)) {
       result = this.arena.allocate(grown + UNIT_PREFIX_BYTES);
-      to = this.arena.chunkOf(result);
-      toBegin = this.arena.offsetOf(result);
+      to = this.arena.getChunk(result);
+      toBegin = this.arena.getOffset(result);
       to.bytes.set(from.bytes.subarray(begin, tail), toBegin);
       to.bytes.set(
         from.bytes.subarray(tail + remove, end),
@@ -106,7 +106,7 @@ export class Units {
     return result;
   }
 
-  #view(ref: number): DataView {
-    return this.arena.chunkOf(ref).view;
+  #getView(ref: number): DataView {
+    return this.arena.getChunk(ref).view;
   }
 }

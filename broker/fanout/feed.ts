@@ -11,41 +11,41 @@ import { RECORD, type SlabWriter } from '../../core/record.ts';
 export class Feed {
   readonly #out: SlabWriter;
   /** The index last reported to the gateway, per shard. */
-  readonly #told: Float64Array;
+  readonly #reported: Float64Array;
   readonly #missed: Uint8Array;
-  readonly #leads: (shard: number) => boolean;
+  readonly #isLeader: (shard: number) => boolean;
   #hasMissed = false;
 
   /** `leads` returns whether this store is the leader of a shard. The feed does not send announcements for other shards. */
   constructor(out: SlabWriter, shards: number, leads: (shard: number) => boolean) {
     this.#out = out;
-    this.#leads = leads;
-    this.#told = new Float64Array(shards);
+    this.#isLeader = leads;
+    this.#reported = new Float64Array(shards);
     this.#missed = new Uint8Array(shards);
   }
 
   /**
-   * Records that some of the shard's data was not sent. The shard's progress is not reported until `announce` has sent
+   * Records that some of the shard's data was not sent. The shard's progress is not reported until `sendResyncs` has sent
    * a resync.
    */
-  missed(shard: number): void {
+  markMissed(shard: number): void {
     this.#missed[shard] = 1;
     this.#hasMissed = true;
   }
 
   /** Called after the gateway resends all its routes, because there is no way to know which data it has already received. */
-  missedAll(): void {
+  markAllMissed(): void {
     this.#missed.fill(1);
     this.#hasMissed = true;
   }
 
   /** Sends `resync` for shards with missed data, once the Link accepts pushes again. */
-  announce(isWritable: boolean): void {
+  sendResyncs(isWritable: boolean): void {
     if (!this.#hasMissed || !isWritable) return;
     this.#hasMissed = false;
     for (let shard = 0; shard < this.#missed.length; shard++) {
       if (this.#missed[shard] === 0) continue;
-      if (!this.#leads(shard)) {
+      if (!this.#isLeader(shard)) {
         this.#hasMissed = true;
         continue;
       }
@@ -55,11 +55,15 @@ export class Feed {
   }
 
   /** Reports that everything in the shard through `index` has been written to the gateway. */
-  progress(shard: number, index: number): void {
-    const told = this.#told[shard] ?? 0;
-    invariant(index >= told, 'feed.progress-never-falls', () => ({ shard, index, told }));
-    if (index === told || this.#missed[shard] === 1) return;
-    this.#told[shard] = index;
+  reportProgress(shard: number, index: number): void {
+    const reported = this.#reported[shard] ?? 0;
+    invariant(index >= reported, 'feed.progress-never-falls', () => ({
+      shard,
+      index,
+      told: reported,
+    }));
+    if (index === reported || this.#missed[shard] === 1) return;
+    this.#reported[shard] = index;
     this.#out.begin({ kind: RECORD.progress, shard, position: index }, 0);
   }
 }

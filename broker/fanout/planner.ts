@@ -10,7 +10,7 @@ import { encodeReceipts, type ReceiptsPayload } from '../../core/link-payload.ts
 import { invariant } from '../../core/invariant.ts';
 import { RECORD, type RecordKind } from '../../core/record.ts';
 import { CONVERSATION_FLAG, RECORD_COUNT_MAX, ROW_RECORD_FLAG } from '../../core/record-flags.ts';
-import { BODY_KIND, redactedRow, ROW_AT, ROW_FLAG, RowView } from '../../core/row.ts';
+import { BODY_KIND, redactRow, ROW_AT, ROW_FLAG, RowView } from '../../core/row.ts';
 import type {
   ConversationView,
   MembershipChange,
@@ -35,7 +35,7 @@ interface PlannerOptions {
 }
 
 /** The shard and epoch included in frames. */
-export interface Place {
+export interface ShardEpoch {
   readonly shard: number;
   readonly epoch: number;
 }
@@ -70,40 +70,40 @@ export class Planner {
     invariant(this.#outlets.length === 0, 'fanout.one-plan-at-a-time');
     this.#sender = sender;
     this.#queued = 0;
-    view.eachMember(this.#gatherOne);
+    view.forEachMember(this.#gatherOne);
     this.#gatherFollowers(view);
-    return this.#queuedIn(view);
+    return this.#getQueuedCount(view);
   }
 
   /** Sends the row to the gathered recipients, using one frame per gateway. */
-  deliver(place: Place, view: ConversationView, row: Uint8Array): void {
-    if (row[ROW_AT.bodyKind] === BODY_KIND.edit) this.#deliverEdit(place, view, row);
-    else this.#deliverRow(place, view, row);
+  deliver(epoch: ShardEpoch, view: ConversationView, row: Uint8Array): void {
+    if (row[ROW_AT.bodyKind] === BODY_KIND.edit) this.#deliverEdit(epoch, view, row);
+    else this.#deliverRow(epoch, view, row);
   }
 
   /** An edit contains the full new text, so members who cannot see the edited message receive the edit without a body. */
-  #deliverEdit(place: Place, view: ConversationView, row: Uint8Array): void {
+  #deliverEdit(epoch: ShardEpoch, view: ConversationView, row: Uint8Array): void {
     for (const outlet of this.#outlets.splice(0)) outlet.planned.length = 0;
     const { target } = new RowView(row);
     const excluded: (readonly Route[] | undefined)[] = [];
-    view.eachReader(target, (user, mayRead) => {
-      if (mayRead) this.#gatherRoutes(this.#routes.of(user));
-      else excluded.push(this.#routes.of(user));
+    view.forEachReader(target, (user, mayRead) => {
+      if (mayRead) this.#gatherRoutes(this.#routes.get(user));
+      else excluded.push(this.#routes.get(user));
     });
     this.#gatherFollowers(view);
-    this.#deliverRow(place, view, row);
+    this.#deliverRow(epoch, view, row);
     for (const routes of excluded) this.#gatherRoutes(routes);
-    this.#deliverRow(place, view, redactedRow(row));
+    this.#deliverRow(epoch, view, redactRow(row));
   }
 
   #gatherFollowers(view: ConversationView): void {
-    for (const outlet of this.#routes.followers(view.conversation) ?? NO_OUTLETS)
+    for (const outlet of this.#routes.getFollowers(view.conversation) ?? NO_OUTLETS)
       if (!this.#outlets.includes(outlet)) this.#outlets.push(outlet);
   }
 
-  #deliverRow(place: Place, view: ConversationView, row: Uint8Array): void {
+  #deliverRow(epoch: ShardEpoch, view: ConversationView, row: Uint8Array): void {
     const size = view.memberCount >= this.#headsMembersMin ? ROW_RECORD_FLAG.largeGroup : 0;
-    const followers = this.#routes.followers(view.conversation);
+    const followers = this.#routes.getFollowers(view.conversation);
     for (const outlet of this.#outlets) {
       const handles = outlet.planned;
       const flags = size | (followers?.has(outlet) === true ? ROW_RECORD_FLAG.subscribed : 0);
@@ -112,72 +112,76 @@ export class Planner {
         const header = {
           kind: RECORD.row,
           flags,
-          shard: place.shard,
+          shard: epoch.shard,
           count: Math.min(handles.length, RECORD_COUNT_MAX),
-          extra: place.epoch,
+          extra: epoch.epoch,
           position: view.head,
           id: view.conversation,
         };
         const at = writeHandles(outlet, outlet.out.begin(header, bytes), handles);
         outlet.out.slab.bytes.set(row, at);
-      } else outlet.missed(place.shard);
+      } else outlet.markMissed(epoch.shard);
       handles.length = 0;
     }
     this.#outlets.length = 0;
   }
 
   /** Returns the number of current members, excluding the sender, who have no route. */
-  queued(view: ConversationView, sender: Uint8Array): number {
+  countQueued(view: ConversationView, sender: Uint8Array): number {
     this.#sender = sender;
     this.#queued = 0;
-    view.eachMember(this.#countOne);
-    return this.#queuedIn(view);
+    view.forEachMember(this.#countOne);
+    return this.#getQueuedCount(view);
   }
 
   /** While a block is in effect, do not reveal whether the other user is online. */
-  #queuedIn(view: ConversationView): number {
+  #getQueuedCount(view: ConversationView): number {
     return view.blocked ? view.memberCount - 1 : this.#queued;
   }
 
   /** Sends the full conversation to new members and `removed` to removed members. Called before the row is delivered. */
-  memberships(place: Place, view: ConversationView, changes: readonly MembershipChange[]): void {
+  sendMemberships(
+    epoch: ShardEpoch,
+    view: ConversationView,
+    changes: readonly MembershipChange[],
+  ): void {
     for (const change of changes) {
-      if (change.joined) this.conversation(place, view, change.user);
-      else this.#removed(place, view.conversation, change.user);
+      if (change.joined) this.sendConversation(epoch, view, change.user);
+      else this.#sendRemoved(epoch, view.conversation, change.user);
     }
   }
 
   /** Notifies users of mentions in large groups, where clients may not receive rows. Called before the row is delivered. */
-  mentioned(place: Place, view: ConversationView, row: Uint8Array): void {
+  sendMentions(epoch: ShardEpoch, view: ConversationView, row: Uint8Array): void {
     if (view.memberCount < this.#headsMembersMin) return;
     const read = new RowView(row);
     if (read.has(ROW_FLAG.mentionAll)) {
-      this.resource(place, view);
+      this.broadcastConversation(epoch, view);
       return;
     }
     const mentions = read.mentions;
     for (let at = 0; at < mentions.length; at += 16) {
       const user = mentions.subarray(at, at + 16);
-      if (view.membership(user) === 'member') this.conversation(place, view, user);
+      if (view.getMembership(user) === 'member') this.sendConversation(epoch, view, user);
     }
   }
 
   /** Sends the full conversation to every current member. */
-  resource(place: Place, view: ConversationView): void {
-    view.eachMember((user) => {
-      this.conversation(place, view, user);
+  broadcastConversation(epoch: ShardEpoch, view: ConversationView): void {
+    view.forEachMember((user) => {
+      this.sendConversation(epoch, view, user);
       return true;
     });
   }
 
   /** Sends the full conversation to one user. */
-  conversation(place: Place, view: ConversationView, user: Uint8Array): void {
-    const routes = this.#routes.of(user);
+  sendConversation(epoch: ShardEpoch, view: ConversationView, user: Uint8Array): void {
+    const routes = this.#routes.get(user);
     if (routes === undefined) return;
     const rendered = this.#render(view, user);
     if (rendered === undefined) return;
-    this.#each(place, routes, ({ outlet, handle }) => {
-      const { shard, epoch: extra } = place;
+    this.#forEachWritable(epoch, routes, ({ outlet, handle }) => {
+      const { shard, epoch: extra } = epoch;
       outlet.out.write(
         { kind: RECORD.conversation, handle, shard, extra, id: view.conversation },
         rendered,
@@ -186,55 +190,55 @@ export class Planner {
   }
 
   /** Notifies a member's devices, and the peer in a direct conversation, of changed markers or settings. */
-  register(place: Place, view: ConversationView, change: RegisterChange): void {
+  sendRegisterChange(epoch: ShardEpoch, view: ConversationView, change: RegisterChange): void {
     const { user } = change;
     if (change.what === 'settings') {
-      this.conversation(place, view, user);
+      this.sendConversation(epoch, view, user);
       return;
     }
-    if (this.#routes.of(user) !== undefined) this.own(place, view, user, 0);
-    if (view.kind === 'direct' && change.what === 'marks') this.#tellPeer(place, view, user);
+    if (this.#routes.get(user) !== undefined) this.sendOwnMarkers(epoch, view, user, 0);
+    if (view.kind === 'direct' && change.what === 'marks') this.#notifyPeer(epoch, view, user);
   }
 
   /** Sends receipts to the given users, using one frame per gateway. */
-  receipts(
-    place: Place,
+  sendReceipts(
+    epoch: ShardEpoch,
     conversation: Uint8Array,
-    told: { readonly users: readonly Uint8Array[]; readonly payload: ReceiptsPayload },
+    update: { readonly users: readonly Uint8Array[]; readonly payload: ReceiptsPayload },
   ): void {
     invariant(this.#outlets.length === 0, 'fanout.one-plan-at-a-time');
-    for (const user of told.users) this.#gatherRoutes(this.#routes.of(user));
+    for (const user of update.users) this.#gatherRoutes(this.#routes.get(user));
     if (this.#outlets.length === 0) return;
     const out = new ByteWriter(64);
-    encodeReceipts(told.payload, out);
-    this.#send(RECORD.receipts, place, conversation, out.finish());
+    encodeReceipts(update.payload, out);
+    this.#send(RECORD.receipts, epoch, conversation, out.finish());
   }
 
   /**
    * Sends a typing indicator to all current members except the user who is typing. Typing indicators are not written to
    * the log.
    */
-  typing(
-    place: Place,
+  sendTyping(
+    epoch: ShardEpoch,
     view: ConversationView,
     typed: { readonly user: Uint8Array; readonly state: number },
   ): void {
-    if (view.membership(typed.user) !== 'member' || view.blocked) return;
-    view.eachMember((user) => {
-      if (!isSame(user, typed.user)) this.#gatherRoutes(this.#routes.of(user));
+    if (view.getMembership(typed.user) !== 'member' || view.blocked) return;
+    view.forEachMember((user) => {
+      if (!isSameId(user, typed.user)) this.#gatherRoutes(this.#routes.get(user));
       return true;
     });
     const payload = new Uint8Array(17);
     payload.set(typed.user);
     payload[16] = typed.state;
-    this.#send(RECORD.typingOut, place, view.conversation, payload);
+    this.#send(RECORD.typingOut, epoch, view.conversation, payload);
   }
 
   /** Sends an account log entry to the user's devices. */
-  account(place: Place, user: Uint8Array, payload: Uint8Array): void {
-    this.#each(place, this.#routes.of(user) ?? [], ({ outlet, handle }) => {
+  sendAccountEntry(epoch: ShardEpoch, user: Uint8Array, payload: Uint8Array): void {
+    this.#forEachWritable(epoch, this.#routes.get(user) ?? [], ({ outlet, handle }) => {
       outlet.out.write(
-        { kind: RECORD.account, handle, shard: place.shard, extra: place.epoch, id: user },
+        { kind: RECORD.account, handle, shard: epoch.shard, extra: epoch.epoch, id: user },
         payload,
       );
     });
@@ -242,47 +246,52 @@ export class Planner {
 
   /** Whether several gateways serve the user. */
   isShared(user: Uint8Array): boolean {
-    return (this.#routes.of(user)?.length ?? 0) > 1;
+    return (this.#routes.get(user)?.length ?? 0) > 1;
   }
 
   /** Notifies the user's gateways of a device connection's position in the arrival order. */
-  arrival(place: Place, user: Uint8Array, payload: Uint8Array): void {
+  sendArrival(epoch: ShardEpoch, user: Uint8Array, payload: Uint8Array): void {
     if (!this.isShared(user)) return;
-    const routes = (this.#routes.of(user) ?? []).filter(({ outlet }) => outlet.takesArrivals);
-    this.#each(place, routes, ({ outlet, handle }) => {
-      outlet.out.write({ kind: RECORD.arrival, handle, shard: place.shard }, payload);
+    const routes = (this.#routes.get(user) ?? []).filter(({ outlet }) => outlet.takesArrivals);
+    this.#forEachWritable(epoch, routes, ({ outlet, handle }) => {
+      outlet.out.write({ kind: RECORD.arrival, handle, shard: epoch.shard }, payload);
     });
   }
 
   /** Sends a user's markers and counts to their devices, unless the user has already read row `unlessRead`. */
-  own(place: Place, view: ConversationView, user: Uint8Array, unlessRead: number): void {
+  sendOwnMarkers(
+    epoch: ShardEpoch,
+    view: ConversationView,
+    user: Uint8Array,
+    unlessRead: number,
+  ): void {
     const me = view.me(user);
     if (me === undefined || (unlessRead > 0 && me.readThrough >= unlessRead)) return;
     const { deliveredThrough, readThrough, unreadCount, mentionCount } = me;
     const { head } = view;
-    this.receipts(place, view.conversation, {
+    this.sendReceipts(epoch, view.conversation, {
       users: [user],
       payload: { is: 'me', deliveredThrough, readThrough, unreadCount, mentionCount, head },
     });
   }
 
-  #tellPeer(place: Place, view: ConversationView, user: Uint8Array): void {
+  #notifyPeer(epoch: ShardEpoch, view: ConversationView, user: Uint8Array): void {
     const peer = view.peer(user);
-    if (peer === undefined || isSame(peer, user)) return;
+    if (peer === undefined || isSameId(peer, user)) return;
     const marks = view.member(user, peer);
     if (marks === undefined) return;
-    if (this.#routes.of(peer) === undefined) return;
+    if (this.#routes.get(peer) === undefined) return;
     const { deliveredThrough, readThrough } = marks;
     const timeMs = Math.max(marks.deliveredTimeMs, marks.readTimeMs);
-    this.receipts(place, view.conversation, {
+    this.sendReceipts(epoch, view.conversation, {
       users: [peer],
       payload: { is: 'peer', user, deliveredThrough, readThrough, timeMs },
     });
   }
 
-  #removed(place: Place, conversation: Uint8Array, user: Uint8Array): void {
-    this.#each(place, this.#routes.of(user) ?? [], ({ outlet, handle }) => {
-      const { shard, epoch: extra } = place;
+  #sendRemoved(epoch: ShardEpoch, conversation: Uint8Array, user: Uint8Array): void {
+    this.#forEachWritable(epoch, this.#routes.get(user) ?? [], ({ outlet, handle }) => {
+      const { shard, epoch: extra } = epoch;
       outlet.out.begin(
         {
           kind: RECORD.conversation,
@@ -297,35 +306,39 @@ export class Planner {
     });
   }
 
-  #each(place: Place, routes: readonly Route[], send: (route: Route) => void): void {
+  #forEachWritable(
+    epoch: ShardEpoch,
+    routes: readonly Route[],
+    send: (route: Route) => void,
+  ): void {
     for (const route of routes) {
       if (route.outlet.isWritable) send(route);
-      else route.outlet.missed(place.shard);
+      else route.outlet.markMissed(epoch.shard);
     }
   }
 
   /** Sends the payload to the gathered recipients and ends the plan. */
-  #send(kind: RecordKind, place: Place, id: Uint8Array, payload: Uint8Array): void {
+  #send(kind: RecordKind, epoch: ShardEpoch, id: Uint8Array, payload: Uint8Array): void {
     for (const outlet of this.#outlets) {
       const handles = outlet.planned;
       if (outlet.isWritable) {
-        const header = { kind, shard: place.shard, extra: place.epoch, id };
+        const header = { kind, shard: epoch.shard, extra: epoch.epoch, id };
         const start = outlet.out.begin(header, 4 + 4 * handles.length + payload.length);
         outlet.out.slab.bytes.set(payload, writeHandles(outlet, start, handles));
-      } else if (kind !== RECORD.typingOut) outlet.missed(place.shard);
+      } else if (kind !== RECORD.typingOut) outlet.markMissed(epoch.shard);
       handles.length = 0;
     }
     this.#outlets.length = 0;
   }
 
   #gatherMember(user: Uint8Array): undefined {
-    const routes = this.#routes.of(user);
+    const routes = this.#routes.get(user);
     if (routes !== undefined) this.#gatherRoutes(routes);
-    else if (!isSame(user, this.#sender)) this.#queued++;
+    else if (!isSameId(user, this.#sender)) this.#queued++;
   }
 
   #countMember(user: Uint8Array): undefined {
-    if (this.#routes.of(user) === undefined && !isSame(user, this.#sender)) this.#queued++;
+    if (this.#routes.get(user) === undefined && !isSameId(user, this.#sender)) this.#queued++;
   }
 
   #gatherRoutes(routes: readonly Route[] | undefined): void {
@@ -350,7 +363,7 @@ function writeHandles(outlet: Outlet, start: number, handles: readonly number[])
   return word << 2;
 }
 
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
+function isSameId(a: Uint8Array, b: Uint8Array): boolean {
   // IDs are most likely to differ in their last bytes.
   for (let i = 15; i >= 0; i--) if (a[i] !== b[i]) return false;
   return true;

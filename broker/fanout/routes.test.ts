@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { RECORD, SlabWriter, eachRecord, kindAt, positionAt, shardAt } from '../../core/record.ts';
+import {
+  RECORD,
+  SlabWriter,
+  forEachRecord,
+  kindAt,
+  positionAt,
+  shardAt,
+} from '../../core/record.ts';
 import { Feed } from './feed.ts';
 import { Routes, type Outlet } from './routes.ts';
 
@@ -15,7 +22,7 @@ function outlet(): Outlet {
       () => undefined,
     ),
     isWritable: true,
-    missed: () => undefined,
+    markMissed: () => undefined,
     planned: [],
     takesArrivals: true,
   };
@@ -28,11 +35,11 @@ describe('routes (R056)', () => {
     routes.add(a, 1, id(1));
     routes.add(b, 1, id(1));
     routes.add(b, 2, id(1));
-    assert.equal(routes.of(id(1))?.length, 3);
+    assert.equal(routes.get(id(1))?.length, 3);
     routes.remove(b, 1);
     routes.remove(b, 1);
     assert.deepEqual(
-      routes.of(id(1))?.map(({ outlet: at, handle }) => [at === a, handle]),
+      routes.get(id(1))?.map(({ outlet: at, handle }) => [at === a, handle]),
       [
         [true, 1],
         [false, 2],
@@ -45,8 +52,8 @@ describe('routes (R056)', () => {
     const a = outlet();
     routes.add(a, 7, id(1));
     routes.add(a, 7, id(2));
-    assert.equal(routes.of(id(1)), undefined);
-    assert.equal(routes.of(id(2))?.length, 1);
+    assert.equal(routes.get(id(1)), undefined);
+    assert.equal(routes.get(id(2))?.length, 1);
     assert.equal(routes.userCount, 1);
   });
 
@@ -56,17 +63,17 @@ describe('routes (R056)', () => {
     for (let n = 1; n <= 50; n++) routes.add(n % 2 === 0 ? a : b, n, id(n));
     routes.drop(a);
     assert.equal(routes.userCount, 25);
-    assert.equal(routes.of(id(2)), undefined);
-    assert.equal(routes.of(id(3))?.[0]?.handle, 3);
+    assert.equal(routes.get(id(2)), undefined);
+    assert.equal(routes.get(id(3))?.[0]?.handle, 3);
   });
 });
 
 describe('a feed', () => {
-  function feedOf(): { feed: Feed; told: () => [number, number, number][] } {
+  function feedOf(): { feed: Feed; getSent: () => [number, number, number][] } {
     const told: [number, number, number][] = [];
     const out: SlabWriter = new SlabWriter(
       (slab) =>
-        eachRecord(slab, (at) =>
+        forEachRecord(slab, (at) =>
           told.push([kindAt(slab, at), shardAt(slab, at), positionAt(slab, at)]),
         ),
       () => undefined,
@@ -74,7 +81,7 @@ describe('a feed', () => {
     const feed = new Feed(out, 4, () => true);
     return {
       feed,
-      told: () => {
+      getSent: () => {
         out.flush();
         return told.splice(0);
       },
@@ -82,27 +89,27 @@ describe('a feed', () => {
   }
 
   it('reports progress once per index and never backwards', () => {
-    const { feed, told } = feedOf();
-    feed.progress(1, 5);
-    feed.progress(1, 5);
-    feed.progress(1, 9);
-    assert.deepEqual(told(), [
+    const { feed, getSent } = feedOf();
+    feed.reportProgress(1, 5);
+    feed.reportProgress(1, 5);
+    feed.reportProgress(1, 9);
+    assert.deepEqual(getSent(), [
       [RECORD.progress, 1, 5],
       [RECORD.progress, 1, 9],
     ]);
-    assert.throws(() => feed.progress(1, 8), /progress-never-falls/);
+    assert.throws(() => feed.reportProgress(1, 8), /progress-never-falls/);
   });
 
   it('reports no progress past a gap until the gap has been announced', () => {
-    const { feed, told } = feedOf();
-    feed.missed(2);
-    feed.progress(2, 7);
-    feed.progress(3, 7);
-    feed.announce(false);
-    assert.deepEqual(told(), [[RECORD.progress, 3, 7]]);
-    feed.announce(true);
-    feed.progress(2, 7);
-    assert.deepEqual(told(), [
+    const { feed, getSent } = feedOf();
+    feed.markMissed(2);
+    feed.reportProgress(2, 7);
+    feed.reportProgress(3, 7);
+    feed.sendResyncs(false);
+    assert.deepEqual(getSent(), [[RECORD.progress, 3, 7]]);
+    feed.sendResyncs(true);
+    feed.reportProgress(2, 7);
+    assert.deepEqual(getSent(), [
       [RECORD.resync, 2, 0],
       [RECORD.progress, 2, 7],
     ]);

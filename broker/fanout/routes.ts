@@ -8,10 +8,10 @@ import type { SlabWriter } from '../../core/record.ts';
 /** The fan-out side of the Link to a gateway. */
 export interface Outlet {
   readonly out: SlabWriter;
-  /** False while the gateway is lagging. In that case, call `missed` instead of pushing. */
+  /** False while the gateway is lagging. In that case, call `markMissed` instead of pushing. */
   readonly isWritable: boolean;
   /** Records that some of the shard's data was not sent. The feed notifies the gateway later. */
-  missed(shard: number): void;
+  markMissed(shard: number): void;
   /** The handles gathered by the current plan. Empty between plans. */
   readonly planned: number[];
   /** False for older gateways that do not support `arrival`. */
@@ -23,39 +23,39 @@ export interface Route {
   readonly handle: number;
 }
 
-interface Served {
+interface UserRoutes {
   readonly user: Uint8Array;
   readonly routes: Route[];
 }
 
-interface Followed {
+interface Subscription {
   readonly conversation: Uint8Array;
   readonly outlets: Set<Outlet>;
 }
 
 export class Routes {
-  readonly #served = new IdMap<Served>();
-  readonly #handles = new Map<Outlet, Map<number, Served>>();
-  readonly #followed = new IdMap<Followed>();
+  readonly #users = new IdMap<UserRoutes>();
+  readonly #handles = new Map<Outlet, Map<number, UserRoutes>>();
+  readonly #followed = new IdMap<Subscription>();
   readonly #following = new Map<Outlet, Set<Uint8Array>>();
 
   /** The number of users served by at least one gateway. */
   get userCount(): number {
-    return this.#served.size;
+    return this.#users.size;
   }
 
-  of(user: Uint8Array): readonly Route[] | undefined {
-    return this.#served.get(user)?.routes;
+  get(user: Uint8Array): readonly Route[] | undefined {
+    return this.#users.get(user)?.routes;
   }
 
   /** If the handle belongs to another user, it is reassigned to `user`. */
   add(outlet: Outlet, handle: number, user: Uint8Array): void {
-    const handles = this.#handlesOf(outlet);
+    const handles = this.#getHandles(outlet);
     if (handles.has(handle)) this.remove(outlet, handle);
-    let served = this.#served.get(user);
+    let served = this.#users.get(user);
     if (served === undefined) {
       served = { user: user.slice(), routes: [] };
-      this.#served.set(served.user, served);
+      this.#users.set(served.user, served);
     }
     served.routes.push({ outlet, handle });
     handles.set(handle, served);
@@ -70,7 +70,7 @@ export class Routes {
       (route) => route.outlet === outlet && route.handle === handle,
     );
     served.routes.splice(at, 1);
-    if (served.routes.length === 0) this.#served.delete(served.user);
+    if (served.routes.length === 0) this.#users.delete(served.user);
   }
 
   /** Routes all of the conversation's rows to this gateway, because an internal service has subscribed to it. */
@@ -94,7 +94,7 @@ export class Routes {
   }
 
   /** Returns the gateways that follow the conversation. Skips the lookup if no conversation is followed. */
-  followers(conversation: Uint8Array): ReadonlySet<Outlet> | undefined {
+  getFollowers(conversation: Uint8Array): ReadonlySet<Outlet> | undefined {
     return this.#followed.size === 0 ? undefined : this.#followed.get(conversation)?.outlets;
   }
 
@@ -112,7 +112,7 @@ export class Routes {
     this.#handles.delete(outlet);
   }
 
-  #handlesOf(outlet: Outlet): Map<number, Served> {
+  #getHandles(outlet: Outlet): Map<number, UserRoutes> {
     let handles = this.#handles.get(outlet);
     if (handles === undefined) {
       handles = new Map();

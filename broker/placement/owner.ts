@@ -5,7 +5,7 @@
  * LIMIT: slots do not move between shards yet, so a shard owns the slots that it was assigned at creation. The fence is
  * the Raft term of the latest leader whose first entry has been applied.
  */
-import { slotOf } from '../../core/ids.ts';
+import { getSlot } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { ShardMap } from './shard-map.ts';
 
@@ -26,7 +26,7 @@ export class Owner {
   }
 
   owns(raw: Uint8Array): boolean {
-    return this.#map.shardOfSlot(slotOf(raw)) === this.shard;
+    return this.#map.getSlotShard(getSlot(raw)) === this.shard;
   }
 
   /** Called when a leader's first entry is applied. */

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { COMMAND_KIND } from '../../core/command.ts';
 import { decodeCommand } from '../../core/command-codec.ts';
-import { type ReplicaId, SLOT_COUNT, slotOf } from '../../core/ids.ts';
+import { type ReplicaId, SLOT_COUNT, getSlot } from '../../core/ids.ts';
 import { Owner } from './owner.ts';
-import { placeShards, type Places } from './replica-places.ts';
+import { placeShards, type Placement } from './replica-places.ts';
 import { ShardMap } from './shard-map.ts';
 import {
-  settingsCommand,
-  settingsKey,
-  settingsToPropose,
+  encodeSettingsCommand,
+  getSettingsKey,
+  getSettingsUpdate,
   type ShardSettings,
 } from './shard-settings.ts';
 
@@ -36,8 +36,8 @@ describe('placement', () => {
     const owners = Array.from({ length: 16 }, (_, shard) => new Owner(shard, map));
     for (let slot = 0; slot < SLOT_COUNT; slot++) {
       const raw = inSlot(slot);
-      assert.equal(slotOf(raw), slot);
-      assert.equal(map.shardOf(raw), slot % 16);
+      assert.equal(getSlot(raw), slot);
+      assert.equal(map.getShard(raw), slot % 16);
       assert.deepEqual(
         owners.filter((owner) => owner.owns(raw)).map(({ shard }) => shard),
         [slot % 16],
@@ -59,26 +59,27 @@ describe('placement', () => {
 
   it('a settings entry is stored in its own shard', () => {
     const map = new ShardMap(256);
-    for (let shard = 0; shard < 256; shard++) assert.equal(map.shardOf(settingsKey(shard)), shard);
-    const command = decodeCommand(settingsCommand(9, SETTINGS));
+    for (let shard = 0; shard < 256; shard++)
+      assert.equal(map.getShard(getSettingsKey(shard)), shard);
+    const command = decodeCommand(encodeSettingsCommand(9, SETTINGS));
     assert.ok(command.kind === COMMAND_KIND.shardSettings);
     assert.deepEqual([command.epoch, command.membersMax], [SETTINGS.epoch, 500]);
   });
 
   it('settings are proposed when they are missing or the configuration changed, and the identity is preserved', () => {
-    assert.equal(settingsToPropose(SETTINGS, undefined), SETTINGS);
-    assert.equal(settingsToPropose(SETTINGS, SETTINGS), undefined);
+    assert.equal(getSettingsUpdate(SETTINGS, undefined), SETTINGS);
+    assert.equal(getSettingsUpdate(SETTINGS, SETTINGS), undefined);
     const wanted = { ...SETTINGS, membersMax: 250, epoch: 1, hashKey: new Uint8Array(32) };
-    const proposed = settingsToPropose({ ...wanted, featureLevel: 1 }, SETTINGS);
+    const proposed = getSettingsUpdate({ ...wanted, featureLevel: 1 }, SETTINGS);
     assert.deepEqual(proposed, { ...SETTINGS, membersMax: 250 });
     assert.throws(
-      () => settingsToPropose({ ...SETTINGS, clusterId: new Uint8Array(16) }, SETTINGS),
+      () => getSettingsUpdate({ ...SETTINGS, clusterId: new Uint8Array(16) }, SETTINGS),
       /same-cluster/,
     );
   });
 });
 
-function placesOf(shards: number, nodes: number): readonly Places[] {
+function placesOf(shards: number, nodes: number): readonly Placement[] {
   const all = Array.from({ length: nodes }, (_, i) => (i + 1) as ReplicaId);
   return placeShards({ shards, replicas: 3, nodes: all });
 }

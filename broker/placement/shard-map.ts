@@ -1,5 +1,5 @@
 /** Maps a slot to its shard: slot mod shards. The number of shards is fixed when the cluster is created. */
-import { SLOT_COUNT, slotOf } from '../../core/ids.ts';
+import { SLOT_COUNT, getSlot } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
 
 export const SHARDS_MAX = 256;
@@ -18,11 +18,11 @@ export class ShardMap {
   }
 
   /** Returns the shard for a conversation's or user's raw ID. */
-  shardOf(raw: Uint8Array): number {
-    return slotOf(raw) % this.shards;
+  getShard(raw: Uint8Array): number {
+    return getSlot(raw) % this.shards;
   }
 
-  shardOfSlot(slot: number): number {
+  getSlotShard(slot: number): number {
     invariant(slot >= 0 && slot < SLOT_COUNT, 'placement.slot-in-range', { slot });
     return slot % this.shards;
   }

@@ -15,7 +15,7 @@ export type ShardSettings = Omit<ShardSettingsCommand, 'kind' | 'timeMs' | 'key'
  * Returns the key of a shard's settings entry, and of the header unit that the settings are flushed to. The key is in a
  * slot that the shard owns and is otherwise all zeros, so it never matches a conversation ID.
  */
-export function settingsKey(shard: number): Uint8Array {
+export function getSettingsKey(shard: number): Uint8Array {
   const key = new Uint8Array(ID_BYTES);
   key[14] = shard >>> 8;
   key[15] = shard & 255;
@@ -23,11 +23,11 @@ export function settingsKey(shard: number): Uint8Array {
 }
 
 /** Returns the entry's payload, without a timestamp. */
-export function settingsCommand(shard: number, settings: ShardSettings): Uint8Array {
+export function encodeSettingsCommand(shard: number, settings: ShardSettings): Uint8Array {
   return encodeCommand({
     kind: COMMAND_KIND.shardSettings,
     timeMs: 0,
-    key: settingsKey(shard),
+    key: getSettingsKey(shard),
     caller: NO_ID,
     ...settings,
   });
@@ -43,7 +43,7 @@ export function isConfigured(wanted: ShardSettings, applied: ShardSettings): boo
 }
 
 /** Returns the settings to propose, or undefined if the applied settings are up to date. Fails if the disk belongs to another cluster. */
-export function settingsToPropose(
+export function getSettingsUpdate(
   wanted: ShardSettings,
   applied: ShardSettings | undefined,
 ): ShardSettings | undefined {

@@ -2,7 +2,7 @@
 import type { Timer, Timers } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
 
-export async function atMost(
+export async function waitWithTimeout(
   { timers, log }: { readonly timers: Timers; readonly log: Logger },
   ms: number,
   { what, work }: { readonly what: string; readonly work: Promise<void> | undefined },

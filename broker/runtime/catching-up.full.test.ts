@@ -3,8 +3,8 @@ import { describe, it } from 'mocha';
 import { BODY_KIND } from '../../core/row.ts';
 import { decodeBlock } from '../../storage-engine/block.ts';
 import { PREFIX } from '../../storage-engine/keys.ts';
-import { leaderOfDirect, say } from './testing/cluster-talk.ts';
-import { DIRECT, hello } from './testing/talk.ts';
+import { getDirectLeader, sendMessages } from './testing/cluster-talk.ts';
+import { DIRECT, buildMessage } from './testing/talk.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import type { TestNode } from './testing/test-node.ts';
 
@@ -15,19 +15,21 @@ const AT_ONCE = 30;
 const LONG = { text: 'x'.repeat(40_000) };
 
 /** Sends all messages in a single store loop iteration, which produces a log frame that is too large for one replication message. */
-async function sayAtOnce(cluster: TestCluster, from: number): Promise<void> {
-  const gateway = cluster.node(leaderOfDirect(cluster)).gateway();
-  const last = Array.from({ length: AT_ONCE }, (_, i) => gateway.command(hello(from + i, LONG)));
-  await cluster.until(() => gateway.answer(last.at(-1) ?? 0) !== undefined);
+async function sendBurst(cluster: TestCluster, from: number): Promise<void> {
+  const gateway = cluster.node(getDirectLeader(cluster)).connectGateway();
+  const last = Array.from({ length: AT_ONCE }, (_, i) =>
+    gateway.command(buildMessage(from + i, LONG)),
+  );
+  await cluster.until(() => gateway.findResponse(last.at(-1) ?? 0) !== undefined);
 }
 
 /** Creates three stores, one of which missed many messages and has just come back. */
 async function withLateOne(): Promise<{ cluster: TestCluster; late: number }> {
-  const cluster = await TestCluster.started(3, { limits: LIMITS });
-  await say(cluster, 1, 5);
-  const late = [1, 2, 3].find((replica) => replica !== leaderOfDirect(cluster)) ?? 0;
+  const cluster = await TestCluster.create(3, { limits: LIMITS });
+  await sendMessages(cluster, 1, 5);
+  const late = [1, 2, 3].find((replica) => replica !== getDirectLeader(cluster)) ?? 0;
   cluster.kill(late);
-  for (let said = 0; said < MISSED; said += AT_ONCE) await sayAtOnce(cluster, 6 + said);
+  for (let said = 0; said < MISSED; said += AT_ONCE) await sendBurst(cluster, 6 + said);
   await cluster.advance(1500);
   await cluster.revive(late);
   return { cluster, late };
@@ -35,7 +37,7 @@ async function withLateOne(): Promise<{ cluster: TestCluster; late: number }> {
 
 function appliedBy(cluster: TestCluster, replica: number): number {
   const { store } = cluster.node(replica);
-  return store.units[store.map.shardOf(DIRECT)]?.shard.applied ?? 0;
+  return store.units[store.map.getShard(DIRECT)]?.shard.applied ?? 0;
 }
 
 async function isHalfThere(cluster: TestCluster, late: number): Promise<void> {
@@ -63,7 +65,7 @@ async function areAlike(cluster: TestCluster): Promise<void> {
  */
 function contentOf({ medium }: TestNode): ReadonlyMap<string, string> {
   const content = new Map<string, string>();
-  for (const [key, value] of medium.contents()) {
+  for (const [key, value] of medium.getContents()) {
     const prefix = key.charCodeAt(0);
     if ([PREFIX.ring, PREFIX.shard, PREFIX.journal].some((one) => one === prefix)) continue;
     if (prefix === PREFIX.block) {
@@ -80,14 +82,14 @@ describe('a store that was offline', () => {
     const { cluster, late } = await withLateOne();
     await isHalfThere(cluster, late);
     // Flushes and new messages continue in the meantime.
-    await say(cluster, 6 + MISSED, 50, LONG);
+    await sendMessages(cluster, 6 + MISSED, 50, LONG);
     await areAlike(cluster);
   });
 
   it('resumes where it stopped after a disconnect or a crash during catch-up', async () => {
     const { cluster, late } = await withLateOne();
     await isHalfThere(cluster, late);
-    const ends = [1, 2, 3].map((replica) => cluster.lose(replica, late, 'state'));
+    const ends = [1, 2, 3].map((replica) => cluster.dropMessages(replica, late, 'state'));
     await cluster.advance(4000);
     const before = appliedBy(cluster, late);
     assert.ok(before < MISSED);
@@ -101,10 +103,10 @@ describe('a store that was offline', () => {
   it('gets the rest from the next leader if the first leader stops during catch-up', async () => {
     const { cluster, late } = await withLateOne();
     await isHalfThere(cluster, late);
-    const leader = leaderOfDirect(cluster);
+    const leader = getDirectLeader(cluster);
     cluster.kill(leader);
-    await cluster.until(() => cluster.leaders().every((one) => one !== undefined));
-    await say(cluster, 6 + MISSED, 5);
+    await cluster.until(() => cluster.getLeaders().every((one) => one !== undefined));
+    await sendMessages(cluster, 6 + MISSED, 5);
     await cluster.revive(leader);
     await areAlike(cluster);
   });
@@ -113,9 +115,9 @@ describe('a store that was offline', () => {
     const { cluster, late } = await withLateOne();
     const erase = { bodyKind: BODY_KIND.delete, text: '' };
     cluster.kill(late);
-    await say(cluster, 6 + MISSED, 1, { ...erase, target: 2 });
-    await say(cluster, 7 + MISSED, 1, { ...erase, target: 10 });
-    await say(cluster, 8 + MISSED, 20, LONG);
+    await sendMessages(cluster, 6 + MISSED, 1, { ...erase, target: 2 });
+    await sendMessages(cluster, 7 + MISSED, 1, { ...erase, target: 10 });
+    await sendMessages(cluster, 8 + MISSED, 20, LONG);
     await cluster.advance(1500);
     await cluster.revive(late);
     await areAlike(cluster);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { RowView } from '../../core/row.ts';
-import { ALL, ANA, BO, DIRECT, hello } from './testing/talk.ts';
+import { ALL_ROWS, ANA, BO, DIRECT, buildMessage } from './testing/talk.ts';
 import type { TestGateway } from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';
 
@@ -11,49 +11,49 @@ const DAY_MS: number = 24 * HOUR_MS;
 /** Creates a node whose clock was ahead while the first messages were written, whether or not they were flushed. */
 async function afterwards(aheadMs: number): Promise<{
   readonly node: TestNode;
-  say(from: number, count: number): Promise<void>;
+  send(from: number, count: number): Promise<void>;
   times(): Promise<number[]>;
 }> {
   const node = new TestNode();
   await node.start();
   let gateway: TestGateway;
-  const say = async (from: number, count: number): Promise<void> => {
+  const send = async (from: number, count: number): Promise<void> => {
     for (let i = from; i < from + count; i++) {
-      const request = gateway.command(hello(i));
+      const request = gateway.command(buildMessage(i));
       await node.time.advance(30);
-      assert.equal(gateway.committed(request).sequence, i);
+      assert.equal(gateway.expectCommit(request).sequence, i);
     }
   };
   const begin = async (offsetMs: number): Promise<void> => {
     node.time.wallOffsetMs = offsetMs;
     await node.restart();
-    gateway = node.gateway();
-    gateway.routes([
+    gateway = node.connectGateway();
+    gateway.addRoutes([
       [11, ANA],
       [12, BO],
     ]);
   };
   await begin(0);
-  await say(1, 3);
-  await node.flushed();
+  await send(1, 3);
+  await node.waitForFlush();
   await begin(aheadMs);
-  await say(4, 3);
-  await node.flushed();
-  await say(7, 1);
+  await send(4, 3);
+  await node.waitForFlush();
+  await send(7, 1);
   await begin(0);
   const times = async (): Promise<number[]> => {
-    const rows = await node.until(node.store.reads.rows(DIRECT, ALL));
+    const rows = await node.until(node.store.reads.readRows(DIRECT, ALL_ROWS));
     return rows.map(({ row }) => new RowView(row).timeMs);
   };
-  return { node, say, times };
+  return { node, send, times };
 }
 
 describe('a server whose clock ran ahead', () => {
   it('stamps new messages with the current time again after a minute', async () => {
-    const { node, say, times } = await afterwards(2 * HOUR_MS);
+    const { node, send, times } = await afterwards(2 * HOUR_MS);
     await node.time.advance(61_000);
     const beforeMs = node.time.nowMs();
-    await say(8, 3);
+    await send(8, 3);
     const late = (await times()).slice(7);
     assert.deepEqual(
       late,
@@ -63,11 +63,11 @@ describe('a server whose clock ran ahead', () => {
   });
 
   it('serves all rows even when one month’s rows come both before and after another month’s', async () => {
-    const { node, say, times } = await afterwards(45 * DAY_MS);
+    const { node, send, times } = await afterwards(45 * DAY_MS);
     await node.time.advance(61_000);
     for (let i = 0; i < 12; i++) {
-      await say(8 + i, 1);
-      await node.flushed();
+      await send(8 + i, 1);
+      await node.waitForFlush();
     }
     await node.restart();
     // There are many small blocks, and the first read triggers a merge.
@@ -78,10 +78,10 @@ describe('a server whose clock ran ahead', () => {
         read.map((timeMs) => timeMs > node.time.nowMs()),
         read.map((_, i) => i >= 3 && i < 7),
       );
-      await node.flushed();
+      await node.waitForFlush();
       await node.restart();
     }
-    const at = node.store.reads.sequenceAt(DIRECT, node.time.nowMs());
+    const at = node.store.reads.findSequenceAt(DIRECT, node.time.nowMs());
     assert.equal(await node.until(at), 19);
   });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { leaderOfDirect, say } from './testing/cluster-talk.ts';
-import { ALL, DIRECT, sendMany } from './testing/talk.ts';
+import { getDirectLeader, sendMessages } from './testing/cluster-talk.ts';
+import { ALL_ROWS, DIRECT, sendMany } from './testing/talk.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 
 const LIMITS = { shards: 1 } as const;
@@ -30,64 +30,64 @@ function differences(cluster: TestCluster): number[] {
 
 async function rowsAt(cluster: TestCluster, replica: number): Promise<unknown> {
   const node = cluster.node(replica);
-  return node.until(node.store.reads.rows(DIRECT, ALL));
+  return node.until(node.store.reads.readRows(DIRECT, ALL_ROWS));
 }
 
 describe('a replica whose state differs from the others', () => {
   it('fetches the state again as a follower, and can then lead with it', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
-    await say(cluster, 1, 5);
-    const leader = leaderOfDirect(cluster);
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
+    await sendMessages(cluster, 1, 5);
+    const leader = getDirectLeader(cluster);
     const wrong = (leader % 3) + 1;
     falsify(cluster, wrong);
-    await say(cluster, 6, MANY);
+    await sendMessages(cluster, 6, MANY);
     await cluster.until(() => cluster.restarts === 1, 20_000);
-    const rows = await rowsAt(cluster, leaderOfDirect(cluster));
+    const rows = await rowsAt(cluster, getDirectLeader(cluster));
     await cluster.advance(2000);
-    cluster.node(leaderOfDirect(cluster)).store.units[0]?.log.transferLeader(wrong as never);
-    await cluster.until(() => cluster.leaders()[0] === wrong);
+    cluster.node(getDirectLeader(cluster)).store.units[0]?.log.transferLeader(wrong as never);
+    await cluster.until(() => cluster.getLeaders()[0] === wrong);
     assert.deepEqual(await rowsAt(cluster, wrong), rows);
-    await say(cluster, 6 + MANY, MANY);
+    await sendMessages(cluster, 6 + MANY, MANY);
     await cluster.advance(3000);
     assert.deepEqual(differences(cluster)[wrong - 1], 0);
   });
 
   it('first transfers leadership if it is the leader', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
-    await say(cluster, 1, 5);
-    const wrong = leaderOfDirect(cluster);
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
+    await sendMessages(cluster, 1, 5);
+    const wrong = getDirectLeader(cluster);
     falsify(cluster, wrong);
-    const gateway = cluster.node(wrong).gateway();
+    const gateway = cluster.node(wrong).connectGateway();
     const requests = sendMany(gateway, 6, MANY);
-    await cluster.until(() => requests.every((one) => gateway.answer(one) !== undefined));
-    const tookMs = await cluster.until(() => ![wrong, undefined].includes(cluster.leaders()[0]));
+    await cluster.until(() => requests.every((one) => gateway.findResponse(one) !== undefined));
+    const tookMs = await cluster.until(() => ![wrong, undefined].includes(cluster.getLeaders()[0]));
     assert.ok(tookMs < 3000, `${tookMs} ms`);
     await cluster.until(() => cluster.restarts === 1, 20_000);
-    await say(cluster, 6 + MANY, 5);
+    await sendMessages(cluster, 6 + MANY, 5);
   });
 
   it('is only reported as long as no majority agrees on another state', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
-    await say(cluster, 1, 5);
-    const leader = leaderOfDirect(cluster);
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
+    await sendMessages(cluster, 1, 5);
+    const leader = getDirectLeader(cluster);
     cluster.kill((leader % 3) + 1);
     const wrong = ((leader + 1) % 3) + 1;
     falsify(cluster, wrong);
-    await say(cluster, 6, MANY);
+    await sendMessages(cluster, 6, MANY);
     await cluster.advance(3000);
     assert.ok((differences(cluster)[wrong - 1] ?? 0) > 0);
     assert.ok((differences(cluster)[leader - 1] ?? 0) > 0);
     assert.equal(cluster.restarts, 0);
-    await say(cluster, 6 + MANY, 5);
+    await sendMessages(cluster, 6 + MANY, 5);
   });
 });
 
 describe('replicas that behave identically', () => {
   it('detect no difference across leader changes, kills and restarts', async () => {
-    const cluster = await TestCluster.started(3, { limits: { shards: 2 } });
+    const cluster = await TestCluster.create(3, { limits: { shards: 2 } });
     let said = 0;
     for (let round = 0; round < 6; round++) {
-      await say(cluster, said + 1, 140);
+      await sendMessages(cluster, said + 1, 140);
       said += 140;
       await cluster.advance(1500);
       const compared = cluster.nodes.map(({ store }) =>
@@ -100,8 +100,8 @@ describe('replicas that behave identically', () => {
       assert.deepEqual(differences(cluster), [0, 0, 0]);
       const replica = (round % 3) + 1;
       cluster.kill(replica);
-      await cluster.until(() => cluster.leaders().every((one) => one !== undefined));
-      await say(cluster, said + 1, 40);
+      await cluster.until(() => cluster.getLeaders().every((one) => one !== undefined));
+      await sendMessages(cluster, said + 1, 40);
       said += 40;
       await cluster.revive(replica);
       await cluster.advance(1500);

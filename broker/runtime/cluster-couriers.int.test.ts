@@ -2,27 +2,27 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { sameBytes } from '../../core/bytes.ts';
 import { groupConversationRaw } from '../../core/ids.ts';
-import { idOf } from '../conversation/test-kit.ts';
+import { testId } from '../conversation/test-kit.ts';
 import { ANA, createGroup } from './testing/talk.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import { TestNode } from './testing/test-node.ts';
 
 const LIMITS = { shards: 4 } as const;
-const USERS = Array.from({ length: 12 }, (_, i) => idOf(100 + i));
+const USERS = Array.from({ length: 12 }, (_, i) => testId(100 + i));
 
 function leaderOf(cluster: TestCluster, raw: Uint8Array): TestNode {
-  const leader = cluster.leaders()[cluster.node(1).store.map.shardOf(raw)];
+  const leader = cluster.getLeaders()[cluster.node(1).store.map.getShard(raw)];
   assert.ok(leader !== undefined);
   return cluster.node(leader);
 }
 
 /** Ana creates a group with all users. Returns as soon as the creation is acknowledged. */
 async function group(cluster: TestCluster, number: number): Promise<Uint8Array> {
-  const id = groupConversationRaw(ANA, idOf(number, 6));
-  const gateway = leaderOf(cluster, id).gateway();
-  const request = gateway.command(createGroup(idOf(number, 6), USERS));
-  await cluster.until(() => gateway.answer(request) !== undefined);
-  assert.equal(gateway.committed(request).sequence > 0, true);
+  const id = groupConversationRaw(ANA, testId(number, 6));
+  const gateway = leaderOf(cluster, id).connectGateway();
+  const request = gateway.command(createGroup(testId(number, 6), USERS));
+  await cluster.until(() => gateway.findResponse(request) !== undefined);
+  assert.equal(gateway.expectCommit(request).sequence > 0, true);
   return id;
 }
 
@@ -30,11 +30,11 @@ async function group(cluster: TestCluster, number: number): Promise<Uint8Array> 
 async function listed(cluster: TestCluster, user: Uint8Array): Promise<Uint8Array[]> {
   const { reads, map } = leaderOf(cluster, user).store;
   const read = async (): Promise<Uint8Array> => {
-    await reads.delivered(user);
-    await reads.readIndex(map.shardOf(user));
-    return (await reads.directory(user))?.open().slice() ?? new Uint8Array(0);
+    await reads.waitForDelivery(user);
+    await reads.readIndex(map.getShard(user));
+    return (await reads.loadDirectory(user))?.open().slice() ?? new Uint8Array(0);
   };
-  const open = await cluster.settled(read());
+  const open = await cluster.settle(read());
   return Array.from({ length: open.length / 16 }, (_, i) => open.subarray(i * 16, i * 16 + 16));
 }
 
@@ -47,8 +47,8 @@ async function assertListed(cluster: TestCluster, groups: readonly Uint8Array[])
 
 describe('couriers of several stores', () => {
   it('deliver memberships to account logs led by another store, and list requests wait for the delivery', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
-    assert.ok(new Set(cluster.leaders()).size > 1, 'stores lead different shards');
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
+    assert.ok(new Set(cluster.getLeaders()).size > 1, 'stores lead different shards');
     const groups: Uint8Array[] = [];
     for (let number = 1; number <= 8; number++) {
       groups.push(await group(cluster, number));
@@ -60,7 +60,7 @@ describe('couriers of several stores', () => {
   });
 
   it('resume where the previous leader stopped, without redelivery or old journals on followers', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
     for (let number = 1; number <= 4; number++) await group(cluster, number);
     await cluster.advance(3000);
     for (const { store } of cluster.nodes)
@@ -68,21 +68,21 @@ describe('couriers of several stores', () => {
         assert.equal(courier.undelivered, 0);
         assert.ok(flushedIndex > 0 && courier.floor >= flushedIndex);
       }
-    const killed = cluster.leaders()[0] ?? 1;
+    const killed = cluster.getLeaders()[0] ?? 1;
     const left = cluster.node(killed === 1 ? 2 : 1).store;
     const entries = (): number => left.units.reduce((sum, { log }) => sum + log.committed, 0);
     const before = entries();
     cluster.kill(killed);
-    await cluster.until(() => cluster.leaders().every((leader) => leader !== undefined));
+    await cluster.until(() => cluster.getLeaders().every((leader) => leader !== undefined));
     await cluster.advance(2000);
     // New leaders claim their shards and record their couriers' progress.
     assert.ok(entries() - before <= 2 * LIMITS.shards, `${entries() - before} entries`);
   });
 
   it('record their progress only when all replicas are known to support that record', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
     cluster.kill(3);
-    await cluster.until(() => cluster.leaders().every((leader) => leader !== undefined));
+    await cluster.until(() => cluster.getLeaders().every((leader) => leader !== undefined));
     await group(cluster, 1);
     await cluster.advance(3000);
     const known = (): boolean[] =>
@@ -97,7 +97,7 @@ describe('couriers of several stores', () => {
     const cluster = new TestCluster(3, { limits: LIMITS });
     cluster.old.add(3);
     await Promise.all(cluster.nodes.map((node) => node.until(node.store.recover())));
-    await cluster.until(() => cluster.leaders().every((leader) => leader !== undefined));
+    await cluster.until(() => cluster.getLeaders().every((leader) => leader !== undefined));
     await group(cluster, 1);
     await cluster.advance(4000);
     for (const user of USERS) await listed(cluster, user);
@@ -105,19 +105,19 @@ describe('couriers of several stores', () => {
       for (const { courier } of store.units) assert.ok(!courier.isPublished);
     cluster.old.clear();
     await cluster.advance(5000);
-    await assertListed(cluster, [groupConversationRaw(ANA, idOf(1, 6))]);
+    await assertListed(cluster, [groupConversationRaw(ANA, testId(1, 6))]);
   });
 
   it('lose no membership when the store that was delivering it fails', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
     const groups: Uint8Array[] = [];
     for (let number = 1; number <= 6; number++) {
       const id = await group(cluster, number);
       groups.push(id);
       const { map } = cluster.node(1).store;
-      const killed = cluster.leaders()[map.shardOf(id)] ?? 1;
+      const killed = cluster.getLeaders()[map.getShard(id)] ?? 1;
       cluster.kill(killed);
-      await cluster.until(() => cluster.leaders().every((leader) => leader !== undefined));
+      await cluster.until(() => cluster.getLeaders().every((leader) => leader !== undefined));
       await assertListed(cluster, [id]);
       await cluster.revive(killed);
       await cluster.advance(500);
@@ -126,8 +126,8 @@ describe('couriers of several stores', () => {
   });
 
   it('log nothing but their deliveries on a single node', async () => {
-    const node = await TestNode.started({ limits: LIMITS });
-    node.gateway().command(createGroup(idOf(1, 6), USERS));
+    const node = await TestNode.create({ limits: LIMITS });
+    node.connectGateway().command(createGroup(testId(1, 6), USERS));
     await node.time.advance(200);
     const tails = node.store.units.map(({ log }) => log.committed);
     await node.time.advance(10_000);

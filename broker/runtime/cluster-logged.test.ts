@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { BODY_KIND } from '../../core/row.ts';
-import type { LoggedPage } from './journal/logged-page.ts';
-import { leaderOfDirect, say } from './testing/cluster-talk.ts';
+import type { LogPage } from './journal/logged-page.ts';
+import { getDirectLeader, sendMessages } from './testing/cluster-talk.ts';
 import { DIRECT } from './testing/talk.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 
 describe('a reader of a shard’s log', () => {
   it('resumes at the exact position, regardless of the current leader or when each replica was flushed', async () => {
-    const cluster = await TestCluster.started(3, { limits: { shards: 4 } });
+    const cluster = await TestCluster.create(3, { limits: { shards: 4 } });
     const found: number[] = [];
     let position = { after: 0, epoch: 0 };
     const look = async (): Promise<void> => {
-      const { reads } = cluster.node(leaderOfDirect(cluster)).store;
+      const { reads } = cluster.node(getDirectLeader(cluster)).store;
       const wish = { kinds: 1 << BODY_KIND.message, marks: false };
-      let page: LoggedPage | undefined;
-      void reads.logged(reads.shardOf(DIRECT), { ...wish, ...position }).then((read) => {
+      let page: LogPage | undefined;
+      void reads.readLog(reads.getShard(DIRECT), { ...wish, ...position }).then((read) => {
         page = read;
       });
       await cluster.until(() => page !== undefined);
@@ -23,17 +23,17 @@ describe('a reader of a shard’s log', () => {
       found.push(...page.rows.map(({ sequence }) => sequence));
       position = { after: page.through, epoch: reads.epoch };
     };
-    await say(cluster, 1, 7);
+    await sendMessages(cluster, 1, 7);
     await look();
     for (let turn = 0; turn < 4; turn++) {
-      await say(cluster, 8 + turn * 10, 4);
+      await sendMessages(cluster, 8 + turn * 10, 4);
       await look();
-      await say(cluster, 12 + turn * 10, 6);
+      await sendMessages(cluster, 12 + turn * 10, 6);
       // Each replica has its own flush cycle, and only some of the cycles complete within this delay.
       await cluster.advance(300 + turn * 350);
-      const killed = leaderOfDirect(cluster);
+      const killed = getDirectLeader(cluster);
       cluster.kill(killed);
-      await cluster.until(() => cluster.leaders().every((one) => one !== undefined));
+      await cluster.until(() => cluster.getLeaders().every((one) => one !== undefined));
       await look();
       await cluster.revive(killed);
     }

@@ -8,10 +8,10 @@ import { MemoryDisk } from '../../storage-engine/memory-disk.ts';
 import { WAL_DIRECTORY } from '../../storage-engine/wal/segment.ts';
 import { encodeMessage } from '../consensus/message-codec.ts';
 import type { Entry, Message } from '../consensus/message.ts';
-import { idOf, sendCommand } from '../conversation/test-kit.ts';
-import { CLOSE_MS, CLOSE_TO_RENEW_MS, DRAIN_MS, FLUSH_AT_STOP_MS } from './store-bounds.ts';
-import { leaderOfDirect, say } from './testing/cluster-talk.ts';
-import { ALL, ANA, DIRECT, hello } from './testing/talk.ts';
+import { testId, buildSendCommand } from '../conversation/test-kit.ts';
+import { CLOSE_MS, REOPEN_CLOSE_MS, DRAIN_MS, FLUSH_AT_STOP_MS } from './store-bounds.ts';
+import { getDirectLeader, sendMessages } from './testing/cluster-talk.ts';
+import { ALL_ROWS, ANA, DIRECT, buildMessage } from './testing/talk.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 
 const LIMITS = { shards: 1 } as const;
@@ -27,7 +27,7 @@ function others(replica: number): [number, number] {
 
 async function rowsAt(cluster: TestCluster, replica: number): Promise<number> {
   const node = cluster.node(replica);
-  return (await node.until(node.store.reads.rows(DIRECT, ALL))).length;
+  return (await node.until(node.store.reads.readRows(DIRECT, ALL_ROWS))).length;
 }
 
 /** Creates three stores, one of which missed more messages than the log retains. */
@@ -37,42 +37,42 @@ async function withLateOne(): Promise<{
   late: number;
   third: number;
 }> {
-  const cluster = await TestCluster.started(3, NO_OLD_LOG);
-  await say(cluster, 1, 5);
-  const leader = leaderOfDirect(cluster);
+  const cluster = await TestCluster.create(3, NO_OLD_LOG);
+  await sendMessages(cluster, 1, 5);
+  const leader = getDirectLeader(cluster);
   const [late, third] = others(leader);
   cluster.kill(late);
-  await say(cluster, 6, MANY, LONG);
+  await sendMessages(cluster, 6, MANY, LONG);
   await cluster.advance(3000);
   return { cluster, leader, late, third };
 }
 
 describe('state transfer between stores', () => {
   it('does not overwrite newer acknowledged data when it arrives late', async () => {
-    const cluster = await TestCluster.started(3, NO_OLD_LOG);
-    await say(cluster, 1, 5);
-    const leader = leaderOfDirect(cluster);
+    const cluster = await TestCluster.create(3, NO_OLD_LOG);
+    await sendMessages(cluster, 1, 5);
+    const leader = getDirectLeader(cluster);
     const [late, third] = others(leader);
     cluster.kill(late);
     // The third store has not flushed anything, so its log still contains everything that the lagging store is missing.
     const flushThird = cluster.node(third).holdState();
-    await say(cluster, 6, MANY, LONG);
+    await sendMessages(cluster, 6, MANY, LONG);
     await cluster.advance(3000);
-    const arrive = cluster.delay(leader, late, 'state');
+    const arrive = cluster.delayMessages(leader, late, 'state');
     await cluster.revive(late);
     const [unit] = cluster.node(leader).store.units;
     await cluster.until(() => unit?.log.status.followers[0]?.state === 'snapshot');
     await cluster.advance(200);
     const join = cluster.isolate(leader);
-    await cluster.until(() => cluster.leaders()[0] === third);
-    await say(cluster, 126, 10);
+    await cluster.until(() => cluster.getLeaders()[0] === third);
+    await sendMessages(cluster, 126, 10);
     arrive();
     flushThird();
     cluster.kill(third);
     await cluster.advance(5000);
     join();
-    await cluster.until(() => ![third, undefined].includes(cluster.leaders()[0]), 20_000);
-    assert.equal(await rowsAt(cluster, leaderOfDirect(cluster)), 135);
+    await cluster.until(() => ![third, undefined].includes(cluster.getLeaders()[0]), 20_000);
+    assert.equal(await rowsAt(cluster, getDirectLeader(cluster)), 135);
   });
 
   it('is requested again if the sending store exits', async () => {
@@ -83,21 +83,21 @@ describe('state transfer between stores', () => {
     await cluster.advance(2000);
     await cluster.revive(leader);
     await cluster.until(() => cluster.restarts === 1, 60_000);
-    await say(cluster, 126, 5);
+    await sendMessages(cluster, 126, 5);
   });
 
   it('is repeated for a store whose disk lost acknowledged data, and that store does not vote until then', async () => {
-    const cluster = await TestCluster.started(3, {
+    const cluster = await TestCluster.create(3, {
       limits: { ...LIMITS, flushIntervalMs: 60_000 },
     });
-    await say(cluster, 1, 5);
-    const leader = leaderOfDirect(cluster);
+    await sendMessages(cluster, 1, 5);
+    const leader = getDirectLeader(cluster);
     const [forgetful, third] = others(leader);
     const node = cluster.node(forgetful);
     const older = copyOf(node.disk);
     // The third store receives entries, but its disk hangs, so the following messages are on only two disks.
     const disk = cluster.node(third).holdSyncs();
-    await say(cluster, 6, 10);
+    await sendMessages(cluster, 6, 10);
     cluster.kill(forgetful);
     node.disk = older;
     node.crash();
@@ -108,11 +108,11 @@ describe('state transfer between stores', () => {
     disk.release();
     await cluster.revive(third);
     await cluster.advance(3000);
-    assert.deepEqual(cluster.leaders(), [undefined]);
+    assert.deepEqual(cluster.getLeaders(), [undefined]);
     await cluster.revive(leader);
     await cluster.until(() => cluster.restarts === 1, 20_000);
-    await cluster.until(() => cluster.leaders()[0] !== undefined);
-    assert.equal(await rowsAt(cluster, leaderOfDirect(cluster)), 15);
+    await cluster.until(() => cluster.getLeaders()[0] !== undefined);
+    assert.equal(await rowsAt(cluster, getDirectLeader(cluster)), 15);
   });
 });
 
@@ -122,7 +122,7 @@ function copyOf(disk: MemoryDisk): MemoryDisk {
   copy.makeDirectory(WAL_DIRECTORY);
   for (const name of disk.list(WAL_DIRECTORY)) {
     const path = `${WAL_DIRECTORY}/${name}`;
-    const bytes = new Uint8Array(disk.sizeOf(path) ?? 0);
+    const bytes = new Uint8Array(disk.getSize(path) ?? 0);
     disk.open(path).read(0, bytes);
     const file = copy.open(path, { create: true });
     file.write(0, [bytes]);
@@ -134,57 +134,59 @@ function copyOf(disk: MemoryDisk): MemoryDisk {
 
 describe('a leader that cannot write', () => {
   it('hands over its shards when its disk is nearly full', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
-    await say(cluster, 1, 5);
-    const leader = leaderOfDirect(cluster);
-    cluster.node(leader).store.loop.spaceChanged(true);
-    await cluster.until(() => ![leader, undefined].includes(cluster.leaders()[0]), 2000);
-    await say(cluster, 6, 5);
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
+    await sendMessages(cluster, 1, 5);
+    const leader = getDirectLeader(cluster);
+    cluster.node(leader).store.loop.onSpaceChanged(true);
+    await cluster.until(() => ![leader, undefined].includes(cluster.getLeaders()[0]), 2000);
+    await sendMessages(cluster, 6, 5);
     await cluster.advance(20_000);
-    assert.notEqual(leaderOfDirect(cluster), leader);
+    assert.notEqual(getDirectLeader(cluster), leader);
     // When all disks are full, leadership must not be transferred endlessly.
-    for (const { store } of cluster.nodes) store.loop.spaceChanged(true);
+    for (const { store } of cluster.nodes) store.loop.onSpaceChanged(true);
     await cluster.advance(3000);
-    const last = leaderOfDirect(cluster);
+    const last = getDirectLeader(cluster);
     const { term } = cluster.node(last).store.units[0]?.log.status ?? {};
     await cluster.advance(10_000);
     assert.equal(cluster.node(last).store.units[0]?.log.status.term, term);
   });
 
   it('stops leading when its own state is faulty', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
-    await say(cluster, 1, 5);
-    const leader = leaderOfDirect(cluster);
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
+    await sendMessages(cluster, 1, 5);
+    const leader = getDirectLeader(cluster);
     const [unit] = cluster.node(leader).store.units;
     assert.ok(unit !== undefined);
     const apply = (): never => {
       throw new Error('a block is damaged');
     };
     Object.assign(unit.machine, { apply });
-    cluster.node(leader).gateway().command(hello(6));
-    await cluster.until(() => ![leader, undefined].includes(cluster.leaders()[0]), 2000);
-    await say(cluster, 6, 5);
+    cluster.node(leader).connectGateway().command(buildMessage(6));
+    await cluster.until(() => ![leader, undefined].includes(cluster.getLeaders()[0]), 2000);
+    await sendMessages(cluster, 6, 5);
   });
 });
 
 describe('a leader whose successor does not respond', () => {
   it('queues incoming commands in order and then resumes', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
-    await say(cluster, 1, 5);
-    const leader = leaderOfDirect(cluster);
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
+    await sendMessages(cluster, 1, 5);
+    const leader = getDirectLeader(cluster);
     const [heir] = others(leader);
-    const hear = cluster.lose(leader, heir);
+    const hear = cluster.dropMessages(leader, heir);
     const node = cluster.node(leader);
     node.store.units[0]?.log.transferLeader(heir as ReplicaId);
-    const gateway = node.gateway();
+    const gateway = node.connectGateway();
     // Without an outbox, only arrival order determines which message is first.
     const requests = [6, 7, 8, 9].map((name) =>
-      gateway.command(sendCommand({ to: DIRECT, from: ANA, clientMessageId: idOf(name, 9) })),
+      gateway.command(
+        buildSendCommand({ to: DIRECT, from: ANA, clientMessageId: testId(name, 9) }),
+      ),
     );
-    await cluster.until(() => requests.every((one) => gateway.answer(one) !== undefined));
+    await cluster.until(() => requests.every((one) => gateway.findResponse(one) !== undefined));
     hear();
     assert.deepEqual(
-      requests.map((one) => gateway.committed(one).sequence),
+      requests.map((one) => gateway.expectCommit(one).sequence),
       [6, 7, 8, 9],
     );
   });
@@ -193,17 +195,17 @@ describe('a leader whose successor does not respond', () => {
 describe('a follower whose state store hangs', () => {
   it('accepts no more than it can buffer, does not block the others, and catches up later', async () => {
     const flushBytesMax = 500_000;
-    const cluster = await TestCluster.started(3, { limits: { ...LIMITS, flushBytesMax } });
-    await say(cluster, 1, 5);
-    const [slow] = others(leaderOfDirect(cluster));
+    const cluster = await TestCluster.create(3, { limits: { ...LIMITS, flushBytesMax } });
+    await sendMessages(cluster, 1, 5);
+    const [slow] = others(getDirectLeader(cluster));
     const node = cluster.node(slow);
     const release = node.holdState();
-    await say(cluster, 6, 50, LONG);
+    await sendMessages(cluster, 6, 50, LONG);
     await cluster.advance(500);
     const { unflushedBytes } = node.store.hotTail;
     assert.ok(unflushedBytes < 3 * flushBytesMax, `${unflushedBytes} bytes`);
     release();
-    await say(cluster, 56, 5);
+    await sendMessages(cluster, 56, 5);
     const [unit] = node.store.units;
     await cluster.until(() => unit?.shard.applied === unit?.log.status.last, 10_000);
     await cluster.advance(500);
@@ -212,12 +214,12 @@ describe('a follower whose state store hangs', () => {
   });
 
   it('delays a stop until the state store closes if another store will start in the same process', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
-    const node = cluster.node(others(leaderOfDirect(cluster))[0]);
-    await say(cluster, 1, 5);
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
+    const node = cluster.node(others(getDirectLeader(cluster))[0]);
+    await sendMessages(cluster, 1, 5);
     const release = node.holdState();
     let hasStopped = false;
-    const stopped = node.store.stop(CLOSE_TO_RENEW_MS).then(() => (hasStopped = true));
+    const stopped = node.store.stop(REOPEN_CLOSE_MS).then(() => (hasStopped = true));
     await cluster.advance(DRAIN_MS + FLUSH_AT_STOP_MS + 2 * CLOSE_MS);
     assert.equal(hasStopped, false);
     release();
@@ -241,9 +243,9 @@ describe('messages from another store', () => {
   });
 
   it('are rejected without effect if no valid replica would send them', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
-    await say(cluster, 1, 5);
-    const leader = leaderOfDirect(cluster);
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
+    await sendMessages(cluster, 1, 5);
+    const leader = getDirectLeader(cluster);
     const [follower, third] = others(leader);
     const term = 99 as Term;
     const to = (replica: number): { from: ReplicaId; to: ReplicaId; term: Term } => ({
@@ -276,11 +278,11 @@ describe('messages from another store', () => {
     const before = terms();
     for (const message of bad) {
       const node = cluster.node(message.kind === 'append-reply' ? leader : follower);
-      const [ours, theirs] = MemoryLink.pair(node.time);
+      const [ours, theirs] = MemoryLink.createPair(node.time);
       let closed = '';
       ours.listen({
-        slab: () => undefined,
-        writable: () => undefined,
+        onSlab: () => undefined,
+        onWritable: () => undefined,
         closed: (reason) => (closed = reason?.reason ?? 'in good order'),
       });
       node.store.acceptPeer(theirs);
@@ -295,6 +297,6 @@ describe('messages from another store', () => {
     }
     assert.deepEqual(terms(), before);
     for (const { fatal } of cluster.nodes) assert.equal(fatal, undefined);
-    await say(cluster, 6, 5);
+    await sendMessages(cluster, 6, 5);
   });
 });

@@ -21,7 +21,7 @@ async function restartAll(cluster: TestCluster, membersMax: readonly number[]): 
 async function restart(cluster: TestCluster, replica: number, membersMax: number): Promise<void> {
   cluster.node(replica).membersMax = membersMax;
   cluster.kill(replica);
-  await cluster.until(() => cluster.leaders().every((leader) => leader !== undefined));
+  await cluster.until(() => cluster.getLeaders().every((leader) => leader !== undefined));
   await cluster.revive(replica);
   await cluster.advance(3000);
 }
@@ -42,7 +42,7 @@ describe('settings from the configuration', () => {
   });
 
   it('are adopted by all shards when one node’s configuration changes', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
     await cluster.advance(3000);
     await restart(cluster, 2, 700);
     assert.deepEqual(limits(cluster.nodes), [700]);
@@ -54,7 +54,7 @@ describe('settings from the configuration', () => {
   });
 
   it('follow an operator’s changes at runtime, regardless of which node leads the first shard', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
     await cluster.advance(3000);
     for (const [i, { store }] of cluster.nodes.entries()) {
       Object.assign(store.options.settings, { membersMax: 900 + i });
@@ -64,7 +64,7 @@ describe('settings from the configuration', () => {
   });
 
   it('take effect on a single node at its next start', async () => {
-    const node = await TestNode.started({ limits: LIMITS });
+    const node = await TestNode.create({ limits: LIMITS });
     for (const membersMax of [600, 500]) {
       node.membersMax = membersMax;
       await node.restart();

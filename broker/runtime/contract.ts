@@ -2,27 +2,27 @@
  * The interface between a store and broker/service. The service handles queries (QueryHandler) using the store's reads
  * (StoreReads). Both run in the store's thread.
  */
-import type { Arrival, Refusal } from '../../core/link-payload.ts';
+import type { Arrival, ErrorFields } from '../../core/link-payload.ts';
 import type { DirectoryView } from '../account/contract.ts';
 import type { ConversationView } from '../conversation/contract.ts';
 import type { JournalChanges } from './journal/journal-changes.ts';
-import type { LoggedPage, LoggedWish } from './journal/logged-page.ts';
+import type { LogPage, LogFilter } from './journal/logged-page.ts';
 
 /** The current state of a row. `overlay` is empty if the row has not changed since it was appended. */
-export interface StandingRow {
+export interface CurrentRow {
   readonly sequence: number;
   readonly row: Uint8Array;
   readonly overlay: Uint8Array;
 }
 
 /** Returns the row's size in a page: the logged content plus any content that has since replaced it. */
-export function bytesOf({ row, overlay }: StandingRow): number {
+export function getRowBytes({ row, overlay }: CurrentRow): number {
   return row.length + overlay.length;
 }
 
 /** A page of rows that were changed after being appended, in change order. */
 export interface ChangedRows {
-  readonly rows: readonly StandingRow[];
+  readonly rows: readonly CurrentRow[];
   /**
    * The last changeSequence that was scanned. The next page starts after it. A row that changed again during the read
    * may have a higher changeSequence, even though the changes in between were not scanned.
@@ -41,7 +41,7 @@ export interface RowRange {
 }
 
 /** Selects the entries that a shard appended after `after`, the reader's current position. */
-export interface LoggedRange extends LoggedWish {
+export interface LogRange extends LogFilter {
   readonly after: number;
   /** The epoch of the reader's position; 0 = any. If a later epoch has replaced entries, the replacements are also returned. */
   readonly epoch: number;
@@ -49,15 +49,15 @@ export interface LoggedRange extends LoggedWish {
 
 export interface StoreReads {
   readonly epoch: number;
-  shardOf(raw: Uint8Array): number;
+  getShard(raw: Uint8Array): number;
   /** Resolves to an applied index that includes everything acknowledged before the call. */
   readIndex(shard: number): Promise<number>;
-  appliedIndex(shard: number): number;
+  getAppliedIndex(shard: number): number;
   /**
    * Returns an index higher than any index read from a previous leader of the shard. The value is constant while this
    * node is the leader.
    */
-  ledSince(shard: number): number;
+  getLeaderStartIndex(shard: number): number;
   /** Returns the group's member limit. The group does not need to exist yet. */
   membersMax(raw: Uint8Array): number;
   /** Returns the feature level supported by all replicas of the conversation's shard (broker/conversation/features.ts). */
@@ -66,16 +66,16 @@ export interface StoreReads {
    * Returns the conversation, loading it if necessary, or undefined if it does not exist. The view is only valid in the
    * current event loop iteration, so copy what you need before you await.
    */
-  conversation(raw: Uint8Array): Promise<ConversationView | undefined>;
+  loadConversation(raw: Uint8Array): Promise<ConversationView | undefined>;
   /** Loads several conversations together and calls `each` for them in the given order. */
-  conversations(
+  loadConversations(
     raws: readonly Uint8Array[],
     each: (i: number, view: ConversationView | undefined) => void,
   ): Promise<void>;
   /** Oldest first. */
-  rows(raw: Uint8Array, range: RowRange): Promise<readonly StandingRow[]>;
+  readRows(raw: Uint8Array, range: RowRange): Promise<readonly CurrentRow[]>;
   /** Like `rows`, but returns only messages. */
-  messages(raw: Uint8Array, range: RowRange): Promise<readonly StandingRow[]>;
+  readMessages(raw: Uint8Array, range: RowRange): Promise<readonly CurrentRow[]>;
   /**
    * Returns the rows up to sequence `through` that were changed by a row after sequence `above`, in change order. The
    * result is limited by `limit` and `bytesMax`, but the first row is always included.
@@ -90,12 +90,12 @@ export interface StoreReads {
     },
   ): Promise<ChangedRows>;
   /** Returns the sequence of the newest row at or before the given time, or 0 if there is none. */
-  sequenceAt(raw: Uint8Array, timeMs: number): Promise<number>;
+  findSequenceAt(raw: Uint8Array, timeMs: number): Promise<number>;
   /**
    * Returns which of the given conversations in one shard changed for the user after `sinceIndex`, and when. Served
    * from memory for recent indexes, and otherwise from the headers.
    */
-  changedConversations(question: {
+  findChangedConversations(question: {
     readonly shard: number;
     readonly sinceIndex: number;
     readonly conversations: Uint8Array;
@@ -109,19 +109,19 @@ export interface StoreReads {
    * Resolves once everything committed before the call, in any shard, has reached the user's account log. Wait for this
    * before requesting the directory's read index.
    */
-  delivered(user: Uint8Array): Promise<void>;
-  directory(user: Uint8Array): Promise<DirectoryView | undefined>;
+  waitForDelivery(user: Uint8Array): Promise<void>;
+  loadDirectory(user: Uint8Array): Promise<DirectoryView | undefined>;
   /** Returns the shard's conversations that changed after the given index, for readers that maintain their own cursor. */
-  changesAfter(shard: number, after: number): Promise<JournalChanges>;
+  readChanges(shard: number, after: number): Promise<JournalChanges>;
   /** If the range starts before the oldest value in the journal, the page starts at that value instead. */
-  logged(shard: number, range: LoggedRange): Promise<LoggedPage>;
+  readLog(shard: number, range: LogRange): Promise<LogPage>;
   /**
    * Whether the conversation is on hold, which prevents its data from being permanently erased. Must be called in the
    * same event loop iteration in which the conversation was read.
    */
   isHeld(raw: Uint8Array): boolean;
   /** Returns the original content of rows after the given sequence that were erased while on hold, oldest first. */
-  held(
+  readHeldRows(
     raw: Uint8Array,
     range: { readonly above: number; readonly limit: number },
   ): Promise<readonly Uint8Array[]>;
@@ -129,16 +129,16 @@ export interface StoreReads {
    * Returns the shard's stored conversations after `after`, or from the start if `after` is empty. An empty result
    * means that there are no more. Changes after `through` may be missing.
    */
-  storedAfter(
+  listStored(
     shard: number,
     after: Uint8Array,
   ): Promise<{ readonly conversations: readonly Uint8Array[]; readonly through: number }>;
   /** Returns the number of members, excluding the sender, who have no connected device. */
-  queuedCount(view: ConversationView, sender: Uint8Array): number;
+  countQueued(view: ConversationView, sender: Uint8Array): number;
   /** Whether the user is connected to more than one gateway. */
   isShared(user: Uint8Array): boolean;
   /** Notifies the user's gateways of the order in which a device's connection arrived. */
-  tellArrival(user: Uint8Array, device: Uint8Array, arrival: Arrival): void;
+  notifyArrival(user: Uint8Array, device: Uint8Array, arrival: Arrival): void;
 }
 
 export interface Query {
@@ -154,7 +154,7 @@ export interface Query {
 export interface QueryReply {
   /** `position` is the shard index at which the response was read, or 0 if the response spans several shards. */
   result(payload: Uint8Array, position: number): void;
-  error(error: Refusal): void;
+  error(error: ErrorFields): void;
 }
 
 export interface QueryHandler {

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { hex } from '../../core/bytes.ts';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
-import { ROW_FIXED_BYTES, ROW_FLAG, redactedRow, RowView, encodeRow } from '../../core/row.ts';
+import { ROW_FIXED_BYTES, ROW_FLAG, redactRow, RowView, encodeRow } from '../../core/row.ts';
 import { RECORD_KIND } from '../../storage-engine/contract.ts';
-import { FrameWriter, frameBody, readRecords } from '../../storage-engine/wal/frame.ts';
+import { FrameWriter, getFrameBody, readRecords } from '../../storage-engine/wal/frame.ts';
 import type { Entry, HardState } from '../consensus/message.ts';
-import { idOf } from '../conversation/test-kit.ts';
+import { testId } from '../conversation/test-kit.ts';
 import {
   decodeApplied,
   decodeCouriers,
@@ -16,11 +16,11 @@ import {
 } from './flush/shard-meta.ts';
 import { JournalBuilder } from './journal/journal-builder.ts';
 import { decodeJournal } from './journal/journal.ts';
-import { CLAIM_VERSION, claimPayload, packEffects, restoreReplica } from './log/wal-records.ts';
+import { CLAIM_VERSION, encodeClaim, packEffects, restoreReplica } from './log/wal-records.ts';
 import { decodeStoredOverlay, encodeStoredOverlay } from './rows/overlays.ts';
 
-const A = idOf(1, 0xa1);
-const BO = idOf(2, 0xb0);
+const A = testId(1, 0xa1);
+const BO = testId(2, 0xb0);
 
 function row(sequence: number): Uint8Array {
   return encodeRow({
@@ -45,13 +45,13 @@ function row(sequence: number): Uint8Array {
 describe('runtime disk formats', () => {
   it('encode the journal', () => {
     const builder = new JournalBuilder();
-    builder.row(7, A, new RowView(row(3)));
-    builder.row(8, A, new RowView(row(4)));
-    builder.register(9, A, BO, 4);
-    builder.register(10, A, BO, 4);
+    builder.addRow(7, A, new RowView(row(3)));
+    builder.addRow(8, A, new RowView(row(4)));
+    builder.addRegister(9, A, BO, 4);
+    builder.addRegister(10, A, BO, 4);
     const joined = { conversation: A, user: BO, joined: true, sequence: 4, index: 11 };
-    builder.membership(joined);
-    builder.entry(12);
+    builder.addMembership(joined);
+    builder.recordEntry(12);
     const cut = builder.cut(1_700_000_000_000);
     assert.ok(cut !== undefined);
     assert.equal(cut.firstIndex, 7);
@@ -99,11 +99,11 @@ describe('runtime disk formats', () => {
     for (const first of [1, 50_000]) {
       let index = first;
       for (let n = 0; n < 300; n++) {
-        builder.changed(index++, id(n), { head: n, ordinal: n + 1, timeMs: first + n });
+        builder.addChange(index++, id(n), { head: n, ordinal: n + 1, timeMs: first + n });
         for (let user = 0; user <= n % 7; user++)
-          builder.register(index++, id(n), id(1000 + user), n);
+          builder.addRegister(index++, id(n), id(1000 + user), n);
       }
-      builder.register(index, id(3), id(1001), 3);
+      builder.addRegister(index, id(3), id(1001), 3);
       const { firstIndex, lastIndex, changes } = decodeJournal(
         builder.cut(1)?.value ?? new Uint8Array(0),
       );
@@ -146,7 +146,7 @@ describe('runtime disk formats', () => {
   });
 
   it('keep the fixed part and hash of a redacted row, but none of its content', () => {
-    const redacted = new RowView(redactedRow(row(3)));
+    const redacted = new RowView(redactRow(row(3)));
     assert.equal(redacted.bytes.length, ROW_FIXED_BYTES);
     assert.equal(redacted.body.length + redacted.mentions.length, 0);
     assert.ok(redacted.has(ROW_FLAG.redacted) && redacted.has(ROW_FLAG.countable));
@@ -155,13 +155,13 @@ describe('runtime disk formats', () => {
 
   it('round-trip Raft’s vote and entries, and distinguish claims from commands', () => {
     const entries: Entry[] = [
-      { term: 3 as Term, index: 5 as Index, kind: 'claim', payload: claimPayload(1 as ReplicaId) },
+      { term: 3 as Term, index: 5 as Index, kind: 'claim', payload: encodeClaim(1 as ReplicaId) },
       { term: 3 as Term, index: 6 as Index, kind: 'command', payload: new Uint8Array([1, 9]) },
     ];
     const frame = new FrameWriter();
     const hard = { term: 3 as Term, vote: 1 as ReplicaId, commit: 4 as Index };
     packEffects(2, { ...NO_EFFECTS, hard, append: entries }, frame);
-    const records = [...readRecords(frameBody(frame.take()))];
+    const records = [...readRecords(getFrameBody(frame.take()))];
     assert.equal(hex(records[0]?.payload ?? A), '0100000000000000');
     assert.equal(records[1]?.payload[0], CLAIM_VERSION);
     const configuration = { voters: [1 as ReplicaId], outgoing: [], learners: [] };
@@ -183,7 +183,7 @@ describe('runtime disk formats', () => {
     const frame = new FrameWriter();
     const truncateTo = { term: 2 as Term, index: 4 as Index };
     packEffects(3, { ...NO_EFFECTS, truncateTo }, frame);
-    const [record] = [...readRecords(frameBody(frame.take()))];
+    const [record] = [...readRecords(getFrameBody(frame.take()))];
     assert.deepEqual([record?.kind, record?.term, record?.index], [RECORD_KIND.truncate, 2, 4]);
   });
 
@@ -192,7 +192,7 @@ describe('runtime disk formats', () => {
     const at = { index: 4 as Index, term: 2 as Term, configuration };
     const frame = new FrameWriter();
     frame.add(1, 2, { term: 2, index: 6 }, new Uint8Array([1, 9]));
-    const log = [...readRecords(frameBody(frame.take()))];
+    const log = [...readRecords(getFrameBody(frame.take()))];
     const remains = { shard: 2 as never, hardState: undefined, snapshot: undefined, log };
     assert.throws(
       () => restoreReplica(at, { ...remains, lastTerm: at.term, lastIndex: 6 as Index }),
@@ -206,7 +206,7 @@ describe('runtime disk formats', () => {
     const restored = (hard: HardState): HardState => {
       const frame = new FrameWriter();
       packEffects(2, { ...NO_EFFECTS, hard }, frame);
-      const [hardState] = [...readRecords(frameBody(frame.take()))];
+      const [hardState] = [...readRecords(getFrameBody(frame.take()))];
       const remains = { shard: 2 as never, snapshot: undefined, log: [], hardState };
       return restoreReplica(at, { ...remains, lastTerm: at.term, lastIndex: at.index }).hard;
     };

@@ -8,10 +8,10 @@ const LIMITS = { shards: 4 } as const;
 const SETTLED_MS = 30_000;
 
 const led = (cluster: TestCluster, replica: number): number =>
-  cluster.leaders().filter((leader) => leader === replica).length;
+  cluster.getLeaders().filter((leader) => leader === replica).length;
 
 async function transfer(cluster: TestCluster, shard: number, to: number): Promise<void> {
-  const leader = cluster.leaders()[shard] ?? 0;
+  const leader = cluster.getLeaders()[shard] ?? 0;
   // A replica has the same number as its node.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const moved = cluster.node(leader).store.transferShard(shard, to as ReplicaId);
@@ -26,7 +26,7 @@ async function transfer(cluster: TestCluster, shard: number, to: number): Promis
 
 describe('operator-controlled leadership', () => {
   it('gives a drained store no shards to lead until it is no longer drained', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
     await cluster.advance(SETTLED_MS);
     assert.ok(led(cluster, 1) > 0);
     cluster.node(1).store.drain(true);
@@ -40,7 +40,7 @@ describe('operator-controlled leadership', () => {
   });
 
   it('lets a drained store lead when no other store can', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
     cluster.node(1).store.drain(true);
     cluster.node(2).store.drain(true);
     await cluster.until(() => led(cluster, 3) === LIMITS.shards);
@@ -49,17 +49,17 @@ describe('operator-controlled leadership', () => {
   });
 
   it('keeps a shard on the store that it was handed to', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
     await cluster.advance(SETTLED_MS);
-    const to = ((cluster.leaders()[0] ?? 0) % 3) + 1;
+    const to = ((cluster.getLeaders()[0] ?? 0) % 3) + 1;
     await transfer(cluster, 0, to);
     await cluster.advance(SETTLED_MS);
-    assert.equal(cluster.leaders()[0], to);
+    assert.equal(cluster.getLeaders()[0], to);
   });
 
   it('does not hand a shard to a drained or unavailable store', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
-    const [leader = 0] = cluster.leaders();
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
+    const [leader = 0] = cluster.getLeaders();
     const [drained = 0, away = 0] = [1, 2, 3].filter((replica) => replica !== leader);
     cluster.node(drained).store.drain(true);
     await cluster.advance(100);
@@ -70,16 +70,16 @@ describe('operator-controlled leadership', () => {
   });
 
   it('reports how far a leader’s followers lag', async () => {
-    const cluster = await TestCluster.started(3, { limits: LIMITS });
+    const cluster = await TestCluster.create(3, { limits: LIMITS });
     await cluster.advance(1000);
-    const [leader = 0] = cluster.leaders();
+    const [leader = 0] = cluster.getLeaders();
     const away = (leader % 3) + 1;
     const { store } = cluster.node(leader);
     const behind = (): readonly number[] =>
       store.report().shards[0]?.followers.map((one) => one.behind) ?? [];
     assert.deepEqual(behind(), [0, 0]);
     cluster.kill(away);
-    await cluster.until(() => cluster.leaders().every((one) => one !== undefined));
+    await cluster.until(() => cluster.getLeaders().every((one) => one !== undefined));
     // Each new leader first appends an entry of its own.
     const other = [1, 2, 3].find((one) => one !== leader && one !== away) ?? 0;
     await transfer(cluster, 0, other);

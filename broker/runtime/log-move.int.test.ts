@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { ENGINE_URL, EngineCluster } from './testing/engine-cluster.ts';
-import { hello } from './testing/talk.ts';
+import { buildMessage } from './testing/talk.ts';
 
 const ON_OWN = { beginsOnEngine: false } as const;
 /** Set MOVE_SEEDS=200 to run more seeds. */
@@ -15,29 +15,29 @@ function records({ logs }: EngineCluster): number {
 describe('moving the logs', () => {
   for (const nodes of [1, 3])
     it(`moves a ${nodes}-node cluster to an engine, back, and to the engine again, each within two seconds`, async () => {
-      const on = await EngineCluster.started(nodes, ON_OWN);
+      const on = await EngineCluster.create(nodes, ON_OWN);
       const { time } = on.cluster.node(1);
       for (const url of [ENGINE_URL, undefined, ENGINE_URL, undefined]) {
-        await on.say(3);
+        await on.sendMessages(3);
         const startedMs = time.monotonicMs();
         await on.move(url);
-        await on.say(1);
+        await on.sendMessages(1);
         assert.ok(time.monotonicMs() - startedMs < 2000);
         const before = records(on);
-        await on.agree();
+        await on.assertConverged();
         assert.equal(records(on) > before, url !== undefined);
       }
     });
 
   it('persists across a restart, flushed or not, without any setting', async () => {
-    const on = await EngineCluster.started(1, ON_OWN);
+    const on = await EngineCluster.create(1, ON_OWN);
     for (const url of [ENGINE_URL, undefined]) {
       await on.move(url);
       for (const waitMs of [0, 3000]) {
         await on.cluster.advance(waitMs);
         on.cluster.kill(1);
         await on.cluster.revive(1);
-        await on.agree();
+        await on.assertConverged();
         const state = on.cluster.node(1).store.units[0]?.log.engineState;
         assert.equal(state, url === undefined ? 'own' : 'well');
       }
@@ -45,74 +45,74 @@ describe('moving the logs', () => {
   });
 
   it('changes nothing if the engine is unreachable', async () => {
-    const on = await EngineCluster.started(1, ON_OWN);
+    const on = await EngineCluster.create(1, ON_OWN);
     on.logs.isAway = true;
     const { store } = on.cluster.node(1);
-    await assert.rejects(on.cluster.settled(store.engines.move(ENGINE_URL)), {
+    await assert.rejects(on.cluster.settle(store.engines.move(ENGINE_URL)), {
       reason: 'BACKEND_UNAVAILABLE',
     });
-    await on.agree();
+    await on.assertConverged();
     assert.ok(store.units.every(({ log }) => log.keeper.era === 0));
   });
 
   it('is picked up by a node that was down throughout, which can then serve alone', async () => {
-    const on = await EngineCluster.started(3, ON_OWN);
-    await on.say(3);
+    const on = await EngineCluster.create(3, ON_OWN);
+    await on.sendMessages(3);
     on.cluster.kill(3);
     for (const url of [ENGINE_URL, undefined, ENGINE_URL]) {
-      await on.say(3);
+      await on.sendMessages(3);
       await on.move(url);
     }
     await on.cluster.revive(3);
-    await on.agree();
+    await on.assertConverged();
     on.cluster.kill(1);
     on.cluster.kill(2);
-    await on.agree();
+    await on.assertConverged();
   });
 
   it('does not move back while most nodes are down and no leader could be elected', async () => {
-    const on = await EngineCluster.started(3, { beginsOnEngine: true });
+    const on = await EngineCluster.create(3, { beginsOnEngine: true });
     on.cluster.kill(1);
     on.cluster.kill(2);
-    await on.say(1);
+    await on.sendMessages(1);
     await on.cluster.advance(1000);
-    on.askToMove(undefined);
+    on.requestMove(undefined);
     await on.cluster.advance(1000);
-    await on.agree();
+    await on.assertConverged();
     assert.equal(on.cluster.node(3).store.units[on.shard]?.log.engineState, 'well');
   });
 
   it('stops the initiating leader from serving reads, because the engine may have another leader by then', async () => {
-    const on = await EngineCluster.started(3, ON_OWN);
-    await on.say(1);
+    const on = await EngineCluster.create(3, ON_OWN);
+    await on.sendMessages(1);
     const unit = on.cluster.node(on.leader).store.units[on.shard];
     assert.ok(unit?.log.move({ url: ENGINE_URL, position: 0 }) === true);
-    await assert.rejects(on.cluster.settled(unit.shard.readIndex()), { reason: 'NOT_LEADER' });
+    await assert.rejects(on.cluster.settle(unit.shard.readIndex()), { reason: 'NOT_LEADER' });
   });
 
   for (let seed = 1; seed <= SEEDS; seed++)
     it(`loses nothing when a node is killed or partitioned during the move (seed ${seed})`, async () => {
       const nodes = seed % 6 === 0 ? 1 : 3;
-      const on = await EngineCluster.started(nodes, { ...ON_OWN, isWeak: seed % 2 === 0, seed });
+      const on = await EngineCluster.create(nodes, { ...ON_OWN, isWeak: seed % 2 === 0, seed });
       const { cluster } = on;
       const random = seededRandom(seed);
       const below = (limit: number): number => Math.floor(random.unit() * limit);
       for (const url of [ENGINE_URL, undefined, ENGINE_URL, undefined]) {
-        await on.say(2);
+        await on.sendMessages(2);
         const victim = below(3) === 0 ? 1 + below(nodes) : on.leader || 1;
-        on.askToMove(url);
+        on.requestMove(url);
         await cluster.advance(below(30));
         cluster
           .node(victim)
-          .gateway()
-          .command(hello(on.said + 1));
+          .connectGateway()
+          .command(buildMessage(on.said + 1));
         await cluster.advance(below(60));
         const heal = below(3) === 0 ? cluster.isolate(victim) : cluster.kill(victim);
         await cluster.advance(below(1500));
-        if (nodes > 1 && heal === undefined) await on.say(2);
+        if (nodes > 1 && heal === undefined) await on.sendMessages(2);
         await (heal === undefined ? cluster.revive(victim) : heal());
         await on.move(url);
-        await on.agree();
+        await on.assertConverged();
       }
     });
 });

@@ -10,27 +10,31 @@
  * Replicas may have stopped at different positions, so a membership change that one shard's log records as delivered
  * may be missing from an account log in another shard. Couriers therefore redeliver everything in the journals.
  */
-import { readU53, viewOf } from '../../core/bytes.ts';
-import { COMMAND_AT, COMMAND_KIND, commandKind, stampCommand } from '../../core/command.ts';
+import { readU53, toDataView } from '../../core/bytes.ts';
+import { COMMAND_OFFSET, COMMAND_KIND, commandKind, stampCommand } from '../../core/command.ts';
 import { decodeCommand } from '../../core/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
 import type { WalRecovery } from '../../storage-engine/contract.ts';
 import { shardKey } from '../../storage-engine/keys.ts';
 import { FrameWriter } from '../../storage-engine/wal/frame.ts';
-import { ConfigurationHistory, encodeConfiguration, votersOf } from '../consensus/configuration.ts';
+import {
+  ConfigurationHistory,
+  encodeConfiguration,
+  getVoters,
+} from '../consensus/configuration.ts';
 import type { RestoredReplica } from '../consensus/contract.ts';
-import { KeeperHistory, OWN_REPLICAS, encodeKeeper } from '../consensus/keeper.ts';
-import { eraOf, firstTermOf, isEngineEra } from '../consensus/keeper.ts';
+import { BackendHistory, NATIVE_BACKEND, encodeBackend } from '../consensus/keeper.ts';
+import { getEra, getFirstTerm, isEngineEra } from '../consensus/keeper.ts';
 import type { Entry } from '../consensus/message.ts';
 import type { ConversationMachine } from '../conversation/contract.ts';
-import { settingsCommand, type ShardSettings } from '../placement/shard-settings.ts';
+import { encodeSettingsCommand, type ShardSettings } from '../placement/shard-settings.ts';
 import { SHARD_PART, encodeEpochStart, encodeReplaced } from './flush/shard-meta.ts';
 import { packEffects } from './log/wal-records.ts';
 import type { StoreStorage } from './store-options.ts';
-import { loadSettings, recoverShards, restoredShard, type FoundShard } from './store-recovery.ts';
+import { loadSettings, recoverShards, restoreShard, type StoredShard } from './store-recovery.ts';
 
-export interface NewEpochParts {
+export interface NewEpochOptions {
   readonly storage: StoreStorage;
   /** The store that starts each shard, indexed by shard. */
   readonly beginners: readonly ReplicaId[];
@@ -39,12 +43,12 @@ export interface NewEpochParts {
   readonly epoch: number;
   /** True if the other replicas are permanently lost. Any data that existed only on those replicas is abandoned. */
   readonly isForced: boolean;
-  readonly machine: () => ConversationMachine;
+  readonly createMachine: () => ConversationMachine;
   /** Called before anything is changed. */
-  readonly begins: () => void;
+  readonly onBegin: () => void;
 }
 
-export interface NewEpoch {
+export interface NewEpochResult {
   /** The replicas that are no longer members of a shard. */
   readonly left: readonly ReplicaId[];
 }
@@ -53,8 +57,8 @@ export interface NewEpoch {
  * When this resolves, the new epoch is durable and the storage is closed. Rejects without changing anything if another
  * replica is a voter and `isForced` is not set, or if this store is missing a shard's state.
  */
-export async function beginEpoch(parts: NewEpochParts): Promise<NewEpoch> {
-  const { storage, beginners, replica } = parts;
+export async function beginEpoch(options: NewEpochOptions): Promise<NewEpochResult> {
+  const { storage, beginners, replica } = options;
   await storage.state.open();
   try {
     const { found, recovery, lacking } = await recoverShards({
@@ -66,19 +70,23 @@ export async function beginEpoch(parts: NewEpochParts): Promise<NewEpoch> {
     });
     const isOwn = (shard: number): boolean => beginners[shard] === replica;
     const missing = [...lacking.keys()].filter(isOwn);
-    if (missing.length > 0) throw lacks(missing);
-    const replicas = found.map((one, shard) => restoredShard(shard, one, recovery));
-    const left = otherVoters(replicas, replica);
-    if (left.length > 0 && !parts.isForced) throw others(left);
-    if (!parts.isForced && replicas.some(isOnEngine)) throw onEngine();
-    const settings = await settingsOf(parts, replicas);
+    if (missing.length > 0) throw missingShardsError(missing);
+    const replicas = found.map((one, shard) => restoreShard(shard, one, recovery));
+    const left = findOtherVoters(replicas, replica);
+    if (left.length > 0 && !options.isForced) throw otherVotersError(left);
+    if (!options.isForced && replicas.some(isOnEngine)) throw logOnEngineError();
+    const settings = await readSettings(options, replicas);
     const frame = new FrameWriter();
     const starts = replicas.map((restored, shard) => {
-      const end = { shard, restored, stampMs: isOwn(shard) ? stampOf(found, shard, restored) : 0 };
-      return isOwn(shard) ? begin(frame, end, parts, settings) : undefined;
+      const end = {
+        shard,
+        restored,
+        stampMs: isOwn(shard) ? getLatestStamp(found, shard, restored) : 0,
+      };
+      return isOwn(shard) ? appendEpochEntries(frame, end, options, settings) : undefined;
     });
-    parts.begins();
-    await write(storage, recovery, frame);
+    options.onBegin();
+    await writeFrame(storage, recovery, frame);
     const batch = storage.state.newBatch();
     for (const [shard, index] of starts.entries()) {
       batch.del(shardKey(shard, SHARD_PART.couriers));
@@ -100,13 +108,13 @@ interface ShardEnd {
 }
 
 /** Adds the entries to the frame and returns the last index. */
-function begin(
+function appendEpochEntries(
   frame: FrameWriter,
   { shard, restored: found, stampMs }: ShardEnd,
-  { replica, epoch }: NewEpochParts,
+  { replica, epoch }: NewEpochOptions,
   settings: readonly (ShardSettings | undefined)[],
 ): Index {
-  const restored = offEngine(frame, shard, found);
+  const restored = moveOffEngine(frame, shard, found);
   const last = restored.entries.at(-1)?.index ?? restored.snapshot.index;
   // Higher than any term in which another replica may have been the leader.
   const term = (restored.hard.term + 1) as Term;
@@ -121,7 +129,7 @@ function begin(
   ];
   const known = settings[shard];
   if (known !== undefined) {
-    const payload = settingsCommand(shard, { ...known, epoch });
+    const payload = encodeSettingsCommand(shard, { ...known, epoch });
     stampCommand(payload, stampMs);
     append.push({ term, index: (last + 2) as Index, kind: 'command', payload });
   }
@@ -134,22 +142,26 @@ function begin(
  * If the log has ever been moved, starts a new era in which the log is stored on its own replica. The engine's chain
  * belongs to the previous epoch, which may still be running if this store was restored from a backup.
  */
-function offEngine(frame: FrameWriter, shard: number, restored: RestoredReplica): RestoredReplica {
+function moveOffEngine(
+  frame: FrameWriter,
+  shard: number,
+  restored: RestoredReplica,
+): RestoredReplica {
   const { snapshot, hard } = restored;
-  const keepers = new KeeperHistory(snapshot);
+  const keepers = new BackendHistory(snapshot);
   const entries: Entry[] = [];
   for (const entry of restored.entries) {
     // Entries from the previous era that follow a move could never have committed.
-    if (eraOf(entry.term) < keepers.current.era) break;
+    if (getEra(entry.term) < keepers.current.era) break;
     entries.push(entry);
     if (entry.kind === 'claim') keepers.append(entry);
   }
-  const newest = Math.max(keepers.current.era, eraOf(hard.term));
+  const newest = Math.max(keepers.current.era, getEra(hard.term));
   if (newest === 0) return restored;
   const era = newest + (isEngineEra(newest) ? 1 : 2);
   const last = entries.at(-1) ?? snapshot;
-  const [term, index] = [firstTermOf(era), (last.index + 1) as Index];
-  const payload = encodeKeeper({ ...OWN_REPLICAS, era });
+  const [term, index] = [getFirstTerm(era), (last.index + 1) as Index];
+  const payload = encodeBackend({ ...NATIVE_BACKEND, era });
   const back: Entry = { term, index, kind: 'claim', payload };
   const truncateTo = entries.length < restored.entries.length ? last : undefined;
   packEffects(shard, { ...NOTHING, hard: undefined, truncateTo, append: [back] }, frame);
@@ -169,11 +181,11 @@ const NOTHING = {
 };
 
 /** Returns the latest settings of each shard, from its log or its stored state. */
-async function settingsOf(
-  { storage, beginners, machine }: NewEpochParts,
+async function readSettings(
+  { storage, beginners, createMachine }: NewEpochOptions,
   replicas: readonly RestoredReplica[],
 ): Promise<(ShardSettings | undefined)[]> {
-  const machines = beginners.map(machine);
+  const machines = beginners.map(createMachine);
   await loadSettings(storage.state, machines, () => false);
   return replicas.map(({ entries }, shard) => {
     const entry = entries.findLast(
@@ -188,44 +200,44 @@ async function settingsOf(
 }
 
 /** Timestamps must not decrease. */
-function stampOf(
-  found: readonly FoundShard[],
+function getLatestStamp(
+  found: readonly StoredShard[],
   shard: number,
   { entries }: RestoredReplica,
 ): number {
   const stamps = entries
     .filter(({ kind }) => kind === 'command')
-    .map(({ payload }) => readU53(viewOf(payload), COMMAND_AT.timeMs));
+    .map(({ payload }) => readU53(toDataView(payload), COMMAND_OFFSET.timeMs));
   return Math.max(found[shard]?.applied.stampMs ?? 0, ...stamps);
 }
 
-function otherVoters(replicas: readonly RestoredReplica[], own: ReplicaId): ReplicaId[] {
+function findOtherVoters(replicas: readonly RestoredReplica[], own: ReplicaId): ReplicaId[] {
   const all = replicas.flatMap(({ snapshot, entries }) => {
     const history = new ConfigurationHistory(snapshot);
     for (const entry of entries) if (entry.kind === 'config') history.append(entry);
-    return votersOf(history.current);
+    return getVoters(history.current);
   });
   return [...new Set(all)].filter((id) => id !== own).sort((a, b) => a - b);
 }
 
-async function write(
+async function writeFrame(
   storage: StoreStorage,
   recovery: WalRecovery,
   frame: FrameWriter,
 ): Promise<void> {
-  let settle: { readonly done: () => void; readonly fail: (error: Error) => void };
-  const synced = new Promise<void>((done, fail) => (settle = { done, fail }));
+  let settle: { readonly resolve: () => void; readonly reject: (error: Error) => void };
+  const synced = new Promise<void>((resolve, reject) => (settle = { resolve, reject }));
   const wal = await storage.openWal(recovery, {
-    synced: () => settle.done(),
-    failed: (error) => settle.fail(error),
-    spaceChanged: () => undefined,
+    synced: () => settle.resolve(),
+    failed: (error) => settle.reject(error),
+    onSpaceChanged: () => undefined,
   });
   wal.submit(frame.take());
   await synced;
   await wal.close();
 }
 
-function lacks(shards: readonly number[]): ParleyError {
+function missingShardsError(shards: readonly number[]): ParleyError {
   return new ParleyError(
     'SHARD_UNAVAILABLE',
     `this node does not hold ${shards.length === 1 ? 'shard' : 'shards'} ${shards.join(', ')}: recover a node that holds all shards or, if there is none, recover all remaining nodes together (--survivors)`,
@@ -233,19 +245,19 @@ function lacks(shards: readonly number[]): ParleyError {
 }
 
 function isOnEngine({ snapshot, entries }: RestoredReplica): boolean {
-  const keepers = new KeeperHistory(snapshot);
+  const keepers = new BackendHistory(snapshot);
   for (const entry of entries) if (entry.kind === 'claim') keepers.append(entry);
   return isEngineEra(keepers.current.era);
 }
 
-function onEngine(): ParleyError {
+function logOnEngineError(): ParleyError {
   return new ParleyError(
     'BAD_FIELD',
     'the log engine may hold messages that this node lacks: if it is reachable, run parley log move --to own. If it is permanently lost or has lost records, add --force',
   );
 }
 
-function others(left: readonly ReplicaId[]): ParleyError {
+function otherVotersError(left: readonly ReplicaId[]): ParleyError {
   return new ParleyError(
     'BAD_FIELD',
     `node ${left.join(' and node ')} may hold messages that this node lacks: restart them if you can. If they are permanently lost, or you are restoring all nodes from this backup, add --force`,

@@ -2,16 +2,16 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { directConversationRaw, type ReplicaId } from '../../core/ids.ts';
 import { RECORD } from '../../core/record.ts';
-import { idOf } from '../conversation/test-kit.ts';
-import { placeShards, survivorsOf } from '../placement/replica-places.ts';
-import { entriesOf } from './peers/shard-content.ts';
-import { ALL, ANA, hello } from './testing/talk.ts';
+import { testId } from '../conversation/test-kit.ts';
+import { placeShards, findSurvivors } from '../placement/replica-places.ts';
+import { scanEntries } from './peers/shard-content.ts';
+import { ALL_ROWS, ANA, buildMessage } from './testing/talk.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import type { TestNode } from './testing/test-node.ts';
 
 const LIMITS = { shards: 8 } as const;
 /** Ana writes to each of these users. */
-const PEERS = Array.from({ length: 16 }, (_, i) => idOf(100 + i));
+const PEERS = Array.from({ length: 16 }, (_, i) => testId(100 + i));
 const SETTLED_MS = 120_000;
 const EPOCH = 1_800_000_000;
 const PASSING: ReadonlySet<string> = new Set([
@@ -22,27 +22,31 @@ const PASSING: ReadonlySet<string> = new Set([
 ]);
 
 function leaderOf(cluster: TestCluster, key: Uint8Array): TestNode {
-  const leader = cluster.leaders()[cluster.node(1).store.map.shardOf(key)];
+  const leader = cluster.getLeaders()[cluster.node(1).store.map.getShard(key)];
   assert.ok(leader !== undefined);
   return cluster.node(leader);
 }
 
 /** Sends one message to every conversation and checks that it gets this sequence number. */
-async function sayAll(cluster: TestCluster, number: number): Promise<void> {
-  for (const peer of PEERS) assert.equal(await say(cluster, peer, number), number);
+async function sendToAll(cluster: TestCluster, number: number): Promise<void> {
+  for (const peer of PEERS) assert.equal(await sendMessage(cluster, peer, number), number);
 }
 
 /** Retries while the shard changes leader, as gateways do. */
-async function say(cluster: TestCluster, peer: Uint8Array, number: number): Promise<number> {
+async function sendMessage(
+  cluster: TestCluster,
+  peer: Uint8Array,
+  number: number,
+): Promise<number> {
   const to = directConversationRaw(ANA, peer);
   for (;;) {
-    await cluster.until(() => cluster.leaders().every((leader) => leader !== undefined));
-    const gateway = leaderOf(cluster, to).gateway();
-    const request = gateway.command(hello(number, { to, peer }));
-    await cluster.until(() => gateway.answer(request) !== undefined || gateway.isClosed);
-    const answer = gateway.answer(request);
-    if (answer?.kind === RECORD.commit) return gateway.committed(request).sequence;
-    if (answer !== undefined) assert.ok(PASSING.has(gateway.refused(request).reason));
+    await cluster.until(() => cluster.getLeaders().every((leader) => leader !== undefined));
+    const gateway = leaderOf(cluster, to).connectGateway();
+    const request = gateway.command(buildMessage(number, { to, peer }));
+    await cluster.until(() => gateway.findResponse(request) !== undefined || gateway.isClosed);
+    const answer = gateway.findResponse(request);
+    if (answer?.kind === RECORD.commit) return gateway.expectCommit(request).sequence;
+    if (answer !== undefined) assert.ok(PASSING.has(gateway.expectRejection(request).reason));
   }
 }
 
@@ -51,12 +55,12 @@ async function assertAllRead(cluster: TestCluster, messages: number): Promise<vo
   for (const peer of PEERS) {
     const conversation = directConversationRaw(ANA, peer);
     const node = leaderOf(cluster, conversation);
-    const rows = await cluster.settled(node.store.reads.rows(conversation, ALL));
+    const rows = await cluster.settle(node.store.reads.readRows(conversation, ALL_ROWS));
     assert.equal(rows.length, messages);
   }
   const { reads } = leaderOf(cluster, ANA).store;
-  await cluster.settled(reads.delivered(ANA));
-  const directory = await cluster.settled(reads.directory(ANA));
+  await cluster.settle(reads.waitForDelivery(ANA));
+  const directory = await cluster.settle(reads.loadDirectory(ANA));
   assert.equal((directory?.open().length ?? 0) / 16, PEERS.length);
 }
 
@@ -71,7 +75,7 @@ async function storedOf(node: TestNode): Promise<readonly Stored[]> {
   const { state } = store.options.storage;
   const count = async (shard: number): Promise<number> => {
     let entries = 0;
-    for await (const some of entriesOf(state, { shard, ...LIMITS })) entries += some.length;
+    for await (const some of scanEntries(state, { shard, ...LIMITS })) entries += some.length;
     return entries;
   };
   const { shards } = store.report();
@@ -90,7 +94,7 @@ function isGone(stored: readonly Stored[]): boolean {
 /** Returns true if every shard's replicas are on the expected nodes, and only those nodes hold its data. */
 function isPlaced(cluster: TestCluster, count: number): boolean {
   const nodes = Array.from({ length: count }, (_, i) => (i + 1) as ReplicaId);
-  const leaders = cluster.leaders();
+  const leaders = cluster.getLeaders();
   return placeShards({ ...LIMITS, replicas: 3, nodes }).every((place, shard) => {
     const wanted = String(place.toSorted((a, b) => a - b));
     const leading = leaders[shard];
@@ -118,7 +122,7 @@ async function giveList(cluster: TestCluster, replica: number, replicas: number)
   const { options } = cluster.node(replica);
   assert.ok(options.cluster !== undefined);
   options.cluster.replicas = replicas;
-  await cluster.node(replica).renew();
+  await cluster.node(replica).restartStore();
 }
 
 /** Creates a cluster that has grown from three nodes to four, except that the third node still has the old list. */
@@ -127,7 +131,7 @@ async function allButThirdKnowFourth(): Promise<TestCluster> {
   cluster.away.add(4);
   for (const replica of [1, 2, 3]) await giveList(cluster, replica, 3);
   await Promise.all([1, 2, 3].map((replica) => cluster.revive(replica)));
-  await sayAll(cluster, 1);
+  await sendToAll(cluster, 1);
   for (const replica of [4, 1, 2]) {
     await giveList(cluster, replica, 4);
     if (replica === 4) cluster.node(replica).wipe();
@@ -148,13 +152,13 @@ describe('five stores', () => {
   // Minutes of virtual time take seconds to run.
 
   it('hold three replicas of each shard and tolerate the loss of any one store', async () => {
-    const cluster = await TestCluster.started(5, { limits: LIMITS });
-    await sayAll(cluster, 1);
+    const cluster = await TestCluster.create(5, { limits: LIMITS });
+    await sendToAll(cluster, 1);
     assert.ok(isPlaced(cluster, 5));
     let number = 1;
     for (const killed of [1, 3, 5]) {
       cluster.kill(killed);
-      await sayAll(cluster, ++number);
+      await sendToAll(cluster, ++number);
       await cluster.revive(killed);
       await cluster.advance(1000);
     }
@@ -168,7 +172,7 @@ describe('five stores', () => {
     cluster.away.add(4).add(5);
     for (const replica of [1, 2, 3]) await giveList(cluster, replica, 3);
     await Promise.all([1, 2, 3].map((replica) => cluster.revive(replica)));
-    await sayAll(cluster, 1);
+    await sendToAll(cluster, 1);
 
     let number = 1;
     for (const count of [4, 5]) {
@@ -180,9 +184,9 @@ describe('five stores', () => {
       await giveList(cluster, count, count);
       cluster.node(count).wipe();
       await cluster.revive(count);
-      await sayAll(cluster, ++number);
+      await sendToAll(cluster, ++number);
       await cluster.until(() => isPlaced(cluster, count), SETTLED_MS);
-      await sayAll(cluster, ++number);
+      await sendToAll(cluster, ++number);
     }
     await assertAllRead(cluster, number);
     for (const replica of [1, 2, 3]) {
@@ -203,7 +207,7 @@ describe('five stores', () => {
       );
     await restart(cluster, 3, 4);
     await cluster.until(() => isPlaced(cluster, 4), SETTLED_MS);
-    await sayAll(cluster, 2);
+    await sendToAll(cluster, 2);
   });
 
   it('wait five minutes for a store that went down with the old list', async () => {
@@ -212,30 +216,30 @@ describe('five stores', () => {
     await cluster.advance(290_000);
     assert.equal(withFourth(cluster, 1, 2), 0);
     await cluster.until(() => withFourth(cluster, 1, 2) > 0, SETTLED_MS);
-    await sayAll(cluster, 2);
+    await sendToAll(cluster, 2);
   });
 
   it('remove a voter that is unlisted and unresponsive, even while the lists still differ', async () => {
-    const cluster = await TestCluster.started(4, { limits: LIMITS });
-    await sayAll(cluster, 1);
+    const cluster = await TestCluster.create(4, { limits: LIMITS });
+    await sendToAll(cluster, 1);
     await restart(cluster, 1, 3);
     await cluster.advance(30_000);
     assert.ok(withFourth(cluster, 1) > 0, 'while it answers it stays');
     cluster.kill(4);
     await cluster.until(() => withFourth(cluster, 1) === 0, SETTLED_MS);
-    assert.ok(cluster.leaders().includes(1));
-    await sayAll(cluster, 2);
+    assert.ok(cluster.getLeaders().includes(1));
+    await sendToAll(cluster, 2);
   });
 
   it('recover from losing two stores, with each of the other three contributing some shards', async () => {
-    const cluster = await TestCluster.started(5, { limits: LIMITS });
-    await sayAll(cluster, 1);
+    const cluster = await TestCluster.create(5, { limits: LIMITS });
+    await sendToAll(cluster, 1);
     await cluster.advance(3000);
     for (let replica = 1; replica <= 5; replica++) cluster.kill(replica);
     const nodes = [1, 2, 3, 4, 5] as ReplicaId[];
     const left = nodes.slice(0, 3);
     const places = placeShards({ ...LIMITS, replicas: 3, nodes });
-    const beginners = survivorsOf(places, left).filter((node) => node !== undefined);
+    const beginners = findSurvivors(places, left).filter((node) => node !== undefined);
     assert.equal(beginners.length, LIMITS.shards);
     const [first] = left as [ReplicaId];
     await assert.rejects(cluster.node(first).beginEpoch(EPOCH, true), /does not hold shards? /);
@@ -247,10 +251,10 @@ describe('five stores', () => {
       node.crash();
     }
     await Promise.all(left.map((replica) => cluster.revive(replica)));
-    await sayAll(cluster, 2);
+    await sendToAll(cluster, 2);
     await cluster.until(() => isPlaced(cluster, 3), SETTLED_MS);
     cluster.kill(first);
-    await sayAll(cluster, 3);
+    await sendToAll(cluster, 3);
     await assertAllRead(cluster, 3);
   });
 });

@@ -3,7 +3,7 @@
 /** The maximum number of concurrent background tasks per store: loads, reads for commands, flushes and journal scans. */
 export const TASKS_MAX = 4096;
 /** Sends are rejected when the unflushed data reaches this multiple of `flushBytesMax`. */
-export const UNFLUSHED_TIMES_MAX = 2;
+export const UNFLUSHED_FACTOR_MAX = 2;
 /** How often gateways receive a progress update with the index up to which everything has been sent. */
 export const PROGRESS_MS = 200;
 export const COUNTS_EVERY_PROGRESS = 5;
@@ -14,5 +14,5 @@ export const FLUSH_AT_STOP_MS = 3000;
 /** How long shutdown waits for the state store to close after flushing. All essential data is durable by then. */
 export const CLOSE_MS = 1000;
 /** The close timeout used when the same process will reopen the state store. Reopening fails if the store is still closing. */
-export const CLOSE_TO_RENEW_MS = 30_000;
+export const REOPEN_CLOSE_MS = 30_000;
 export const POLL_MS = 5;

@@ -10,7 +10,7 @@ import { RECORD } from '../../core/record.ts';
 import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { decodeOverlay } from '../conversation/overlay.ts';
-import { idOf, markCommand, sendCommand } from '../conversation/test-kit.ts';
+import { testId, buildMarkCommand, buildSendCommand } from '../conversation/test-kit.ts';
 import type { TestGateway } from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';
 
@@ -41,7 +41,7 @@ class History {
   readonly random: () => number;
   readonly talks: Talk[];
   gateway!: TestGateway;
-  #asked = new Map<number, Sent>();
+  #pending = new Map<number, Sent>();
   #marks = new Map<number, { readonly talk: Talk; readonly through: number }>();
 
   constructor(node: TestNode, seed: number) {
@@ -49,22 +49,22 @@ class History {
     const random = seededRandom(seed);
     this.random = () => random.unit();
     this.talks = Array.from({ length: PAIRS }, (_, i) => {
-      const [from, to] = [idOf(2 * i + 1), idOf(2 * i + 2)];
+      const [from, to] = [testId(2 * i + 1), testId(2 * i + 2)];
       const conversation = directConversationRaw(from, to);
-      return { from, to, conversation, outbox: idOf(i, 7), sent: [], readThrough: 0 };
+      return { from, to, conversation, outbox: testId(i, 7), sent: [], readThrough: 0 };
     });
   }
 
   connect(): void {
-    this.gateway = this.node.gateway();
-    this.gateway.routes(
+    this.gateway = this.node.connectGateway();
+    this.gateway.addRoutes(
       this.talks.flatMap(({ from, to }, i) => [[2 * i, from] as const, [2 * i + 1, to] as const]),
       true,
     );
-    this.#asked.clear();
+    this.#pending.clear();
     this.#marks.clear();
     for (const talk of this.talks)
-      for (const sent of talk.sent) if (sent.sequence === 0) this.#ask(talk, sent);
+      for (const sent of talk.sent) if (sent.sequence === 0) this.#submit(talk, sent);
   }
 
   act(): void {
@@ -74,7 +74,7 @@ class History {
     if (this.random() < 0.15 && known.length > 0) {
       const through = known[Math.floor(this.random() * known.length)]?.sequence ?? 1;
       const request = this.gateway.command(
-        markCommand(talk.conversation, talk.to, { read: through }),
+        buildMarkCommand(talk.conversation, talk.to, { read: through }),
       );
       this.#marks.set(request, { talk, through });
       return;
@@ -89,13 +89,13 @@ class History {
         ? { clientSeq, kind: 'message', text: `m${clientSeq}`, target: 0, sequence: 0 }
         : { clientSeq, kind: 'delete', text: '', target: victim.sequence, sequence: 0 };
     talk.sent.push(sent);
-    this.#ask(talk, sent);
+    this.#submit(talk, sent);
   }
 
   /** Records the acknowledgements received. */
-  hear(): void {
+  collectAcks(): void {
     for (const record of this.gateway.got.splice(0)) {
-      const sent = this.#asked.get(record.request);
+      const sent = this.#pending.get(record.request);
       if (record.request !== 0 && sent !== undefined) {
         assert.equal(record.kind, RECORD.commit, 'a send of this history is never refused');
         assert.ok(sent.sequence === 0 || sent.sequence === record.position);
@@ -109,7 +109,7 @@ class History {
 
   async check(): Promise<void> {
     for (const talk of this.talks) {
-      const rows = await this.node.until(this.node.store.reads.rows(talk.conversation, ALL));
+      const rows = await this.node.until(this.node.store.reads.readRows(talk.conversation, ALL));
       const bySequence = new Map(rows.map((row) => [row.sequence, row]));
       assert.deepEqual(
         [...bySequence.keys()],
@@ -147,7 +147,7 @@ class History {
 
   async #checkCounts(talk: Talk, head: number): Promise<void> {
     const { reads } = this.node.store;
-    const view = await this.node.until(reads.conversation(talk.conversation));
+    const view = await this.node.until(reads.loadConversation(talk.conversation));
     if (view === undefined) {
       assert.equal(head, 0);
       return;
@@ -155,7 +155,7 @@ class History {
     const me = view.me(talk.to);
     assert.ok(me !== undefined && me.readThrough >= talk.readThrough);
     const { readThrough, unreadCount } = me;
-    const rows = await this.node.until(reads.rows(talk.conversation, ALL));
+    const rows = await this.node.until(reads.readRows(talk.conversation, ALL));
     const unread = rows.filter(
       ({ row, sequence, overlay }) =>
         sequence > readThrough &&
@@ -165,24 +165,24 @@ class History {
     assert.equal(unreadCount, unread.length);
   }
 
-  #ask(talk: Talk, sent: Sent): void {
+  #submit(talk: Talk, sent: Sent): void {
     const { from, to, conversation, outbox } = talk;
     const { clientSeq, target } = sent;
     const request = this.gateway.command(
-      sendCommand({
+      buildSendCommand({
         to: conversation,
         from,
         peer: to,
         outbox,
         clientSeq,
         after: clientSeq - 1,
-        clientMessageId: idOf(clientSeq, 9),
+        clientMessageId: testId(clientSeq, 9),
         text: sent.text,
         target,
         bodyKind: sent.kind === 'delete' ? BODY_KIND.delete : BODY_KIND.message,
       }),
     );
-    this.#asked.set(request, sent);
+    this.#pending.set(request, sent);
   }
 }
 
@@ -202,30 +202,30 @@ async function run(seed: number): Promise<void> {
     for (let step = 0; step < steps; step++) {
       for (let i = Math.floor(history.random() * 6); i > 0; i--) history.act();
       if (history.random() < 0.3) node.time.skip(Math.floor(history.random() * 120));
-      await node.time.turns(Math.floor(history.random() * 4));
-      history.hear();
+      await node.time.runIterations(Math.floor(history.random() * 4));
+      history.collectAcks();
     }
     if (history.random() < 0.3) await node.time.advance(300);
-    history.hear();
+    history.collectAcks();
     assert.equal(node.fatal, undefined);
     node.crash();
     if (history.random() < 0.3) {
       // The power fails again during startup.
       const started = node.store.start();
       started.catch(() => undefined);
-      await node.time.turns(Math.floor(history.random() * 12));
+      await node.time.runIterations(Math.floor(history.random() * 12));
       node.crash();
     }
   }
   await node.start();
   history.connect();
   await node.time.advance(100);
-  history.hear();
+  history.collectAcks();
   for (const { sent } of history.talks)
     for (const { sequence } of sent)
       assert.ok(sequence > 0, 'everything is acknowledged in the end');
   await history.check();
-  await node.flushed();
+  await node.waitForFlush();
   await node.restart();
   await history.check();
 }

@@ -8,7 +8,7 @@
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
 import { DELAY_BOUNDS_S, Histogram } from '../../core/histogram.ts';
 import { invariant } from '../../core/invariant.ts';
-import { SlowMoments } from '../../core/slow-moments.ts';
+import { SlowLog } from '../../core/slow-moments.ts';
 import type { Wal, WalListener } from '../../storage-engine/contract.ts';
 import { FrameWriter } from '../../storage-engine/wal/frame.ts';
 import type { RaftShardLog } from './log/raft-shard-log.ts';
@@ -19,21 +19,21 @@ interface LoopShard {
   readonly log: RaftShardLog;
 }
 
-interface StoreLoopParts {
+interface StoreLoopOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly tickMs: number;
   /** Called after each loop iteration that applied at least one entry. */
-  readonly applied: () => void;
+  readonly onApplied: () => void;
   /** Called when the WAL cannot continue and the process must exit. */
-  readonly fatal: (error: Error) => void;
-  readonly spaceChanged: (isLow: boolean) => void;
+  readonly onFatal: (error: Error) => void;
+  readonly onSpaceChange: (isLow: boolean) => void;
 }
 
 export class StoreLoop implements WalListener {
-  readonly #parts: StoreLoopParts;
+  readonly #options: StoreLoopOptions;
   /** Log syncs (`disk`) and loop stalls (`store`) that were slow enough for users to notice. */
-  readonly slow: SlowMoments;
+  readonly slow: SlowLog;
   readonly #frame = new FrameWriter();
   readonly #flushes: (() => void)[] = [];
   #shards: readonly LoopShard[] = [];
@@ -42,7 +42,7 @@ export class StoreLoop implements WalListener {
   #isArmed = false;
   #isInFlight = false;
   #isFlushArmed = false;
-  #isOver = false;
+  #isStopped = false;
   #submittedMs = 0;
   #tickedMs = 0;
   // Exported as metrics. Sums and counts accumulate from startup. The maximum is reset each time it is read.
@@ -53,16 +53,16 @@ export class StoreLoop implements WalListener {
   frameBytes = 0;
   loopDelayLongestMs = 0;
 
-  constructor(parts: StoreLoopParts) {
-    this.#parts = parts;
-    this.slow = new SlowMoments(parts.clock);
+  constructor(options: StoreLoopOptions) {
+    this.#options = options;
+    this.slow = new SlowLog(options.clock);
   }
 
   start(wal: Wal, shards: readonly LoopShard[]): void {
     invariant(this.#wal === undefined, 'store-loop.started-once');
     this.#wal = wal;
     this.#shards = shards;
-    const { timers, clock, tickMs } = this.#parts;
+    const { timers, clock, tickMs } = this.#options;
     this.#tickedMs = clock.monotonicMs();
     this.#ticker = timers.every(tickMs, () => this.#tick());
     for (const { log } of shards) log.campaign();
@@ -72,18 +72,18 @@ export class StoreLoop implements WalListener {
   /** Stops proposing and ignores the completion of any in-flight frame. */
   stop(): void {
     this.#ticker?.cancel();
-    this.#isOver = true;
+    this.#isStopped = true;
   }
 
   get isInFlight(): boolean {
     return this.#isInFlight;
   }
 
-  /** Schedules `turn` to run soon. Further calls before it runs are no-ops. */
+  /** Schedules `runIteration` to run soon. Further calls before it runs are no-ops. */
   readonly arm: () => void = (): void => {
-    if (this.#isArmed || this.#isOver) return;
+    if (this.#isArmed || this.#isStopped) return;
     this.#isArmed = true;
-    this.#parts.timers.soon(this.turn);
+    this.#options.timers.soon(this.runIteration);
   };
 
   /** Schedules `flush`, which sends slabs, to run at the end of this loop iteration. */
@@ -91,48 +91,48 @@ export class StoreLoop implements WalListener {
     this.#flushes.push(flush);
     if (this.#isFlushArmed) return;
     this.#isFlushArmed = true;
-    this.#parts.timers.soon(this.ship);
+    this.#options.timers.soon(this.flush);
   };
 
-  readonly turn: () => void = (): void => {
+  readonly runIteration: () => void = (): void => {
     this.#isArmed = false;
-    if (this.#isOver) return;
+    if (this.#isStopped) return;
     if (!this.#isInFlight) this.#propose();
     this.#collect();
     this.#submit();
     this.#apply();
-    this.ship();
+    this.flush();
   };
 
   // ---- WalListener
 
   synced(frame: ArrayBuffer): void {
-    if (this.#isOver) return;
-    const tookMs = this.#parts.clock.monotonicMs() - this.#submittedMs;
+    if (this.#isStopped) return;
+    const tookMs = this.#options.clock.monotonicMs() - this.#submittedMs;
     this.syncMs += tookMs;
     this.syncLongestMs = Math.max(this.syncLongestMs, tookMs);
-    this.syncSeconds.add(tookMs / 1000);
-    this.slow.took('disk', tookMs);
+    this.syncSeconds.observe(tookMs / 1000);
+    this.slow.record('disk', tookMs);
     this.#isInFlight = false;
     this.#frame.recycle(frame);
-    for (const { log } of this.#shards) log.landed();
+    for (const { log } of this.#shards) log.onDurable();
     this.#propose();
     this.#collect();
     this.#submit();
-    for (const { log } of this.#shards) log.persisted();
+    for (const { log } of this.#shards) log.notifyPersisted();
     this.#collect();
     this.#apply();
     this.#submit();
-    this.ship();
+    this.flush();
   }
 
   failed(error: Error): void {
     this.stop();
-    this.#parts.fatal(error);
+    this.#options.onFatal(error);
   }
 
-  spaceChanged(isLow: boolean): void {
-    this.#parts.spaceChanged(isLow);
+  onSpaceChanged(isLow: boolean): void {
+    this.#options.onSpaceChange(isLow);
   }
 
   // ---- internals
@@ -155,11 +155,11 @@ export class StoreLoop implements WalListener {
       this.#settleEmpty();
       return;
     }
-    for (const { log } of this.#shards) log.submitted();
+    for (const { log } of this.#shards) log.onSubmitted();
     this.#isInFlight = true;
     this.frames++;
     this.frameBytes += this.#frame.bytes;
-    this.#submittedMs = this.#parts.clock.monotonicMs();
+    this.#submittedMs = this.#options.clock.monotonicMs();
     this.#wal?.submit(this.#frame.take());
   }
 
@@ -167,9 +167,9 @@ export class StoreLoop implements WalListener {
   #settleEmpty(): void {
     for (const { log } of this.#shards) {
       if (!log.wantsSync) continue;
-      log.submitted();
-      log.landed();
-      log.persisted();
+      log.onSubmitted();
+      log.onDurable();
+      log.notifyPersisted();
       this.arm();
     }
   }
@@ -177,11 +177,11 @@ export class StoreLoop implements WalListener {
   #apply(): void {
     let isAny = false;
     for (const { shard } of this.#shards) if (shard.applyAll()) isAny = true;
-    if (isAny) this.#parts.applied();
+    if (isAny) this.#options.onApplied();
   }
 
   /** Sends everything that was packed in this loop iteration. */
-  readonly ship: () => void = (): void => {
+  readonly flush: () => void = (): void => {
     this.#isFlushArmed = false;
     if (this.#flushes.length === 0) return;
     const flushes = this.#flushes.splice(0);
@@ -189,11 +189,11 @@ export class StoreLoop implements WalListener {
   };
 
   #tick(): void {
-    const nowMs = this.#parts.clock.monotonicMs();
-    const delayMs = nowMs - this.#tickedMs - this.#parts.tickMs;
+    const nowMs = this.#options.clock.monotonicMs();
+    const delayMs = nowMs - this.#tickedMs - this.#options.tickMs;
     this.#tickedMs = nowMs;
     this.loopDelayLongestMs = Math.max(this.loopDelayLongestMs, delayMs);
-    this.slow.took('store', delayMs);
+    this.slow.record('store', delayMs);
     let isAny = false;
     for (const { log } of this.#shards) {
       log.tick();

@@ -4,7 +4,7 @@ import type { Residency } from './commands/residency.ts';
 import type { StoreBudget } from './commands/store-budget.ts';
 import type { Flusher } from './flush/flusher.ts';
 import type { Gateways } from './links/gateways.ts';
-import type { EngineLines } from './log/engine-lines.ts';
+import type { EngineManager } from './log/engine-lines.ts';
 import type { PeerCounts } from './peers/peers.ts';
 import type { ShardReport, StoreReport } from './peers/store-report.ts';
 import type { BlockCache } from './rows/block-cache.ts';
@@ -13,7 +13,7 @@ import type { ShardUnit } from './shard/shard-unit.ts';
 import type { StoreLoop } from './store-loop.ts';
 
 /** The store components that metrics are read from. */
-interface CountedStore {
+interface StoreMetricsSource {
   readonly loop: StoreLoop;
   readonly budget: StoreBudget;
   readonly hotTail: HotTail;
@@ -23,11 +23,11 @@ interface CountedStore {
   readonly units: readonly ShardUnit[];
   readonly gateways: Gateways;
   readonly peerCounts: PeerCounts;
-  readonly engines: EngineLines;
+  readonly engines: EngineManager;
   report(): StoreReport;
 }
 
-export function storeMetrics(store: CountedStore): readonly MetricSample[] {
+export function collectStoreMetrics(store: StoreMetricsSource): readonly MetricSample[] {
   const { loop, budget, hotTail, cache, flusher, residency, units } = store;
   const { shards } = store.report();
   const samples: MetricSample[] = [
@@ -84,20 +84,20 @@ export function storeMetrics(store: CountedStore): readonly MetricSample[] {
     ...peerMetrics(store.peerCounts),
     ...engineMetrics(store.engines, shards),
     ...snapshotMetrics(store.peerCounts),
-    ...followerLag(shards),
+    ...followerLagMetrics(shards),
     gauge(
       'shards_held',
       'Shards with a replica on this node.',
       sum(shards, ({ isAbsent }) => +!isAbsent),
     ),
-    ...refusals(budget),
+    ...rejectionMetrics(budget),
   ];
   loop.syncLongestMs = 0;
   loop.loopDelayLongestMs = 0;
   return samples;
 }
 
-function refusals({ refused }: StoreBudget): MetricSample[] {
+function rejectionMetrics({ refused }: StoreBudget): MetricSample[] {
   return Object.entries(refused).map(([reason, value]) => ({
     ...counter('refused_total', 'Rejected commands and reads.', value),
     labels: { reason },
@@ -138,7 +138,7 @@ function peerMetrics(counts: PeerCounts): MetricSample[] {
   ];
 }
 
-function engineMetrics({ counts }: EngineLines, shards: readonly ShardReport[]): MetricSample[] {
+function engineMetrics({ counts }: EngineManager, shards: readonly ShardReport[]): MetricSample[] {
   const on = shards.filter(({ engineState }) => engineState !== 'own');
   return [
     gauge(
@@ -172,7 +172,7 @@ function snapshotMetrics({ snapshots }: PeerCounts): MetricSample[] {
 }
 
 /** Returns the replication lag of each follower store, for the shards that this node leads. */
-function followerLag(shards: readonly ShardReport[]): MetricSample[] {
+function followerLagMetrics(shards: readonly ShardReport[]): MetricSample[] {
   const lag = new Map<number, number>();
   for (const { followers } of shards)
     for (const { replica, behind } of followers) lag.set(replica, (lag.get(replica) ?? 0) + behind);

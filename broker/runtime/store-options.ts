@@ -1,5 +1,5 @@
 /** A store's dependencies and limits. They are supplied by server/ and have no defaults. */
-import type { NewChunk } from '../../core/bytes.ts';
+import type { ChunkAllocator } from '../../core/bytes.ts';
 import type { Clock, Random, Timers } from '../../core/clock.ts';
 import type { Index, ReplicaId, ShardId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
@@ -50,7 +50,7 @@ export interface StoreLimits {
   readonly heartbeatTicks: number;
 }
 
-export const KEPT_LOG_BYTES: number = 4 * 1024 * 1024;
+export const RETAINED_LOG_BYTES: number = 4 * 1024 * 1024;
 
 /** Raft timing for replicas on the same network: heartbeats every 50 ms, elections after 250 ms or more. */
 export const LAN_TICKS = { tickMs: 25, electionTicks: 10, heartbeatTicks: 2 } as const;
@@ -94,21 +94,21 @@ export interface StoreOptions {
   /** If omitted, this store cannot keep its logs on an engine. */
   readonly engines?: EngineOptions | undefined;
   /** Wraps each shard's log. The simulator uses this to inject faulty logs. */
-  readonly shardLog?: (log: ShardLog) => ShardLog;
+  readonly wrapLog?: (log: ShardLog) => ShardLog;
   /** Allocates the chunks that hold commands. */
-  readonly newChunk: NewChunk;
-  readonly machine: () => ConversationMachine;
-  readonly accounts: () => AccountMachine;
+  readonly newChunk: ChunkAllocator;
+  readonly createMachine: () => ConversationMachine;
+  readonly createAccounts: () => AccountMachine;
   readonly render: RenderConversation;
-  readonly queries: (reads: StoreReads) => QueryHandler;
+  readonly createQueryHandler: (reads: StoreReads) => QueryHandler;
   /** Called when state has arrived from other stores. This store must be stopped and a new one started on the same storage. */
   readonly restart: () => void;
   /** Called once if the WAL or the state store fails. The process must exit. */
-  readonly fatal: (error: Error) => void;
+  readonly onFatal: (error: Error) => void;
 }
 
 /** Returns the log settings shared by all shards of a store. */
-export function logSettings({
+export function getLogSettings({
   limits,
   random,
   replica,

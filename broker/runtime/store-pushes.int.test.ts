@@ -7,18 +7,18 @@ import { groupConversationRaw } from '../../core/ids.ts';
 import { decodeAccountEvent, decodeReceipts } from '../../core/link-payload.ts';
 import { RECORD } from '../../core/record.ts';
 import { BODY_KIND, RowView } from '../../core/row.ts';
-import { idOf, markCommand } from '../conversation/test-kit.ts';
+import { testId, buildMarkCommand } from '../conversation/test-kit.ts';
 import {
   ANA,
   BO,
   CEM,
   DIRECT,
   createGroup,
-  hello,
+  buildMessage,
   removeMember,
   sendMany,
 } from './testing/talk.ts';
-import { readHandles, rowOfRecord, type TestGateway } from './testing/test-gateway.ts';
+import { readHandles, decodeRowRecord, type TestGateway } from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';
 
 function byNumber(a: number, b: number): number {
@@ -26,7 +26,9 @@ function byNumber(a: number, b: number): number {
 }
 
 function sequences(gateway: TestGateway): number[] {
-  return gateway.of(RECORD.row).map((record) => new RowView(rowOfRecord(record).row).sequence);
+  return gateway
+    .getRecords(RECORD.row)
+    .map((record) => new RowView(decodeRowRecord(record).row).sequence);
 }
 
 const ALL_THREE = [
@@ -37,25 +39,25 @@ const ALL_THREE = [
 
 /** Ana creates a group with Bo and Cem. */
 function makeGroup(gateway: TestGateway): Uint8Array {
-  const requestId = idOf(1, 6);
+  const requestId = testId(1, 6);
   gateway.command(createGroup(requestId, [BO, CEM]));
   return groupConversationRaw(ANA, requestId);
 }
 
 describe('pushes from a store to its gateways', () => {
   it('notify a removed member, who receives neither that row nor later ones (R008, CONTRACT 49)', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
-    gateway.routes(ALL_THREE);
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    gateway.addRoutes(ALL_THREE);
     const conversation = makeGroup(gateway);
     await node.time.settle();
     gateway.got.length = 0;
     gateway.command(removeMember(conversation, CEM));
-    gateway.command(hello(1, { to: conversation }));
+    gateway.command(buildMessage(1, { to: conversation }));
     await node.time.settle();
-    for (const record of gateway.of(RECORD.row))
-      assert.deepEqual(rowOfRecord(record).handles.toSorted(byNumber), [11, 12]);
-    const removed = gateway.of(RECORD.conversation).filter(({ flags }) => flags === 1);
+    for (const record of gateway.getRecords(RECORD.row))
+      assert.deepEqual(decodeRowRecord(record).handles.toSorted(byNumber), [11, 12]);
+    const removed = gateway.getRecords(RECORD.conversation).filter(({ flags }) => flags === 1);
     assert.deepEqual(
       removed.map(({ handle }) => handle),
       [13],
@@ -63,27 +65,27 @@ describe('pushes from a store to its gateways', () => {
   });
 
   it('count users without a gateway as queued (CONTRACT 44)', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
-    gateway.routes([[11, ANA]]);
-    const alone = gateway.command(hello(1));
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    gateway.addRoutes([[11, ANA]]);
+    const alone = gateway.command(buildMessage(1));
     await node.time.settle();
-    assert.equal(gateway.committed(alone).queued, 1);
-    gateway.routes([[12, BO]]);
-    const both = gateway.command(hello(2));
+    assert.equal(gateway.expectCommit(alone).queued, 1);
+    gateway.addRoutes([[12, BO]]);
+    const both = gateway.command(buildMessage(2));
     await node.time.settle();
-    assert.equal(gateway.committed(both).queued, 0);
-    gateway.unroutes([12]);
-    const again = gateway.command(hello(3));
+    assert.equal(gateway.expectCommit(both).queued, 0);
+    gateway.removeRoutes([12]);
+    const again = gateway.command(buildMessage(3));
     await node.time.settle();
-    assert.equal(gateway.committed(again).queued, 1);
+    assert.equal(gateway.expectCommit(again).queued, 1);
   });
 
   it('report a revoked session to its user’s gateways', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
-    gateway.routes([[11, ANA]]);
-    const session = idOf(5, 5);
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    gateway.addRoutes([[11, ANA]]);
+    const session = testId(5, 5);
     const request = gateway.command(
       encodeCommand({
         kind: COMMAND_KIND.accountSessionRevoked,
@@ -94,23 +96,23 @@ describe('pushes from a store to its gateways', () => {
       }),
     );
     await node.time.settle();
-    assert.ok(gateway.committed(request).sequence > 0);
-    const [told] = gateway.of(RECORD.account);
+    assert.ok(gateway.expectCommit(request).sequence > 0);
+    const [told] = gateway.getRecords(RECORD.account);
     assert.equal(told?.handle, 11);
     assert.deepEqual(decodeAccountEvent(told?.payload ?? new Uint8Array(0)).session, session);
   });
 
   it('send typing indicators to the other members without logging them (CONTRACT 51)', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
-    gateway.routes(ALL_THREE);
-    gateway.command(hello(1));
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    gateway.addRoutes(ALL_THREE);
+    gateway.command(buildMessage(1));
     await node.time.settle();
     const before = node.store.loop.frames;
-    gateway.typing(DIRECT, ANA, 1);
-    gateway.typing(DIRECT, CEM, 1);
+    gateway.sendTyping(DIRECT, ANA, 1);
+    gateway.sendTyping(DIRECT, CEM, 1);
     await node.time.settle();
-    const typed = gateway.of(RECORD.typingOut);
+    const typed = gateway.getRecords(RECORD.typingOut);
     assert.deepEqual(
       typed.map(({ payload }) => readHandles(new ByteReader(payload))),
       [[12]],
@@ -119,45 +121,45 @@ describe('pushes from a store to its gateways', () => {
   });
 
   it('tell a lagging gateway that it missed pushes, and report no progress in the meantime', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
-    const shard = node.store.map.shardOf(DIRECT);
-    gateway.routes([[12, BO]], true);
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    const shard = node.store.map.getShard(DIRECT);
+    gateway.addRoutes([[12, BO]], true);
     await node.time.advance(250);
-    assert.equal(gateway.of(RECORD.resync).length, 16);
+    assert.equal(gateway.getRecords(RECORD.resync).length, 16);
     gateway.got.length = 0;
     const [link] = node.store.gateways.links;
     assert.ok(link !== undefined);
     const stalled = node.stall(0);
-    gateway.command(hello(1));
+    gateway.command(buildMessage(1));
     await node.time.advance(250);
     assert.deepEqual(sequences(gateway), []);
-    stalled.writable();
+    stalled.resume();
     await node.time.advance(250);
     assert.deepEqual(
-      gateway.of(RECORD.resync).map((record) => record.shard),
+      gateway.getRecords(RECORD.resync).map((record) => record.shard),
       [shard],
     );
     const kinds = gateway.got.filter((record) => record.shard === shard).map(({ kind }) => kind);
     assert.ok(kinds.indexOf(RECORD.resync) < kinds.indexOf(RECORD.progress));
-    gateway.command(hello(2));
+    gateway.command(buildMessage(2));
     await node.time.settle();
     assert.deepEqual(sequences(gateway), [2]);
   });
 
   it('send delivery and read counts to authors in groups once per second', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
-    gateway.routes([
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    gateway.addRoutes([
       [11, ANA],
       [12, BO],
     ]);
     const conversation = makeGroup(gateway);
-    gateway.command(hello(1, { to: conversation }));
+    gateway.command(buildMessage(1, { to: conversation }));
     await node.time.settle();
-    gateway.command(markCommand(conversation, BO, { delivered: 2 }));
+    gateway.command(buildMarkCommand(conversation, BO, { delivered: 2 }));
     await node.time.advance(1100);
-    const counts = gateway.of(RECORD.receipts).flatMap(({ payload }) => {
+    const counts = gateway.getRecords(RECORD.receipts).flatMap(({ payload }) => {
       const input = new ByteReader(payload);
       const handles = readHandles(input);
       const said = decodeReceipts(input);
@@ -169,20 +171,20 @@ describe('pushes from a store to its gateways', () => {
   });
 
   it('do not reveal hidden reads to the other user of a direct conversation', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
-    gateway.routes([
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    gateway.addRoutes([
       [11, ANA],
       [12, BO],
     ]);
-    gateway.command(hello(1));
+    gateway.command(buildMessage(1));
     await node.time.settle();
     const marks = [{ delivered: 1 }, { read: 1 }].map((mark) => ({ ...mark, hidesReads: true }));
     for (const mark of marks) {
-      gateway.command(markCommand(DIRECT, BO, mark));
+      gateway.command(buildMarkCommand(DIRECT, BO, mark));
       await node.time.settle();
     }
-    const peers = gateway.of(RECORD.receipts).flatMap(({ payload }) => {
+    const peers = gateway.getRecords(RECORD.receipts).flatMap(({ payload }) => {
       const input = new ByteReader(payload);
       readHandles(input);
       const said = decodeReceipts(input);
@@ -192,19 +194,19 @@ describe('pushes from a store to its gateways', () => {
   });
 
   it('update unread counts within a second for members who had not read a deleted message', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
-    gateway.routes(ALL_THREE);
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    gateway.addRoutes(ALL_THREE);
     const conversation = makeGroup(gateway);
-    gateway.command(hello(1, { to: conversation, mentions: [CEM] }));
+    gateway.command(buildMessage(1, { to: conversation, mentions: [CEM] }));
     await node.time.settle();
-    gateway.command(markCommand(conversation, BO, { read: 2 }));
+    gateway.command(buildMarkCommand(conversation, BO, { read: 2 }));
     await node.time.settle();
     gateway.got.length = 0;
     const target = { bodyKind: BODY_KIND.delete, target: 2 } as const;
-    gateway.command(hello(2, { to: conversation, ...target }));
+    gateway.command(buildMessage(2, { to: conversation, ...target }));
     await node.time.advance(1000);
-    const counts = gateway.of(RECORD.receipts).flatMap(({ payload }) => {
+    const counts = gateway.getRecords(RECORD.receipts).flatMap(({ payload }) => {
       const input = new ByteReader(payload);
       const handles = readHandles(input);
       const said = decodeReceipts(input);
@@ -217,15 +219,15 @@ describe('pushes from a store to its gateways', () => {
   });
 
   it('flag large groups for heads, and send the conversation first to a mentioned user (R185)', async () => {
-    const node = await TestNode.started({ limits: { groupHeadsMembersMin: 3 } });
-    const gateway = node.gateway();
-    gateway.routes(ALL_THREE);
+    const node = await TestNode.create({ limits: { groupHeadsMembersMin: 3 } });
+    const gateway = node.connectGateway();
+    gateway.addRoutes(ALL_THREE);
     const conversation = makeGroup(gateway);
-    gateway.command(hello(1, { to: conversation }));
+    gateway.command(buildMessage(1, { to: conversation }));
     await node.time.settle();
-    assert.ok(gateway.of(RECORD.row).every(({ flags }) => flags === 1));
+    assert.ok(gateway.getRecords(RECORD.row).every(({ flags }) => flags === 1));
     gateway.got.length = 0;
-    gateway.command(hello(2, { to: conversation, mentions: [CEM] }));
+    gateway.command(buildMessage(2, { to: conversation, mentions: [CEM] }));
     await node.time.settle();
     const told = gateway.got.filter(({ kind }) => kind !== RECORD.commit);
     assert.deepEqual(
@@ -235,36 +237,36 @@ describe('pushes from a store to its gateways', () => {
         [RECORD.row, 0],
       ],
     );
-    assert.equal(gateway.of(RECORD.row)[0]?.count, 3);
+    assert.equal(gateway.getRecords(RECORD.row)[0]?.count, 3);
   });
 
   it('send a row once per gateway for all its users, with a separate frame for each gateway (R186, R187)', async () => {
-    const node = await TestNode.started();
-    const [one, two] = [node.gateway(), node.gateway()];
-    one.routes([
+    const node = await TestNode.create();
+    const [one, two] = [node.connectGateway(), node.connectGateway()];
+    one.addRoutes([
       [1, ANA],
       [2, BO],
     ]);
-    two.routes([[1, BO]]);
-    one.command(hello(1));
+    two.addRoutes([[1, BO]]);
+    one.command(buildMessage(1));
     await node.time.settle();
     assert.deepEqual(
-      [one, two].map((gateway) => gateway.of(RECORD.row).map(({ count }) => count)),
+      [one, two].map((gateway) => gateway.getRecords(RECORD.row).map(({ count }) => count)),
       [[2], [1]],
     );
   });
 
   it('send no old rows to a gateway that attaches during log replay', async () => {
-    const node = await TestNode.started({ limits: { flushIntervalMs: 1e9 } });
-    sendMany(node.gateway(), 1, 5);
+    const node = await TestNode.create({ limits: { flushIntervalMs: 1e9 } });
+    sendMany(node.connectGateway(), 1, 5);
     await node.time.settle();
     node.crash();
     const starting = node.store.start();
-    const gateway = node.gateway();
-    gateway.routes([[12, BO]], true);
+    const gateway = node.connectGateway();
+    gateway.addRoutes([[12, BO]], true);
     await node.until(starting);
     assert.deepEqual(sequences(gateway), []);
-    assert.deepEqual(gateway.of(RECORD.conversation), []);
+    assert.deepEqual(gateway.getRecords(RECORD.conversation), []);
     sendMany(gateway, 6, 1);
     await node.time.settle();
     assert.deepEqual(sequences(gateway), [6]);

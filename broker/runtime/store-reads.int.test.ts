@@ -6,67 +6,67 @@ import { decodeReceipts } from '../../core/link-payload.ts';
 import { RECORD } from '../../core/record.ts';
 import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
 import { decodeOverlay } from '../conversation/overlay.ts';
-import { idOf, markCommand } from '../conversation/test-kit.ts';
-import type { StandingRow } from './contract.ts';
+import { testId, buildMarkCommand } from '../conversation/test-kit.ts';
+import type { CurrentRow } from './contract.ts';
 import { SHARD_PART } from './flush/shard-meta.ts';
 import {
-  ALL,
+  ALL_ROWS,
   ANA,
   BO,
   DIRECT,
   createGroup,
-  hello,
+  buildMessage,
   removeMember,
   sendMany,
 } from './testing/talk.ts';
 import { readHandles } from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';
 
-function bodies(rows: readonly StandingRow[]): string[] {
+function bodies(rows: readonly CurrentRow[]): string[] {
   return rows.map(({ row }) => text(new RowView(row).body));
 }
 
 function unread(node: TestNode, user: Uint8Array): Promise<number | undefined> {
   return node.until(
-    node.store.reads.conversation(DIRECT).then((view) => view?.me(user)?.unreadCount),
+    node.store.reads.loadConversation(DIRECT).then((view) => view?.me(user)?.unreadCount),
   );
 }
 
 function storedBytes(node: TestNode): string {
-  return [...node.medium.contents().values()]
+  return [...node.medium.getContents().values()]
     .map((value) => Buffer.from(value).toString('latin1'))
     .join('');
 }
 
 describe('store reads', () => {
   it('see a commit that preceded the request (R143, CONTRACT 19)', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
-    const shard = node.store.map.shardOf(DIRECT);
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    const shard = node.store.map.getShard(DIRECT);
     for (let n = 1; n <= 5; n++) {
-      const request = gateway.command(hello(n));
+      const request = gateway.command(buildMessage(n));
       await node.time.settle();
-      const { index, sequence } = gateway.committed(request);
+      const { index, sequence } = gateway.expectCommit(request);
       const readAt = await node.until(node.store.reads.readIndex(shard));
       assert.ok(readAt >= index);
-      assert.ok(node.store.reads.appliedIndex(shard) >= readAt);
-      const view = await node.until(node.store.reads.conversation(DIRECT));
+      assert.ok(node.store.reads.getAppliedIndex(shard) >= readAt);
+      const view = await node.until(node.store.reads.loadConversation(DIRECT));
       assert.equal(view?.head, sequence);
     }
   });
 
   it('return the same unread counts and markers after a restart, flushed or not (CONTRACT 43)', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
-    gateway.routes([
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    gateway.addRoutes([
       [11, ANA],
       [12, BO],
     ]);
     sendMany(gateway, 1, 30);
     await node.time.settle();
-    gateway.command(markCommand(DIRECT, BO, { read: 12 }));
+    gateway.command(buildMarkCommand(DIRECT, BO, { read: 12 }));
     await node.time.settle();
-    const receipts = gateway.of(RECORD.receipts).map(({ payload }) => {
+    const receipts = gateway.getRecords(RECORD.receipts).map(({ payload }) => {
       const input = new ByteReader(payload);
       return { handles: readHandles(input), said: decodeReceipts(input) };
     });
@@ -82,33 +82,35 @@ describe('store reads', () => {
     assert.deepEqual([mine.said.unreadCount, mine.said.readThrough, mine.said.head], [18, 12, 30]);
     await node.restart();
     assert.equal(await unread(node, BO), 18);
-    await node.flushed();
+    await node.waitForFlush();
     await node.restart();
     assert.equal(await unread(node, BO), 18);
     assert.equal(await unread(node, ANA), 0);
-    const again = node.gateway();
-    again.command(markCommand(DIRECT, BO, { read: 20 }));
+    const again = node.connectGateway();
+    again.command(buildMarkCommand(DIRECT, BO, { read: 20 }));
     await node.time.settle();
     assert.equal(await unread(node, BO), 10);
   });
 
   it('find no deleted body in the stored blocks or in any response (CONTRACT 36)', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
-    gateway.command(hello(1, { text: 'the-secret-one' }));
-    gateway.command(hello(2, { text: 'harmless' }));
-    await node.flushed();
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    gateway.command(buildMessage(1, { text: 'the-secret-one' }));
+    gateway.command(buildMessage(2, { text: 'harmless' }));
+    await node.waitForFlush();
     assert.ok(storedBytes(node).includes('the-secret-one'));
     gateway.command(
-      hello(3, { bodyKind: BODY_KIND.edit, target: 1, text: 'the-secret-edit', flags: 0 }),
+      buildMessage(3, { bodyKind: BODY_KIND.edit, target: 1, text: 'the-secret-edit', flags: 0 }),
     );
-    await node.flushed();
+    await node.waitForFlush();
     assert.ok(storedBytes(node).includes('the-secret-edit'));
-    const gone = gateway.command(hello(4, { bodyKind: BODY_KIND.delete, target: 1, text: '' }));
+    const gone = gateway.command(
+      buildMessage(4, { bodyKind: BODY_KIND.delete, target: 1, text: '' }),
+    );
     await node.time.settle();
-    assert.equal(gateway.committed(gone).sequence, 4);
+    assert.equal(gateway.expectCommit(gone).sequence, 4);
     const check = async (): Promise<void> => {
-      const rows = await node.until(node.store.reads.rows(DIRECT, ALL));
+      const rows = await node.until(node.store.reads.readRows(DIRECT, ALL_ROWS));
       assert.deepEqual(bodies(rows), ['', 'harmless', '', '']);
       assert.ok(new RowView(rows[0]?.row ?? new Uint8Array(0)).has(ROW_FLAG.redacted));
       assert.ok(decodeOverlay(rows[0]?.overlay ?? new Uint8Array(0)).deleted);
@@ -122,53 +124,59 @@ describe('store reads', () => {
       assert.deepEqual([changed.through, changed.isWhole], [4, true]);
     };
     await node.time.settle();
-    await node.flushed();
+    await node.waitForFlush();
     await check();
     assert.ok(!storedBytes(node).includes('the-secret'));
     assert.ok(storedBytes(node).includes('harmless'));
     await node.restart();
     await check();
     // Old files still contain the text, and a marker stored with the state records that.
-    const lists = [...node.medium.contents().keys()].filter(
+    const lists = [...node.medium.getContents().keys()].filter(
       (key) => key.startsWith('s') && key.endsWith(String.fromCodePoint(SHARD_PART.erased)),
     );
     assert.equal(lists.length, 1);
   });
 
   it('see an edit immediately, after a flush and after a restart', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
     sendMany(gateway, 1, 10);
-    await node.flushed();
-    gateway.command(hello(11, { bodyKind: BODY_KIND.edit, target: 4, text: 'edited' }));
-    for (const settle of [() => node.time.settle(), () => node.flushed(), () => node.restart()]) {
+    await node.waitForFlush();
+    gateway.command(buildMessage(11, { bodyKind: BODY_KIND.edit, target: 4, text: 'edited' }));
+    for (const settle of [
+      () => node.time.settle(),
+      () => node.waitForFlush(),
+      () => node.restart(),
+    ]) {
       await settle();
-      const rows = await node.until(node.store.reads.rows(DIRECT, { ...ALL, from: 3, through: 5 }));
+      const rows = await node.until(
+        node.store.reads.readRows(DIRECT, { ...ALL_ROWS, from: 3, through: 5 }),
+      );
       const changed = rows.map(({ overlay }) => Buffer.from(overlay).includes('edited'));
       assert.deepEqual(changed, [false, true, false]);
     }
   });
 
   it('list the conversations changed after an index, from memory and after a restart', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
-    const shard = node.store.map.shardOf(DIRECT);
-    const others = Array.from({ length: 400 }, (_, i) => idOf(1000 + i))
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    const shard = node.store.map.getShard(DIRECT);
+    const others = Array.from({ length: 400 }, (_, i) => testId(1000 + i))
       .map((user) => ({ user, to: directConversationRaw(ANA, user) }))
-      .filter(({ to }) => node.store.map.shardOf(to) === shard);
-    for (const { user, to } of others) gateway.command(hello(1, { to, peer: user }));
-    gateway.command(hello(1));
+      .filter(({ to }) => node.store.map.getShard(to) === shard);
+    for (const { user, to } of others) gateway.command(buildMessage(1, { to, peer: user }));
+    gateway.command(buildMessage(1));
     await node.time.settle();
-    const since = node.store.reads.appliedIndex(shard);
+    const since = node.store.reads.getAppliedIndex(shard);
     const changedOf = others[3];
     assert.ok(changedOf !== undefined);
-    gateway.command(hello(2, { to: changedOf.to, peer: changedOf.user }));
-    gateway.command(markCommand(DIRECT, BO, { read: 1 }));
+    gateway.command(buildMessage(2, { to: changedOf.to, peer: changedOf.user }));
+    gateway.command(buildMarkCommand(DIRECT, BO, { read: 1 }));
     await node.time.settle();
     const ids = new Uint8Array([...others.flatMap(({ to }) => [...to]), ...DIRECT]);
     const ask = async (sinceIndex: number): Promise<number> => {
       const question = { shard, sinceIndex, conversations: ids, user: ANA };
-      const answer = await node.until(node.store.reads.changedConversations(question));
+      const answer = await node.until(node.store.reads.findChangedConversations(question));
       assert.equal(answer.changed.length / 16, answer.timesMs.length);
       assert.ok(answer.timesMs.every((timeMs) => timeMs > 1_600_000_000_000));
       assert.ok(answer.askedAtIndex >= since + 2);
@@ -176,38 +184,38 @@ describe('store reads', () => {
     };
     for (const restart of [false, true, true]) {
       if (restart) {
-        await node.flushed();
+        await node.waitForFlush();
         await node.restart();
       }
       assert.equal(await ask(since), 2);
       assert.equal(await ask(0), others.length + 1);
-      assert.equal(await ask(node.store.reads.appliedIndex(shard)), 0);
+      assert.equal(await ask(node.store.reads.getAppliedIndex(shard)), 0);
     }
   });
 
   it('return the same pages of rows from the tail, blocks and merged blocks (R162)', async () => {
-    const node = await TestNode.started({ limits: { hotTailBytesMax: 1, flushIntervalMs: 100 } });
-    const gateway = node.gateway();
+    const node = await TestNode.create({ limits: { hotTailBytesMax: 1, flushIntervalMs: 100 } });
+    const gateway = node.connectGateway();
     const expected: string[] = [];
     for (let i = 1; i <= 90; i++) {
-      gateway.command(hello(i));
+      gateway.command(buildMessage(i));
       expected.push(`hello ${i}`);
       // Each message is flushed separately, so there are as many blocks as rows.
       await node.time.advance(170);
     }
     const readAll = async (): Promise<void> => {
-      const rows = await node.until(node.store.reads.rows(DIRECT, ALL));
+      const rows = await node.until(node.store.reads.readRows(DIRECT, ALL_ROWS));
       assert.deepEqual(bodies(rows), expected);
       const page = await node.until(
-        node.store.reads.messages(DIRECT, { from: 1, through: 60, limit: 50, newest: true }),
+        node.store.reads.readMessages(DIRECT, { from: 1, through: 60, limit: 50, newest: true }),
       );
       assert.deepEqual(bodies(page), expected.slice(10, 60));
       const at = new RowView(rows[41]?.row ?? new Uint8Array(0)).timeMs;
-      assert.equal(await node.until(node.store.reads.sequenceAt(DIRECT, at)), 42);
+      assert.equal(await node.until(node.store.reads.findSequenceAt(DIRECT, at)), 42);
     };
     await readAll();
     assert.ok((node.store.blockReads?.blocksRead ?? 0) >= 80);
-    gateway.command(hello(91));
+    gateway.command(buildMessage(91));
     expected.push('hello 91');
     await node.time.advance(600);
     assert.ok((node.store.flusher?.merges ?? 0) > 50);
@@ -218,23 +226,23 @@ describe('store reads', () => {
 
   it('find rows in the right 30-day bucket when one flush spans two buckets (R162)', async () => {
     const limits = { hotTailBytesMax: 1, flushIntervalMs: 3_600_000 };
-    const node = await TestNode.started({ limits });
-    const gateway = node.gateway();
+    const node = await TestNode.create({ limits });
+    const gateway = node.connectGateway();
     sendMany(gateway, 1, 3);
     await node.time.settle();
     const monthMs = 31 * 24 * 3_600_000;
     node.time.wallOffsetMs = monthMs;
     // A wall clock jump is accepted after a minute.
     for (let n = 4; n <= 12; n++) {
-      gateway.command(hello(n));
+      gateway.command(buildMessage(n));
       await node.time.advance(10_000);
     }
     assert.equal(node.store.flusher?.flushes, 0);
     await node.stop();
     await node.restart();
-    const view = await node.until(node.store.reads.conversation(DIRECT));
+    const view = await node.until(node.store.reads.loadConversation(DIRECT));
     assert.equal(view?.buckets.length, 2);
-    const rows = await node.until(node.store.reads.rows(DIRECT, ALL));
+    const rows = await node.until(node.store.reads.readRows(DIRECT, ALL_ROWS));
     assert.deepEqual(
       bodies(rows),
       Array.from({ length: 12 }, (_, i) => `hello ${i + 1}`),
@@ -244,25 +252,25 @@ describe('store reads', () => {
   });
 
   it('reject a list request instead of omitting data committed before the request (R143)', async () => {
-    const node = await TestNode.started();
-    const requestId = idOf(1, 6);
+    const node = await TestNode.create();
+    const requestId = testId(1, 6);
     const conversation = groupConversationRaw(ANA, requestId);
-    node.gateway().command(createGroup(requestId, [BO]));
-    await node.flushed();
+    node.connectGateway().command(createGroup(requestId, [BO]));
+    await node.waitForFlush();
     await node.restart();
-    await node.until(node.store.reads.conversation(conversation));
+    await node.until(node.store.reads.loadConversation(conversation));
     const release = node.holdState();
-    const gateway = node.gateway();
+    const gateway = node.connectGateway();
     const request = gateway.command(removeMember(conversation, BO));
     await node.time.settle();
-    assert.ok(gateway.committed(request).sequence > 0);
-    const listed = node.store.reads.delivered(BO);
+    assert.ok(gateway.expectCommit(request).sequence > 0);
+    const listed = node.store.reads.waitForDelivery(BO);
     const refused = assert.rejects(listed, { reason: 'SHARD_UNAVAILABLE' });
     await node.time.advance(3000);
     await refused;
     release();
-    await node.until(node.store.reads.delivered(BO));
-    const directory = await node.until(node.store.reads.directory(BO));
+    await node.until(node.store.reads.waitForDelivery(BO));
+    const directory = await node.until(node.store.reads.loadDirectory(BO));
     assert.equal(directory?.open().length, 0);
   });
 });

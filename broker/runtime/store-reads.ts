@@ -5,36 +5,36 @@
 import { EMPTY, sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeArrival, type Arrival } from '../../core/link-payload.ts';
-import { BODY_KIND, ROW_FLAG, redactedRow, RowView } from '../../core/row.ts';
+import { BODY_KIND, ROW_FLAG, redactRow, RowView } from '../../core/row.ts';
 import type { StateStore } from '../../storage-engine/contract.ts';
 import type { AccountMachine, DirectoryView } from '../account/contract.ts';
 import type { ConversationMachine, ConversationView } from '../conversation/contract.ts';
 import type { Planner } from '../fanout/planner.ts';
 import type { ShardMap } from '../placement/shard-map.ts';
-import { refusalError } from './commands/refusals.ts';
+import { toRejectionError } from './commands/refusals.ts';
 import type { Residency } from './commands/residency.ts';
 import type { StoreBudget } from './commands/store-budget.ts';
 import {
-  bytesOf,
+  getRowBytes,
   type ChangedRows,
-  type LoggedRange,
+  type LogRange,
   type RowRange,
-  type StandingRow,
+  type CurrentRow,
   type StoreReads,
 } from './contract.ts';
 import type { Erasures } from './flush/erasures.ts';
-import { storedHeld, type HeldRows } from './flush/held-rows.ts';
-import type { DeliveryWaits } from './journal/delivery-waits.ts';
+import { readStoredHeldRows, type HeldRows } from './flush/held-rows.ts';
+import type { DeliveryBarrier } from './journal/delivery-waits.ts';
 import {
-  changesAfter,
-  storedAfter,
+  readChanges,
+  listStored,
   type JournalChanges,
   type UnflushedChanges,
 } from './journal/journal-changes.ts';
 import type { Heads } from './journal/heads.ts';
-import { loggedAfter, type UnflushedLog } from './journal/logged-after.ts';
-import type { LoggedPage } from './journal/logged-page.ts';
-import { extentOf, type BlockReads, type Extent } from './rows/block-reads.ts';
+import { readLogAfter, type UnflushedLog } from './journal/logged-after.ts';
+import type { LogPage } from './journal/logged-page.ts';
+import { toExtent, type BlockReads, type Extent } from './rows/block-reads.ts';
 import type { Overlays, StoredOverlay } from './rows/overlays.ts';
 import type { Shard } from './shard/shard.ts';
 
@@ -44,7 +44,7 @@ const SCAN_ROWS_MORE = 4;
 /** The maximum number of row reads waiting for the state store. Additional reads would miss their deadline. */
 export const STORED_READS_MAX = 4096;
 /** The maximum number of pending conversation and account loads. They are batched, so even a large number completes quickly. */
-export const LOADS_WAITING_MAX = 262_144;
+export const PENDING_LOADS_MAX = 262_144;
 
 /** The shard components used for reads. */
 interface ReadableShard {
@@ -57,17 +57,17 @@ interface ReadableShard {
   readonly held: HeldRows;
   readonly courier: { readonly epochStart: number };
   readonly unflushedLog: UnflushedLog;
-  unflushedAfter(after: number): UnflushedChanges;
+  getUnflushedChanges(after: number): UnflushedChanges;
 }
 
-export interface LocalStoreReadsParts {
+export interface LocalStoreReadsDependencies {
   readonly state: StateStore;
   readonly map: ShardMap;
   readonly shards: readonly ReadableShard[];
   readonly residency: Residency;
   readonly reads: BlockReads;
   readonly planner: Planner;
-  readonly waits: Pick<DeliveryWaits, 'delivered'>;
+  readonly waits: Pick<DeliveryBarrier, 'wait'>;
   readonly budget: StoreBudget;
 }
 
@@ -77,91 +77,91 @@ interface Change {
 }
 
 export class LocalStoreReads implements StoreReads {
-  readonly #parts: LocalStoreReadsParts;
+  readonly #deps: LocalStoreReadsDependencies;
   #storedReads = 0;
 
-  constructor(parts: LocalStoreReadsParts) {
-    this.#parts = parts;
+  constructor(deps: LocalStoreReadsDependencies) {
+    this.#deps = deps;
   }
 
   get epoch(): number {
-    return this.#parts.shards[0]?.machine.settings.epoch ?? 0;
+    return this.#deps.shards[0]?.machine.settings.epoch ?? 0;
   }
 
-  shardOf(raw: Uint8Array): number {
-    return this.#parts.map.shardOf(raw);
+  getShard(raw: Uint8Array): number {
+    return this.#deps.map.getShard(raw);
   }
 
   readIndex(shard: number): Promise<number> {
-    return this.#at(shard).shard.readIndex();
+    return this.#getShardAt(shard).shard.readIndex();
   }
 
-  appliedIndex(shard: number): number {
-    return this.#at(shard).shard.applied;
+  getAppliedIndex(shard: number): number {
+    return this.#getShardAt(shard).shard.applied;
   }
 
-  ledSince(shard: number): number {
-    return this.#at(shard).shard.ledSince;
+  getLeaderStartIndex(shard: number): number {
+    return this.#getShardAt(shard).shard.ledSince;
   }
 
   membersMax(raw: Uint8Array): number {
-    return this.#of(raw).machine.settings.membersMax;
+    return this.#getShardById(raw).machine.settings.membersMax;
   }
 
   featureLevel(raw: Uint8Array): number {
-    return this.#of(raw).machine.settings.featureLevel;
+    return this.#getShardById(raw).machine.settings.featureLevel;
   }
 
-  async conversation(raw: Uint8Array): Promise<ConversationView | undefined> {
-    const { machine, shard } = this.#of(raw);
+  async loadConversation(raw: Uint8Array): Promise<ConversationView | undefined> {
+    const { machine, shard } = this.#getShardById(raw);
     while (!machine.isResident(raw)) await this.#load(machine, raw);
-    this.#mustServe(shard);
+    this.#assertServing(shard);
     return machine.view(raw);
   }
 
-  async conversations(
+  async loadConversations(
     raws: readonly Uint8Array[],
     each: (i: number, view: ConversationView | undefined) => void,
   ): Promise<void> {
-    const missing = raws.filter((raw) => !this.#of(raw).machine.isResident(raw));
-    await Promise.all(missing.map((raw) => this.#load(this.#of(raw).machine, raw)));
+    const missing = raws.filter((raw) => !this.#getShardById(raw).machine.isResident(raw));
+    await Promise.all(missing.map((raw) => this.#load(this.#getShardById(raw).machine, raw)));
     for (const [i, raw] of raws.entries()) {
-      const { machine, shard } = this.#of(raw);
+      const { machine, shard } = this.#getShardById(raw);
       // If more conversations were requested than fit in memory, reload the evicted ones individually.
       while (!machine.isResident(raw)) await this.#load(machine, raw);
-      this.#mustServe(shard);
+      this.#assertServing(shard);
       each(i, machine.view(raw));
     }
   }
 
-  async rows(raw: Uint8Array, range: RowRange): Promise<readonly StandingRow[]> {
-    const extent = await this.#extent(raw);
+  async readRows(raw: Uint8Array, range: RowRange): Promise<readonly CurrentRow[]> {
+    const extent = await this.#loadExtent(raw);
     if (extent === undefined) return [];
     const { from, through } = clamp(extent, range);
-    return this.#standing(extent, from, through);
+    return this.#readCurrentRows(extent, from, through);
   }
 
-  async messages(raw: Uint8Array, range: RowRange): Promise<readonly StandingRow[]> {
-    const extent = await this.#extent(raw);
+  async readMessages(raw: Uint8Array, range: RowRange): Promise<readonly CurrentRow[]> {
+    const extent = await this.#loadExtent(raw);
     if (extent === undefined) return [];
     const low = Math.max(1, range.from);
     const high = Math.min(extent.head, range.through);
-    const found: StandingRow[] = [];
+    const found: CurrentRow[] = [];
     // A preview needs one message, and the latest row is usually a message, so the first step reads only a few rows.
     let span = Math.min(range.limit + SCAN_ROWS_MORE, SCAN_ROWS_MAX);
     if (range.newest) {
       for (let at = high; at >= low && found.length < range.limit; at -= span) {
         span = at === high ? span : Math.min(span * 2, SCAN_ROWS_MAX);
-        const rows = await this.#standing(extent, Math.max(low, at - span + 1), at);
+        const rows = await this.#readCurrentRows(extent, Math.max(low, at - span + 1), at);
         for (let i = rows.length - 1; i >= 0 && found.length < range.limit; i--)
-          keepMessage(found, rows[i]);
+          collectMessage(found, rows[i]);
       }
       return found.reverse();
     }
     for (let at = low; at <= high && found.length < range.limit; ) {
-      const rows = await this.#standing(extent, at, Math.min(high, at + span - 1));
+      const rows = await this.#readCurrentRows(extent, at, Math.min(high, at + span - 1));
       for (let i = 0; i < rows.length && found.length < range.limit; i++)
-        keepMessage(found, rows[i]);
+        collectMessage(found, rows[i]);
       at += span;
       span = Math.min(span * 2, SCAN_ROWS_MAX);
     }
@@ -173,16 +173,16 @@ export class LocalStoreReads implements StoreReads {
     range: Parameters<StoreReads['changed']>[1],
   ): Promise<ChangedRows> {
     const { above, limit, bytesMax } = range;
-    const extent = await this.#extent(raw);
+    const extent = await this.#loadExtent(raw);
     if (extent === undefined || extent.overlayCount === 0)
       return { rows: [], through: above, isWhole: true };
-    const { changes, isWhole } = await this.#changes(extent, raw, range);
-    const rows: StandingRow[] = [];
+    const { changes, isWhole } = await this.#readRowChanges(extent, raw, range);
+    const rows: CurrentRow[] = [];
     let bytes = 0;
     let reached = above;
     for (const { target, changeSequence } of changes.slice(0, limit)) {
-      const standing = await this.#standing(extent, target, target);
-      bytes += standing.reduce((sum, row) => sum + bytesOf(row), 0);
+      const standing = await this.#readCurrentRows(extent, target, target);
+      bytes += standing.reduce((sum, row) => sum + getRowBytes(row), 0);
       if (rows.length > 0 && bytes > bytesMax) return { rows, through: reached, isWhole: false };
       rows.push(...standing);
       reached = changeSequence;
@@ -191,14 +191,14 @@ export class LocalStoreReads implements StoreReads {
   }
 
   /** Returns the changes after `above`, in order. Returns at least `limit` changes if that many exist. */
-  async #changes(
+  async #readRowChanges(
     extent: Extent,
     raw: Uint8Array,
     range: { readonly above: number; readonly through: number; readonly limit: number },
   ): Promise<{ readonly changes: readonly Change[]; readonly isWhole: boolean }> {
     const { above, through, limit } = range;
-    const { overlays } = this.#of(raw);
-    const pending = [...overlays.of(raw)].filter(
+    const { overlays } = this.#getShardById(raw);
+    const pending = [...overlays.iterate(raw)].filter(
       ({ changeSequence, target }) => changeSequence > above && target <= through,
     );
     const newer = new Set(pending.map(({ target }) => target));
@@ -206,8 +206,8 @@ export class LocalStoreReads implements StoreReads {
     let isWhole = false;
     // Skip changes that are superseded by a pending change or that target rows after `through`.
     for (let cursor = above; !isWhole && changes.length - pending.length < limit; ) {
-      const stored = await this.#stored((reads) =>
-        reads.changes(extent.conversation, cursor, limit),
+      const stored = await this.#readStored((reads) =>
+        reads.readChanges(extent.conversation, cursor, limit),
       );
       for (const change of stored)
         if (change.target <= through && !newer.has(change.target)) changes.push(change);
@@ -218,8 +218,8 @@ export class LocalStoreReads implements StoreReads {
     return { changes, isWhole };
   }
 
-  async sequenceAt(raw: Uint8Array, timeMs: number): Promise<number> {
-    const extent = await this.#extent(raw);
+  async findSequenceAt(raw: Uint8Array, timeMs: number): Promise<number> {
+    const extent = await this.#loadExtent(raw);
     if (extent === undefined) return 0;
     const { buckets } = extent;
     // Timestamps increase except after a clock correction, in which case the search finds one of several matching rows.
@@ -229,14 +229,14 @@ export class LocalStoreReads implements StoreReads {
     let high = (buckets[bucket + 1]?.firstSequence ?? extent.head + 1) - 1;
     while (low < high) {
       const middle = Math.ceil((low + high) / 2);
-      const [row] = await this.#stored((reads) => reads.rows(extent, middle, middle));
+      const [row] = await this.#readStored((reads) => reads.readRows(extent, middle, middle));
       if (row !== undefined && new RowView(row).timeMs <= timeMs) low = middle;
       else high = middle - 1;
     }
     return low;
   }
 
-  async changedConversations(question: {
+  async findChangedConversations(question: {
     readonly shard: number;
     readonly sinceIndex: number;
     readonly conversations: Uint8Array;
@@ -247,16 +247,16 @@ export class LocalStoreReads implements StoreReads {
     readonly timesMs: readonly number[];
   }> {
     const { shard, sinceIndex, conversations, user } = question;
-    const { heads } = this.#at(shard);
-    const askedAtIndex = await this.readIndex(shard);
+    const { heads } = this.#getShardAt(shard);
+    const requestIndex = await this.readIndex(shard);
     const changed: Uint8Array[] = [];
     const times = new Map<Uint8Array, number>();
     const unknown: Uint8Array[] = [];
     const reaches = sinceIndex >= heads.floor;
     for (let at = 0; at < conversations.length; at += 16) {
       const raw = conversations.subarray(at, at + 16);
-      const last = heads.lastChange(raw, user);
-      const head = heads.head(raw);
+      const last = heads.getLastChange(raw, user);
+      const head = heads.getHead(raw);
       if (last > sinceIndex || sinceIndex === 0) {
         changed.push(raw);
         if (head === undefined) unknown.push(raw);
@@ -265,10 +265,10 @@ export class LocalStoreReads implements StoreReads {
     }
     const known = new Set(changed);
     const found = new Set<Uint8Array>();
-    await this.conversations(unknown, (i, view) => {
+    await this.loadConversations(unknown, (i, view) => {
       const raw = unknown[i] as Uint8Array;
       if (view === undefined) return;
-      const last = Math.max(view.lastIndex, view.ownChangeIndex(user));
+      const last = Math.max(view.lastIndex, view.getUserChangeIndex(user));
       if (!known.has(raw) && last <= sinceIndex) return;
       found.add(raw);
       times.set(raw, view.lastTimeMs);
@@ -276,153 +276,159 @@ export class LocalStoreReads implements StoreReads {
     for (const raw of found) if (!known.has(raw)) changed.push(raw);
     const bytes = new Uint8Array(changed.length * 16);
     for (const [i, raw] of changed.entries()) bytes.set(raw, i * 16);
-    return { askedAtIndex, changed: bytes, timesMs: changed.map((raw) => times.get(raw) ?? 0) };
+    return {
+      askedAtIndex: requestIndex,
+      changed: bytes,
+      timesMs: changed.map((raw) => times.get(raw) ?? 0),
+    };
   }
 
-  delivered(user: Uint8Array): Promise<void> {
-    return this.#parts.waits.delivered(user);
+  waitForDelivery(user: Uint8Array): Promise<void> {
+    return this.#deps.waits.wait(user);
   }
 
-  async directory(user: Uint8Array): Promise<DirectoryView | undefined> {
-    const { accounts, shard } = this.#of(user);
+  async loadDirectory(user: Uint8Array): Promise<DirectoryView | undefined> {
+    const { accounts, shard } = this.#getShardById(user);
     while (!accounts.isResident(user))
-      await this.#loaded((done) => this.#parts.residency.account(accounts, user, done));
-    this.#mustServe(shard);
+      await this.#awaitLoad((done) => this.#deps.residency.loadAccount(accounts, user, done));
+    this.#assertServing(shard);
     return accounts.view(user);
   }
 
-  async changesAfter(shard: number, after: number): Promise<JournalChanges> {
+  async readChanges(shard: number, after: number): Promise<JournalChanges> {
     await this.readIndex(shard);
-    const unflushed = this.#at(shard).unflushedAfter(after);
-    return changesAfter(this.#parts.state, shard, after, unflushed);
+    const unflushed = this.#getShardAt(shard).getUnflushedChanges(after);
+    return readChanges(this.#deps.state, shard, after, unflushed);
   }
 
-  async logged(shard: number, range: LoggedRange): Promise<LoggedPage> {
+  async readLog(shard: number, range: LogRange): Promise<LogPage> {
     await this.readIndex(shard);
-    const at = this.#at(shard);
+    const at = this.#getShardAt(shard);
     const isOfBefore = range.epoch !== 0 && range.epoch !== this.epoch;
     const after = isOfBefore ? Math.min(range.after, at.courier.epochStart) : range.after;
-    const page = await loggedAfter(this.#parts.state, shard, { ...range, after }, at);
-    this.#mustServe(at.shard);
+    const page = await readLogAfter(this.#deps.state, shard, { ...range, after }, at);
+    this.#assertServing(at.shard);
     return page;
   }
 
   isHeld(raw: Uint8Array): boolean {
-    return this.#of(raw).machine.isHeld(raw);
+    return this.#getShardById(raw).machine.isHeld(raw);
   }
 
-  async held(
+  async readHeldRows(
     raw: Uint8Array,
     range: { readonly above: number; readonly limit: number },
   ): Promise<readonly Uint8Array[]> {
-    const extent = await this.#extent(raw);
+    const extent = await this.#loadExtent(raw);
     if (extent === undefined) return [];
-    const { held, erasures } = this.#of(raw);
+    const { held, erasures } = this.#getShardById(raw);
     const found = new Map<number, Uint8Array>();
     // Rows that have not been preserved by a flush yet are either in memory or still in their original block.
-    for (const { conversation, sequence, row } of held.pending())
+    for (const { conversation, sequence, row } of held.listPending())
       if (sameBytes(conversation, raw)) found.set(sequence, row);
-    for (const sequence of erasures.held(raw)) {
-      const [row] = await this.#stored((reads) => reads.rows(extent, sequence, sequence));
+    for (const sequence of erasures.listHeld(raw)) {
+      const [row] = await this.#readStored((reads) => reads.readRows(extent, sequence, sequence));
       if (row !== undefined) found.set(sequence, row);
     }
-    for (const { sequence, row } of await storedHeld(this.#parts.state, raw, range))
+    for (const { sequence, row } of await readStoredHeldRows(this.#deps.state, raw, range))
       found.set(sequence, row);
     const above = [...found].filter(([sequence]) => sequence > range.above);
     const sorted = above.sort(([a], [b]) => a - b).slice(0, range.limit);
     return sorted.map(([, row]) => row);
   }
 
-  async storedAfter(
+  async listStored(
     shard: number,
     after: Uint8Array,
   ): Promise<{ readonly conversations: readonly Uint8Array[]; readonly through: number }> {
-    const { state, map } = this.#parts;
+    const { state, map } = this.#deps;
     await this.readIndex(shard);
-    const { flushedIndex: through } = this.#at(shard).unflushedAfter(Infinity);
+    const { flushedIndex: through } = this.#getShardAt(shard).getUnflushedChanges(Infinity);
     const place = { shard, shards: map.shards };
-    return { conversations: await storedAfter(state, place, after), through };
+    return { conversations: await listStored(state, place, after), through };
   }
 
-  queuedCount(view: ConversationView, sender: Uint8Array): number {
-    return this.#parts.planner.queued(view, sender);
+  countQueued(view: ConversationView, sender: Uint8Array): number {
+    return this.#deps.planner.countQueued(view, sender);
   }
 
   isShared(user: Uint8Array): boolean {
-    return this.#parts.planner.isShared(user);
+    return this.#deps.planner.isShared(user);
   }
 
-  tellArrival(user: Uint8Array, device: Uint8Array, arrival: Arrival): void {
-    const place = { shard: this.shardOf(user), epoch: this.epoch };
-    this.#parts.planner.arrival(place, user, encodeArrival(device, arrival));
+  notifyArrival(user: Uint8Array, device: Uint8Array, arrival: Arrival): void {
+    const place = { shard: this.getShard(user), epoch: this.epoch };
+    this.#deps.planner.sendArrival(place, user, encodeArrival(device, arrival));
   }
 
-  async #extent(raw: Uint8Array): Promise<Extent | undefined> {
-    const view = await this.conversation(raw);
-    return view === undefined ? undefined : extentOf(view);
+  async #loadExtent(raw: Uint8Array): Promise<Extent | undefined> {
+    const view = await this.loadConversation(raw);
+    return view === undefined ? undefined : toExtent(view);
   }
 
   /** Returns rows [from, through] with their overlays. */
-  async #standing(extent: Extent, from: number, through: number): Promise<StandingRow[]> {
+  async #readCurrentRows(extent: Extent, from: number, through: number): Promise<CurrentRow[]> {
     if (from > through) return [];
-    const { reads } = this.#parts;
+    const { reads } = this.#deps;
     const { conversation } = extent;
     // A flush may finish and discard its erasures while a block that predates it is still being read.
-    const erased = this.#of(conversation).erasures.of(conversation);
+    const erased = this.#getShardById(conversation).erasures.getPending(conversation);
     const rows =
-      reads.rowsNow(extent, from, through) ??
-      (await this.#stored(() => reads.rows(extent, from, through)));
-    const { overlays, machine, erasures } = this.#of(conversation);
+      reads.peekRows(extent, from, through) ??
+      (await this.#readStored(() => reads.readRows(extent, from, through)));
+    const { overlays, machine, erasures } = this.#getShardById(conversation);
     // Read again, because a row may have changed while the rows were loading.
     const overlayCount = machine.view(conversation)?.overlayCount ?? extent.overlayCount;
     if (overlayCount === 0)
       return rows.map((row, i) => ({ sequence: from + i, row, overlay: EMPTY }));
-    const before = new Map([...overlays.of(conversation)].map((o) => [o.target, o.value]));
+    const before = new Map([...overlays.iterate(conversation)].map((o) => [o.target, o.value]));
     const stored: ReadonlyMap<number, StoredOverlay> =
-      reads.overlaysNow(conversation) ??
-      (await this.#stored(() => reads.overlays({ ...extent, overlayCount }, from, through)));
+      reads.peekOverlays(conversation) ??
+      (await this.#readStored(() =>
+        reads.readOverlays({ ...extent, overlayCount }, from, through),
+      ));
     return rows.map((read, i) => {
       const sequence = from + i;
       // Until the next flush, a stored block may still contain the body of a deleted message.
       const isErased = erased?.has(sequence) === true || erasures.has(conversation, sequence);
-      const row = isErased ? redactedRow(read) : read;
+      const row = isErased ? redactRow(read) : read;
       const pending = overlays.get(conversation, sequence)?.value ?? before.get(sequence);
       return { sequence, row, overlay: pending ?? stored.get(sequence)?.value ?? EMPTY };
     });
   }
 
   /** Reads from the state store, or rejects if too many reads are already waiting. */
-  async #stored<T>(read: (reads: BlockReads) => Promise<T>): Promise<T> {
-    if (this.#storedReads >= STORED_READS_MAX) throw this.#overloaded();
+  async #readStored<T>(read: (reads: BlockReads) => Promise<T>): Promise<T> {
+    if (this.#storedReads >= STORED_READS_MAX) throw this.#overloadedError();
     this.#storedReads++;
     try {
-      return await read(this.#parts.reads);
+      return await read(this.#deps.reads);
     } finally {
       this.#storedReads--;
     }
   }
 
   #load(machine: ConversationMachine, raw: Uint8Array): Promise<void> {
-    return this.#loaded((done) => this.#parts.residency.conversation(machine, raw, done));
+    return this.#awaitLoad((done) => this.#deps.residency.loadConversation(machine, raw, done));
   }
 
-  #loaded(load: (done: () => void) => void): Promise<void> {
-    const { residency } = this.#parts;
-    if (residency.waiting >= LOADS_WAITING_MAX) return Promise.reject(this.#overloaded());
+  #awaitLoad(load: (done: () => void) => void): Promise<void> {
+    const { residency } = this.#deps;
+    if (residency.waiting >= PENDING_LOADS_MAX) return Promise.reject(this.#overloadedError());
     return new Promise((done) => load(done));
   }
 
-  #overloaded(): ParleyError {
-    this.#parts.budget.countRefusal('queries');
-    return refusalError('queries');
+  #overloadedError(): ParleyError {
+    this.#deps.budget.countRejection('queries');
+    return toRejectionError('queries');
   }
 
-  #of(raw: Uint8Array): ReadableShard {
-    return this.#at(this.#parts.map.shardOf(raw));
+  #getShardById(raw: Uint8Array): ReadableShard {
+    return this.#getShardAt(this.#deps.map.getShard(raw));
   }
 
-  #at(shard: number): ReadableShard {
-    const found = this.#parts.shards[shard];
+  #getShardAt(shard: number): ReadableShard {
+    const found = this.#deps.shards[shard];
     if (found === undefined)
       throw new ParleyError('SHARD_UNAVAILABLE', 'shard not found', { shard });
     return found;
@@ -432,9 +438,9 @@ export class LocalStoreReads implements StoreReads {
    * Checked when the response is built. A stopped shard may have a partially applied entry, and a non-leader may not
    * know yet that a member was removed.
    */
-  #mustServe(shard: Shard): void {
+  #assertServing(shard: Shard): void {
     if (shard.isLeading && !shard.isStopped) return;
-    throw refusalError(shard.isStopped ? 'stopped' : 'notLeader', { shard: shard.shard });
+    throw toRejectionError(shard.isStopped ? 'stopped' : 'notLeader', { shard: shard.shard });
   }
 }
 
@@ -447,7 +453,7 @@ function clamp(extent: Extent, range: RowRange): { from: number; through: number
 }
 
 /** Keeps sent messages, including deleted ones, and drops all other rows. */
-function keepMessage(found: StandingRow[], standing: StandingRow | undefined): void {
+function collectMessage(found: CurrentRow[], standing: CurrentRow | undefined): void {
   if (standing === undefined) return;
   const row = new RowView(standing.row);
   if (row.bodyKind === BODY_KIND.message || row.has(ROW_FLAG.countable)) found.push(standing);

@@ -5,13 +5,13 @@
 import { EMPTY } from '../../core/bytes.ts';
 import type { Index, ReplicaId, ShardId, Term } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import type { ShardRemains, StateStore, WalRecovery } from '../../storage-engine/contract.ts';
+import type { RecoveredShard, StateStore, WalRecovery } from '../../storage-engine/contract.ts';
 import { readShardKey, shardKey, shardRange } from '../../storage-engine/keys.ts';
 import type { RestoredReplica } from '../consensus/contract.ts';
 import { isEngineTerm } from '../consensus/keeper.ts';
 import type { ConversationMachine } from '../conversation/contract.ts';
-import type { Places } from '../placement/replica-places.ts';
-import { settingsKey } from '../placement/shard-settings.ts';
+import type { Placement } from '../placement/replica-places.ts';
+import { getSettingsKey } from '../placement/shard-settings.ts';
 import { readUnits } from './commands/residency.ts';
 import {
   SHARD_PART,
@@ -26,7 +26,7 @@ import {
 import { restoreReplica } from './log/wal-records.ts';
 import type { StoreOptions } from './store-options.ts';
 
-export interface FoundShard {
+export interface StoredShard {
   readonly applied: AppliedMeta;
   readonly couriers: Float64Array | undefined;
   /** The courier redelivers changes up to this entry. 0 means no redelivery. */
@@ -38,10 +38,10 @@ export interface FoundShard {
 }
 
 /** An empty list of state sources, used for shards that are not assigned to this store. */
-const NOBODY: readonly ReplicaId[] = [];
+const NO_SOURCES: readonly ReplicaId[] = [];
 
 interface RecoveredShards {
-  readonly found: readonly FoundShard[];
+  readonly found: readonly StoredShard[];
   readonly recovery: WalRecovery;
   /**
    * Shards without local state, either because it has yet to arrive from another store or because the shard is not
@@ -53,18 +53,21 @@ interface RecoveredShards {
 interface RecoveryOptions
   extends Pick<StoreOptions, 'storage' | 'replica' | 'nodes' | 'isJoining'> {
   /** The placement of each shard. */
-  readonly places: readonly Places[];
+  readonly places: readonly Placement[];
 }
 
 /** Recovers each shard's contents from the state store and the log. */
 export async function recoverShards(options: RecoveryOptions): Promise<RecoveredShards> {
   const { storage, places } = options;
   const { state } = storage;
-  if (options.isJoining) await markLacking(options);
-  const known = await findShards(state, places);
-  const recovery = await storage.recover(appliedIndexes(known), new Set(replacedOf(known).keys()));
-  const found = await withoutPlace(known, recovery, options);
-  const replaced = replacedOf(found);
+  if (options.isJoining) await markMissing(options);
+  const known = await readStoredShards(state, places);
+  const recovery = await storage.recover(
+    getAppliedIndexes(known),
+    new Set(collectReplaced(known).keys()),
+  );
+  const found = await markUnassigned(known, recovery, options);
+  const replaced = collectReplaced(found);
   const batch = state.newBatch();
   for (const [shard, meta] of replaced)
     if (isInLog(meta, recovery.shards.get(shard as ShardId)))
@@ -74,7 +77,7 @@ export async function recoverShards(options: RecoveryOptions): Promise<Recovered
   return { found, recovery: withReplaced(recovery, found), lacking };
 }
 
-function replacedOf(found: readonly FoundShard[]): Map<number, ReplacedMeta> {
+function collectReplaced(found: readonly StoredShard[]): Map<number, ReplacedMeta> {
   const replaced = new Map<number, ReplacedMeta>();
   for (const [shard, one] of found.entries())
     if (one.replaced !== undefined) replaced.set(shard, one.replaced);
@@ -82,14 +85,14 @@ function replacedOf(found: readonly FoundShard[]): Map<number, ReplacedMeta> {
 }
 
 /** On a joining store, marks every shard that has no local record as missing its state. */
-async function markLacking({ storage, places, replica, nodes }: RecoveryOptions): Promise<void> {
+async function markMissing({ storage, places, replica, nodes }: RecoveryOptions): Promise<void> {
   const { state } = storage;
   const known = new Set<number>();
   for (const { key } of await state.range(shardRange())) known.add(readShardKey(key).shard);
   const batch = state.newBatch();
   for (const [shard, place] of places.entries()) {
     if (known.has(shard)) continue;
-    const members = place.includes(replica) ? nodes : NOBODY;
+    const members = place.includes(replica) ? nodes : NO_SOURCES;
     batch.put(shardKey(shard, SHARD_PART.replaced), encodeReplaced({ index: 0, members }));
   }
   if (batch.operations > 0) await batch.write({ sync: true });
@@ -99,13 +102,13 @@ async function markLacking({ storage, places, replica, nodes }: RecoveryOptions)
  * Permanently marks new shards that are not assigned to this store. Otherwise a later startup with a different node
  * list could treat such a shard as new and help elect a leader with an empty log.
  */
-async function withoutPlace(
-  found: readonly FoundShard[],
+async function markUnassigned(
+  found: readonly StoredShard[],
   recovery: WalRecovery,
   { storage, places, replica }: RecoveryOptions,
-): Promise<readonly FoundShard[]> {
+): Promise<readonly StoredShard[]> {
   const batch = storage.state.newBatch();
-  const absent = { index: 0, members: NOBODY };
+  const absent = { index: 0, members: NO_SOURCES };
   const all = found.map((one, shard) => {
     const isNew = one.replaced === undefined && one.applied.at.index === 0;
     const hasPlace = places[shard]?.includes(replica) === true;
@@ -118,7 +121,10 @@ async function withoutPlace(
 }
 
 /** Reads each shard's stored metadata. New shards start at index 0, with their assigned nodes as voters. */
-async function findShards(state: StateStore, places: readonly Places[]): Promise<FoundShard[]> {
+async function readStoredShards(
+  state: StateStore,
+  places: readonly Placement[],
+): Promise<StoredShard[]> {
   const shards = places.length;
   const applied = new Map<number, AppliedMeta>();
   const couriers = new Map<number, Float64Array>();
@@ -135,7 +141,7 @@ async function findShards(state: StateStore, places: readonly Places[]): Promise
     else if (part === SHARD_PART.replaced) replaced.set(shard, decodeReplaced(value));
   }
   return places.map((place, shard) => ({
-    applied: applied.get(shard) ?? newShardMeta(place),
+    applied: applied.get(shard) ?? createShardMeta(place),
     couriers: couriers.get(shard),
     epochStart: starts.get(shard) ?? 0,
     isErased: erased.has(shard),
@@ -144,7 +150,7 @@ async function findShards(state: StateStore, places: readonly Places[]): Promise
 }
 
 /** Returns the durable index of each flushed shard. For a shard without state, everything in the log is ignored. */
-function appliedIndexes(found: readonly FoundShard[]): Map<ShardId, Index> {
+function getAppliedIndexes(found: readonly StoredShard[]): Map<ShardId, Index> {
   const indexes = new Map<ShardId, Index>();
   for (const [shard, { applied, replaced }] of found.entries())
     if (replaced?.index === 0) indexes.set(shard as ShardId, Number.MAX_SAFE_INTEGER as Index);
@@ -153,9 +159,9 @@ function appliedIndexes(found: readonly FoundShard[]): Map<ShardId, Index> {
 }
 
 /** Restores the replica from its stored state and the log after it. */
-export function restoredShard(
+export function restoreShard(
   shard: number,
-  found: FoundShard,
+  found: StoredShard,
   recovery: WalRecovery,
   /** New shards start on this engine. */
   engineUrl?: string,
@@ -166,8 +172,8 @@ export function restoredShard(
   const firstTerm = entries[0]?.term ?? hard.term;
   const beginsOnEngine = firstTerm === 0 ? engineUrl !== undefined : isEngineTerm(firstTerm);
   if (snapshot.index > 0 || !beginsOnEngine) return restored;
-  const keeper = { era: 1, url: engineUrl ?? '', position: 0 };
-  return { ...restored, snapshot: { ...snapshot, keeper } };
+  const backend = { era: 1, url: engineUrl ?? '', position: 0 };
+  return { ...restored, snapshot: { ...snapshot, keeper: backend } };
 }
 
 /**
@@ -175,7 +181,7 @@ export function restoredShard(
  * state's index, unless an earlier startup has already recorded that restart. If the state is missing, only the vote is
  * kept.
  */
-function withReplaced(recovery: WalRecovery, found: readonly FoundShard[]): WalRecovery {
+function withReplaced(recovery: WalRecovery, found: readonly StoredShard[]): WalRecovery {
   const shards = new Map(recovery.shards);
   const carried = new Map(recovery.tail.carried.map((one) => [one.shard, one]));
   for (const [number, { applied, replaced }] of found.entries()) {
@@ -193,7 +199,7 @@ function withReplaced(recovery: WalRecovery, found: readonly FoundShard[]): WalR
 }
 
 /** Whether the log already continues after the received state. */
-function isInLog(replaced: ReplacedMeta, remains: ShardRemains | undefined): boolean {
+function isInLog(replaced: ReplacedMeta, remains: RecoveredShard | undefined): boolean {
   return replaced.index > 0 && remains?.snapshot?.index === replaced.index;
 }
 
@@ -208,14 +214,14 @@ export async function loadSettings(
 ): Promise<void> {
   await Promise.all(
     machines.map(async (machine, shard) => {
-      const key = settingsKey(shard);
+      const key = getSettingsKey(shard);
       const units = await readUnits(state, key);
       if (units[0]?.kind === 0) machine.load(key, withRecentIds(shard) ? units : units.slice(0, 1));
     }),
   );
 }
 
-function newShardMeta(voters: readonly ReplicaId[]): AppliedMeta {
+function createShardMeta(voters: readonly ReplicaId[]): AppliedMeta {
   const configuration = {
     voters: [...voters].sort((a, b) => a - b),
     outgoing: [],

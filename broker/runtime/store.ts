@@ -11,25 +11,25 @@ import type { AccountMachine } from '../account/contract.ts';
 import type { RestoredReplica } from '../consensus/contract.ts';
 import type { ConversationMachine } from '../conversation/contract.ts';
 import { Planner } from '../fanout/planner.ts';
-import { placeShards, type Places } from '../placement/replica-places.ts';
+import { placeShards, type Placement } from '../placement/replica-places.ts';
 import { ShardMap } from '../placement/shard-map.ts';
-import { atMost } from './at-most.ts';
-import type { Answerer } from './commands/answers.ts';
+import { waitWithTimeout } from './at-most.ts';
+import type { Responder } from './commands/answers.ts';
 import { CommandArena } from './commands/command-arena.ts';
-import { REFUSED } from './commands/refusals.ts';
+import { REJECTIONS } from './commands/refusals.ts';
 import { Residency } from './commands/residency.ts';
 import { StoreBudget } from './commands/store-budget.ts';
-import { ConfiguredSettings } from './configured-settings.ts';
+import { SettingsReconciler } from './configured-settings.ts';
 import type { StoreReads } from './contract.ts';
 import { Compaction, ErasedShards } from './flush/compaction.ts';
 import { Flusher } from './flush/flusher.ts';
-import { HeldRelease } from './flush/held-rows.ts';
+import { HeldRowPurger } from './flush/held-rows.ts';
 import { StoreMaintenance } from './flush/store-maintenance.ts';
-import { DeliveryWaits } from './journal/delivery-waits.ts';
+import { DeliveryBarrier } from './journal/delivery-waits.ts';
 import { refillHeads, resumeCourier } from './journal/journal-walk.ts';
 import { Gateways } from './links/gateways.ts';
 import { GroupCounts } from './links/group-counts.ts';
-import { EngineLines } from './log/engine-lines.ts';
+import { EngineManager } from './log/engine-lines.ts';
 import { StampClock } from './log/stamp-clock.ts';
 import { TransitionLog } from './log/transition-log.ts';
 import { Peers, type PeerCounts } from './peers/peers.ts';
@@ -37,16 +37,16 @@ import type { StoreReport } from './peers/store-report.ts';
 import { BlockCache } from './rows/block-cache.ts';
 import { BlockReads } from './rows/block-reads.ts';
 import { HotTail } from './rows/hot-tail.ts';
-import { ShardUnit, type StoreParts } from './shard/shard-unit.ts';
-import { OldMessages } from './trims/old-messages.ts';
+import { ShardUnit, type StoreDependencies } from './shard/shard-unit.ts';
+import { RetentionScanner } from './trims/old-messages.ts';
 import { Trimmer } from './trims/trimmer.ts';
 import { CLOSE_MS, DRAIN_MS, FLUSH_AT_STOP_MS, POLL_MS, PROGRESS_MS } from './store-bounds.ts';
-import { COUNTS_EVERY_PROGRESS, TASKS_MAX, UNFLUSHED_TIMES_MAX } from './store-bounds.ts';
+import { COUNTS_EVERY_PROGRESS, TASKS_MAX, UNFLUSHED_FACTOR_MAX } from './store-bounds.ts';
 import { StoreLoop } from './store-loop.ts';
-import { storeMetrics } from './store-metrics.ts';
-import { logSettings, type StoreOptions } from './store-options.ts';
+import { collectStoreMetrics } from './store-metrics.ts';
+import { getLogSettings, type StoreOptions } from './store-options.ts';
 import { LocalStoreReads } from './store-reads.ts';
-import { loadSettings, recoverShards, restoredShard, type FoundShard } from './store-recovery.ts';
+import { loadSettings, recoverShards, restoreShard, type StoredShard } from './store-recovery.ts';
 
 export class Store implements Metered {
   readonly options: StoreOptions;
@@ -56,10 +56,10 @@ export class Store implements Metered {
   readonly hotTail: HotTail;
   readonly cache: BlockCache;
   readonly gateways: Gateways;
-  readonly engines: EngineLines;
+  readonly engines: EngineManager;
   readonly #tasks: Tasks;
   readonly #stamps: StampClock;
-  readonly #places: readonly Places[];
+  readonly #placements: readonly Placement[];
   readonly #peers: Peers;
   readonly #transitions: TransitionLog;
   #units: readonly ShardUnit[] = [];
@@ -68,9 +68,9 @@ export class Store implements Metered {
   #reads: StoreReads | undefined;
   #blockReads: BlockReads | undefined;
   #counts: GroupCounts | undefined;
-  #settings: ConfiguredSettings | undefined;
+  #settings: SettingsReconciler | undefined;
   #wal: Wal | undefined;
-  #progress: Timer | undefined;
+  #progressTimer: Timer | undefined;
   #trimmer: Trimmer | undefined;
   #progressRuns = 0;
   #isFatal = false;
@@ -89,27 +89,27 @@ export class Store implements Metered {
       log.warn('a clock was ahead: new messages use the current time again', { aheadMs }),
     );
     this.#transitions = new TransitionLog({ timers, log });
-    this.#places = placeShards({ ...limits, nodes: options.nodes });
-    this.#peers = new Peers(options, this.#places, () => this.loop.arm());
+    this.#placements = placeShards({ ...limits, nodes: options.nodes });
+    this.#peers = new Peers(options, this.#placements, () => this.loop.arm());
     this.#tasks = new Tasks({
       max: TASKS_MAX,
       log,
-      failed: (name, error) => this.#fatal(name, error),
+      onError: (name, error) => this.#onFatal(name, error),
     });
     this.budget = new StoreBudget({
       shards: limits.shards,
       shardBytesMax: limits.uncommittedShardBytesMax,
       storeBytesMax: limits.uncommittedStoreBytesMax,
       unflushedBytes: () => this.hotTail.unflushedBytes,
-      unflushedBytesMax: UNFLUSHED_TIMES_MAX * limits.flushBytesMax,
+      unflushedBytesMax: UNFLUSHED_FACTOR_MAX * limits.flushBytesMax,
     });
     this.loop = new StoreLoop({
       clock,
       timers,
       tickMs: limits.tickMs,
-      applied: () => this.#flusher?.applied(),
-      fatal: (error) => this.#fatal('wal', error),
-      spaceChanged: (isLow) => {
+      onApplied: () => this.#flusher?.onApplied(),
+      onFatal: (error) => this.#onFatal('wal', error),
+      onSpaceChange: (isLow) => {
         this.budget.isDiskLow = isLow;
         this.#peers.isDiskLow = isLow;
         log.warn(
@@ -117,13 +117,13 @@ export class Store implements Metered {
         );
       },
     });
-    this.engines = new EngineLines({
+    this.engines = new EngineManager({
       options,
-      logs: () => this.#units.map((unit) => unit.log),
+      getLogs: () => this.#units.map((unit) => unit.log),
       hearsMost: () => this.#peers.hearsMost,
       isBehind: () => this.budget.isBehind,
-      arm: this.loop.arm,
-      fatal: (error) => this.#fatal('engine', error),
+      schedule: this.loop.arm,
+      onFatal: (error) => this.#onFatal('engine', error),
     });
     this.gateways = new Gateways({
       map: this.map,
@@ -146,14 +146,14 @@ export class Store implements Metered {
   /** Recovers the store and waits until every shard has a leader. On a single node, this store leads all shards. */
   async start(): Promise<void> {
     await this.recover();
-    await this.led();
+    await this.waitForLeaders();
   }
 
   /** Resolves when every shard has a local or remote leader. Resolves to false if the store stops first. */
-  async led(): Promise<boolean> {
-    while (!this.#isLed && !this.#isClosing)
+  async waitForLeaders(): Promise<boolean> {
+    while (!this.#hasLeaders && !this.#isClosing)
       await new Promise<void>((done) => this.options.timers.after(POLL_MS, done));
-    return this.#isLed;
+    return this.#hasLeaders;
   }
 
   /**
@@ -166,31 +166,33 @@ export class Store implements Metered {
     await this.open();
     const { found, recovery, lacking } = await recoverShards({
       ...this.options,
-      places: this.#places,
+      places: this.#placements,
     });
     log.info('the log was recovered', {
       verdict: recovery.verdict,
       tornBytes: recovery.tornBytes,
       entries: [...recovery.shards.values()].reduce((sum, { log: left }) => sum + left.length, 0),
     });
-    const machines = found.map(() => this.options.machine());
+    const machines = found.map(() => this.options.createMachine());
     await loadSettings(state, machines, (shard) => !lacking.has(shard));
-    const accounts = found.map(() => this.options.accounts());
-    const parts = this.#assemble(machines, accounts);
+    const accounts = found.map(() => this.options.createAccounts());
+    const deps = this.#assemble(machines, accounts);
     this.#units = found.map((shard, number) => {
-      this.#stamps.raise(shard.applied.stampMs);
+      this.#stamps.observe(shard.applied.stampMs);
       const unit = new ShardUnit({
         number,
-        store: parts,
+        store: deps,
         machine: machines[number] as (typeof machines)[number],
         accounts: accounts[number] as (typeof accounts)[number],
         floor: shard.applied.at.index,
-        raft: this.#raft(restoredShard(number, shard, recovery, this.options.engines?.url)),
+        raft: this.#buildRaftOptions(
+          restoreShard(number, shard, recovery, this.options.engines?.url),
+        ),
       });
       unit.courier.restore(shard);
       return unit;
     });
-    this.#serve(parts, found);
+    this.#serve(deps, found);
     await this.#settings?.start(this.options.nodes.length === 1);
     this.#wal = await storage.openWal(recovery, this.loop);
     this.#transitions.start(found.length - lacking.size);
@@ -230,10 +232,10 @@ export class Store implements Metered {
   }
 
   /** Routes a command to the shard that owns its key. The caller receives exactly one response. */
-  submit(bytes: Uint8Array, from: Answerer, request: number): void {
-    const shard = this.map.shardOf(commandKey(bytes));
+  submit(bytes: Uint8Array, from: Responder, request: number): void {
+    const shard = this.map.getShard(commandKey(bytes));
     const unit = this.#units[shard];
-    if (unit === undefined) from.refused(request, REFUSED.starting);
+    if (unit === undefined) from.refused(request, REJECTIONS.starting);
     else unit.shard.receive(bytes, from, request);
   }
 
@@ -261,7 +263,7 @@ export class Store implements Metered {
   }
 
   metrics(): readonly MetricSample[] {
-    return storeMetrics(this);
+    return collectStoreMetrics(this);
   }
 
   /**
@@ -277,11 +279,11 @@ export class Store implements Metered {
     const untilMs = clock.monotonicMs() + DRAIN_MS;
     while (!this.#isIdle && !this.#isFatal && clock.monotonicMs() < untilMs)
       await new Promise<void>((done) => timers.after(POLL_MS, done));
-    this.#progress?.cancel();
+    this.#progressTimer?.cancel();
     this.#settings?.stop();
     this.#trimmer?.stop();
     this.#transitions.stop();
-    this.loop.ship();
+    this.loop.flush();
     this.gateways.close();
     this.#peers.stop();
     this.loop.stop();
@@ -289,19 +291,22 @@ export class Store implements Metered {
     try {
       if (!this.#isFatal && !this.loop.isInFlight) {
         const flushed = this.#flusher?.stop(clock.monotonicMs() + FLUSH_AT_STOP_MS);
-        await atMost(this.options, FLUSH_AT_STOP_MS, { what: 'flush', work: flushed });
+        await waitWithTimeout(this.options, FLUSH_AT_STOP_MS, { what: 'flush', work: flushed });
         await this.#wal?.close();
       }
     } finally {
-      await atMost(this.options, closeMs, { what: 'state store', work: storage.state.close() });
-      await atMost(this.options, CLOSE_MS, { what: 'log engine', work: engines });
+      await waitWithTimeout(this.options, closeMs, {
+        what: 'state store',
+        work: storage.state.close(),
+      });
+      await waitWithTimeout(this.options, CLOSE_MS, { what: 'log engine', work: engines });
     }
     if (this.#failure !== undefined) throw this.#failure;
   }
 
   // ---- internals
 
-  get #isLed(): boolean {
+  get #hasLeaders(): boolean {
     return this.#units.every(
       ({ shard, log }) => shard.isServing || shard.isStopped || log.isFollowing,
     );
@@ -314,7 +319,7 @@ export class Store implements Metered {
   #assemble(
     machines: readonly ConversationMachine[],
     accounts: readonly AccountMachine[],
-  ): StoreParts {
+  ): StoreDependencies {
     const { limits, storage, clock, timers, log, render } = this.options;
     const { state } = storage;
     const { hotTail, cache, budget, map } = this;
@@ -323,15 +328,15 @@ export class Store implements Metered {
     const bytesMax = limits.residentBytesMax;
     const residency = new Residency({ state, timers, tasks, bytesMax, machines, accounts });
     const planner = new Planner({ routes, render, headsMembersMin: limits.groupHeadsMembersMin });
-    const epochOf = (shard: number): number => machines[shard]?.settings.epoch ?? 0;
-    const counts = new GroupCounts({ machines, planner, routes, epochOf, clock, timers });
+    const getEpoch = (shard: number): number => machines[shard]?.settings.epoch ?? 0;
+    const counts = new GroupCounts({ machines, planner, routes, getEpoch, clock, timers });
     const reads = new BlockReads({
       state,
       hotTail,
       cache,
       requestMerge: (request) => this.#flusher?.requestMerge(request),
     });
-    counts.use(reads);
+    counts.setReads(reads);
     this.#residency = residency;
     this.#counts = counts;
     this.#blockReads = reads;
@@ -347,39 +352,40 @@ export class Store implements Metered {
       planner,
       counts,
       budget,
-      shardLog: this.options.shardLog,
+      wrapLog: this.options.wrapLog,
       arena: new CommandArena(this.options.newChunk),
       stamps: this.#stamps,
-      arm: this.loop.arm,
+      schedule: this.loop.arm,
       stopped: (shard, index) => {
         log.error('shard stopped', { shard, index });
         // The other replicas continue without this replica. Retire its log so that it does not keep growing.
         this.#units[shard]?.log.retire();
       },
-      leading: (shard, isLeading) => this.#leading(shard, isLeading),
+      onLeaderChange: (shard, isLeading) => this.#onLeadershipChange(shard, isLeading),
       areCurrent: (replicas) => this.#peers.areCurrent(replicas),
       submit: (destination, command, answerer, request) =>
-        this.#peers.toLeader(destination, command, answerer, request),
+        this.#peers.forwardToLeader(destination, command, answerer, request),
     };
   }
 
-  #serve(parts: StoreParts, found: readonly FoundShard[]): void {
+  #serve(deps: StoreDependencies, found: readonly StoredShard[]): void {
     const { storage, clock, timers, limits } = this.options;
-    const { residency, planner, hotTail, cache, tasks, budget } = parts;
+    const { residency, planner, hotTail, cache, tasks, budget } = deps;
     const { state } = storage;
     const units = this.#units;
-    const waits = new DeliveryWaits({
+    const waits = new DeliveryBarrier({
       ...this.options,
       shards: units,
-      ask: (replica, question, answered) => this.#peers.delivered(replica, question, answered),
+      request: (replica, question, answered) =>
+        this.#peers.awaitDelivery(replica, question, answered),
     });
-    this.#reads = new LocalStoreReads({ ...parts, state, shards: units, waits });
-    this.gateways.serve({ units, planner, queries: this.options.queries(this.#reads) });
-    const settings = new ConfiguredSettings({
+    this.#reads = new LocalStoreReads({ ...deps, state, shards: units, waits });
+    this.gateways.serve({ units, planner, queries: this.options.createQueryHandler(this.#reads) });
+    const settings = new SettingsReconciler({
       ...this.options,
       units,
       state,
-      levelOf: (replicas) => this.#peers.levelOf(replicas),
+      getFeatureLevel: (replicas) => this.#peers.getFeatureLevel(replicas),
       submit: (leader, shard, command, answered) =>
         this.#peers.submit(leader, shard, command, answered),
     });
@@ -391,10 +397,10 @@ export class Store implements Metered {
       clock,
       compaction: new Compaction({ state, clock, tasks, erased }),
       stamps: this.#stamps,
-      courierFloors: () => units.map(({ courier }) => courier.floor),
+      getCourierFloors: () => units.map(({ courier }) => courier.floor),
     });
     const machines = units.map(({ machine }) => machine);
-    const held = new HeldRelease({ state, clock, machines, residency, erased });
+    const held = new HeldRowPurger({ state, clock, machines, residency, erased });
     this.#flusher = new Flusher({
       state,
       shards: units,
@@ -406,11 +412,11 @@ export class Store implements Metered {
       intervalMs: limits.flushIntervalMs,
       bytesMax: limits.flushBytesMax,
       trimWal: (flushed) => this.#wal?.trim(flushed as Parameters<Wal['trim']>[0]),
-      erasing: (shard) => erased.add(shard),
+      onErase: (shard) => erased.add(shard),
       maintain: async (mayWrite) => {
         residency.shrink();
         if (!mayWrite) return;
-        await settings.mark();
+        await settings.recordAdopted();
         await maintenance.step();
         await held.step();
       },
@@ -425,37 +431,37 @@ export class Store implements Metered {
       budget,
       engines: this.engines,
     });
-    const old = new OldMessages({ limits, state, reads: this.#reads });
-    this.#trimmer = new Trimmer({ ...parts, units, state, clock, old });
-    this.#progress = timers.every(PROGRESS_MS, () => this.#tellProgress());
+    const old = new RetentionScanner({ limits, state, reads: this.#reads });
+    this.#trimmer = new Trimmer({ ...deps, units, state, clock, old });
+    this.#progressTimer = timers.every(PROGRESS_MS, () => this.#reportProgress());
   }
 
-  #raft(restored: RestoredReplica): ConstructorParameters<typeof ShardUnit>[0]['raft'] {
+  #buildRaftOptions(restored: RestoredReplica): ConstructorParameters<typeof ShardUnit>[0]['raft'] {
     return {
-      ...logSettings(this.options),
+      ...getLogSettings(this.options),
       restored,
       engines: this.engines,
       send: (shard, messages) => this.#peers.send(shard, messages),
       sendState: (shard, to) => this.#peers.sendState(shard, to),
-      became: this.#transitions.became,
+      onTransition: this.#transitions.onTransition,
     };
   }
 
-  #leading(shard: number, isLeading: boolean): void {
+  #onLeadershipChange(shard: number, isLeading: boolean): void {
     const unit = this.#units[shard];
     if (unit === undefined) return;
-    this.gateways.leadershipChanged(shard, isLeading);
+    this.gateways.onLeadershipChange(shard, isLeading);
     if (!isLeading) {
       unit.courier.stop();
       return;
     }
-    this.#peers.leading(unit);
+    this.#peers.onLeading(unit);
     unit.courier.activate();
-    this.#settings?.leading(shard);
+    this.#settings?.onLeadership(shard);
   }
 
-  #tellProgress(): void {
-    this.gateways.tellProgress();
+  #reportProgress(): void {
+    this.gateways.reportProgress();
     const counts = this.#counts;
     if (++this.#progressRuns % COUNTS_EVERY_PROGRESS !== 0 || counts === undefined) return;
     // Keep the clock checks running while there are no writes, so that the clock is correct for the next message.
@@ -474,7 +480,7 @@ export class Store implements Metered {
     }
   }
 
-  #fatal(what: string, error: unknown): void {
+  #onFatal(what: string, error: unknown): void {
     // Tasks that outlive shutdown may find the state store closed. At that point, only a WAL failure matters.
     if (this.#isFatal || (this.#isClosing && what !== 'wal')) return;
     this.#isFatal = true;
@@ -482,6 +488,6 @@ export class Store implements Metered {
     this.options.log.error('the store cannot continue', { task: what, cause: String(error) });
     this.loop.stop();
     if (this.#isClosing) this.#failure = cause;
-    else this.options.fatal(cause);
+    else this.options.onFatal(cause);
   }
 }

@@ -5,10 +5,10 @@
 import { isZero } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { ConversationView, MyView } from '../conversation/contract.ts';
-import { nameOf, type Asked } from './asked.ts';
+import { parseConversationRef, type ReadContext } from './asked.ts';
 
 /** The conversation data that a read needs. `view` is valid until the read's next await. */
-export interface Readable {
+export interface ReadableConversation {
   readonly raw: Uint8Array;
   /** The caller's member slot, or -1 if there is none. Reactions identify members by slot. */
   readonly slot: number;
@@ -23,20 +23,20 @@ export interface Readable {
 
 /** Opens a conversation for reading. Returns undefined for a direct conversation that has no messages. */
 export async function openReadable(
-  asked: Asked,
+  context: ReadContext,
   conversationId: string,
-): Promise<Readable | undefined> {
-  const { reads, caller } = asked;
-  const named = nameOf(conversationId, caller);
-  const index = await reads.readIndex(reads.shardOf(named.raw));
-  const view = await reads.conversation(named.raw);
+): Promise<ReadableConversation | undefined> {
+  const { reads, caller } = context;
+  const named = parseConversationRef(conversationId, caller);
+  const index = await reads.readIndex(reads.getShard(named.raw));
+  const view = await reads.loadConversation(named.raw);
   if (view === undefined) {
     if (named.direct) return undefined;
-    throw conversationUnknown();
+    throw unknownConversationError();
   }
-  const { historyFrom, hidden } = shownTo(view, caller.user);
+  const { historyFrom, hidden } = getVisibility(view, caller.user);
   const first = Math.max(historyFrom, 1);
-  const slot = view.slotOf(caller.user);
+  const slot = view.findSlot(caller.user);
   return { raw: named.raw, slot, view, head: view.head, first, hidden: new Set(hidden), index };
 }
 
@@ -44,16 +44,19 @@ export async function openReadable(
  * Returns the range that the caller may read and the messages that they have hidden. A zero ID denotes an internal
  * service, which can read every conversation in full because its gateway has checked the `broker` scope.
  */
-function shownTo(view: ConversationView, user: Uint8Array): Pick<MyView, 'historyFrom' | 'hidden'> {
+function getVisibility(
+  view: ConversationView,
+  user: Uint8Array,
+): Pick<MyView, 'historyFrom' | 'hidden'> {
   if (isZero(user)) return { historyFrom: view.firstKept, hidden: [] };
-  const membership = view.membership(user);
+  const membership = view.getMembership(user);
   const me = membership === 'member' ? view.me(user) : undefined;
   if (me !== undefined) return me;
   if (membership === 'left')
     throw new ParleyError('NOT_A_MEMBER', 'you are no longer a member of this conversation');
-  throw conversationUnknown();
+  throw unknownConversationError();
 }
 
-export function conversationUnknown(): ParleyError {
+export function unknownConversationError(): ParleyError {
   return new ParleyError('CONVERSATION_UNKNOWN', 'conversation not found');
 }

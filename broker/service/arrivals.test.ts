@@ -2,26 +2,26 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { decodeArrival, type Arrival } from '../../core/link-payload.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { QUERY } from '../../core/query.ts';
 import { RECORD } from '../../core/record.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import { ArrivalsQuerySchema } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import { idOf } from '../conversation/test-kit.ts';
+import { testId } from '../conversation/test-kit.ts';
 import type { StoreReads } from '../runtime/contract.ts';
 import { ANA, BO } from '../runtime/testing/talk.ts';
 import { TestCluster } from '../runtime/testing/test-cluster.ts';
 import type { TestGateway } from '../runtime/testing/test-gateway.ts';
 import { TestNode } from '../runtime/testing/test-node.ts';
 import { Arrivals } from './arrivals.ts';
-import { queryHandlerOf } from './query-service.ts';
+import { createQueryHandler } from './query-service.ts';
 
-const PHONE = idOf(7, 7);
+const PHONE = testId(7, 7);
 const NO_PLACE = { index: 0, count: 0 };
 
 async function placeOf(arrivals: Arrivals, reads: StoreReads): Promise<Arrival> {
   const asked = { user: ANA, device: PHONE, ...NO_PLACE };
-  const { response } = await arrivals.judge(
+  const { response } = await arrivals.assignPositions(
     { reads, caller: { user: ANA, device: PHONE } },
     { connections: [asked] },
   );
@@ -32,10 +32,10 @@ async function placeOf(arrivals: Arrivals, reads: StoreReads): Promise<Arrival> 
 
 describe('device connection order', () => {
   it('increases with each connection and keeps increasing under a new leader', async () => {
-    const cluster = await TestCluster.started(3, { limits: { shards: 4 } });
-    const shard = cluster.node(1).store.map.shardOf(ANA);
+    const cluster = await TestCluster.create(3, { limits: { shards: 4 } });
+    const shard = cluster.node(1).store.map.getShard(ANA);
     const ask = async (arrivals: Arrivals): Promise<Arrival> => {
-      const { store } = cluster.node(cluster.leaders()[shard] ?? 0);
+      const { store } = cluster.node(cluster.getLeaders()[shard] ?? 0);
       const answer = placeOf(arrivals, store.reads);
       let isThere = false;
       void answer.then(() => (isThere = true));
@@ -46,24 +46,21 @@ describe('device connection order', () => {
     const [first, second] = [await ask(before), await ask(before)];
     assert.equal(second.index, first.index);
     assert.ok(second.count > first.count);
-    cluster.kill(cluster.leaders()[shard] ?? 0);
-    await cluster.until(() => cluster.leaders()[shard] !== undefined);
+    cluster.kill(cluster.getLeaders()[shard] ?? 0);
+    await cluster.until(() => cluster.getLeaders()[shard] !== undefined);
     assert.ok((await ask(new Arrivals(cluster.node(2).time))).index > second.index);
   });
 
   it('is reported to the user’s other gateways, but not to those that never requested it', async () => {
-    const node = await TestNode.started({
-      queries: (reads) => queryHandlerOf(reads, SILENT, new VirtualTime()),
+    const node = await TestNode.create({
+      queries: (reads) => createQueryHandler(reads, NOOP_LOGGER, new VirtualTime()),
     });
-    const [one, other, older, elsewhere] = Array.from({ length: 4 }, () => node.gateway()) as [
-      TestGateway,
-      TestGateway,
-      TestGateway,
-      TestGateway,
-    ];
-    for (const gateway of [one, other, older]) gateway.routes([[11, ANA]]);
-    elsewhere.routes([[12, BO]]);
-    const query = codecOf(ArrivalsQuerySchema);
+    const [one, other, older, elsewhere] = Array.from({ length: 4 }, () =>
+      node.connectGateway(),
+    ) as [TestGateway, TestGateway, TestGateway, TestGateway];
+    for (const gateway of [one, other, older]) gateway.addRoutes([[11, ANA]]);
+    elsewhere.addRoutes([[12, BO]]);
+    const query = getCodec(ArrivalsQuerySchema);
     const ask = (gateway: TestGateway, place: Arrival): number => {
       const connections = [{ user: ANA, device: PHONE, ...place }];
       return gateway.query(QUERY['Link.Arrivals'], ANA, query.encode({ connections }));
@@ -72,11 +69,11 @@ describe('device connection order', () => {
     ask(elsewhere, NO_PLACE);
     ask(one, { index: 5, count: 6 });
     await node.time.settle();
-    const [told] = other.of(RECORD.arrival);
+    const [told] = other.getRecords(RECORD.arrival);
     assert.equal(told?.handle, 11);
     const arrival = decodeArrival(told?.payload ?? new Uint8Array());
     assert.deepEqual({ ...arrival }, { device: PHONE, index: 5, count: 6 });
-    assert.deepEqual(older.of(RECORD.arrival), []);
-    assert.deepEqual(elsewhere.of(RECORD.arrival), []);
+    assert.deepEqual(older.getRecords(RECORD.arrival), []);
+    assert.deepEqual(elsewhere.getRecords(RECORD.arrival), []);
   });
 });

@@ -12,7 +12,7 @@ import type {
   ArrivalsAnswer,
   ArrivalsQuery,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { Asked, Read } from './asked.ts';
+import type { ReadContext, ReadResult } from './asked.ts';
 
 export class Arrivals {
   readonly #clock: Clock;
@@ -22,26 +22,26 @@ export class Arrivals {
     this.#clock = clock;
   }
 
-  readonly judge = async (
-    { reads }: Asked,
+  readonly assignPositions = async (
+    { reads }: ReadContext,
     { connections }: Plain<ArrivalsQuery>,
-  ): Promise<Read<ArrivalsAnswer>> => {
+  ): Promise<ReadResult<ArrivalsAnswer>> => {
     const [first] = connections;
     if (first === undefined) return { response: {}, index: 0 };
-    const shard = reads.shardOf(first.user);
+    const shard = reads.getShard(first.user);
     const now = await reads.readIndex(shard);
-    const ledSince = reads.ledSince(shard);
+    const ledSince = reads.getLeaderStartIndex(shard);
     const places = connections.map(({ user, device, index, count }): Fields<ArrivalPlace> => {
       if (index === 0)
-        return { index: ledSince, count: this.#time(), shared: reads.isShared(user) };
-      reads.tellArrival(user, device, { index, count });
+        return { index: ledSince, count: this.#nextTimestamp(), shared: reads.isShared(user) };
+      reads.notifyArrival(user, device, { index, count });
       return { index, count };
     });
     return { response: { places }, index: now };
   };
 
   /** Returns a timestamp that is unique even within one millisecond. */
-  #time(): number {
+  #nextTimestamp(): number {
     this.#count = (this.#count + 1) % ARRIVALS_PER_MS;
     return Math.floor(this.#clock.monotonicMs()) * ARRIVALS_PER_MS + this.#count;
   }

@@ -8,19 +8,19 @@ export interface Caller {
   readonly device: Uint8Array;
 }
 
-export interface Asked {
+export interface ReadContext {
   readonly reads: StoreReads;
   readonly caller: Caller;
 }
 
 /** The response to a read: either a message to encode or a function that encodes it. */
-export interface Read<T> {
+export interface ReadResult<T> {
   readonly response: Sparse<T> | (() => Uint8Array);
   readonly index: number;
 }
 
 /** A conversation as identified by a caller: by ID, or as the direct conversation with another user. */
-export interface Named {
+export interface ConversationRef {
   readonly raw: Uint8Array;
   /**
    * True if the caller identified the conversation by the other user's ID. In that case, a conversation without
@@ -29,7 +29,11 @@ export interface Named {
   readonly direct: boolean;
 }
 
-export function nameOf(text: string, caller: Caller, field = 'conversationId'): Named {
+export function parseConversationRef(
+  text: string,
+  caller: Caller,
+  field = 'conversationId',
+): ConversationRef {
   if (!text.startsWith('direct:')) return { raw: parseId('cnv', text, field), direct: false };
   const peer = parseId('usr', text.slice('direct:'.length), field);
   return { raw: directConversationRaw(caller.user, peer), direct: true };

@@ -20,43 +20,48 @@ import type {
 } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import type { Conversation, Member } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { ConversationView } from '../conversation/contract.ts';
-import { bytesOf, type StandingRow } from '../runtime/contract.ts';
+import { getRowBytes, type CurrentRow } from '../runtime/contract.ts';
 import { openReadable } from './access.ts';
-import { newestShown, PAGE_BYTES_MAX, pageSize, standingBefore } from './message-reads.ts';
+import {
+  findNewestVisible,
+  PAGE_BYTES_MAX,
+  clampPageSize,
+  readMessagesBefore,
+} from './message-reads.ts';
 import { decodePageToken, encodePageToken } from './page-token.ts';
-import { nameOf, type Asked, type Read } from './asked.ts';
-import { conversationShape, renderMember, renderMessage } from './render.ts';
+import { parseConversationRef, type ReadContext, type ReadResult } from './asked.ts';
+import { toConversationFields, renderMember, renderMessage } from './render.ts';
 
 const VIEWS_MAX = 200;
 /** The number of latest messages to read per batch. If messages are large, any that do not fit in the page are read unnecessarily. */
 const LAST_AT_ONCE = 64;
 
 export async function getConversation(
-  asked: Asked,
+  context: ReadContext,
   request: Plain<GetConversationRequest>,
-): Promise<Read<Conversation>> {
-  const { reads, caller } = asked;
-  const readable = await openReadable(asked, request.conversationId);
+): Promise<ReadResult<Conversation>> {
+  const { reads, caller } = context;
+  const readable = await openReadable(context, request.conversationId);
   if (readable === undefined)
-    return { response: emptyDirect(asked, request.conversationId), index: 0 };
-  const last = await newestShown(reads, readable, readable.view.lastMessageSequence);
-  const view = await reads.conversation(readable.raw);
+    return { response: renderEmptyDirect(context, request.conversationId), index: 0 };
+  const last = await findNewestVisible(reads, readable, readable.view.lastMessageSequence);
+  const view = await reads.loadConversation(readable.raw);
   return {
-    response: view === undefined ? {} : conversationShape(view, caller.user, last),
+    response: view === undefined ? {} : toConversationFields(view, caller.user, last),
     index: readable.index,
   };
 }
 
 /** Returns an empty direct conversation. From the users' point of view it exists, even though nothing has been stored yet. */
-function emptyDirect(asked: Asked, conversationId: string): Sparse<Conversation> {
-  const { raw } = nameOf(conversationId, asked.caller);
+function renderEmptyDirect(context: ReadContext, conversationId: string): Sparse<Conversation> {
+  const { raw } = parseConversationRef(conversationId, context.caller);
   return {
     conversationId: encodeId('cnv', raw),
     kind: 'direct',
     encryption: 'none',
     memberCount: 2,
     membersMax: 2,
-    epoch: asked.reads.epoch,
+    epoch: context.reads.epoch,
     peerUserId: conversationId.slice('direct:'.length),
     me: { role: 'member', historyFrom: 1, notify: 'all' },
     etag: '0',
@@ -64,16 +69,16 @@ function emptyDirect(asked: Asked, conversationId: string): Sparse<Conversation>
 }
 
 export async function listMembers(
-  asked: Asked,
+  context: ReadContext,
   request: Plain<ListMembersRequest>,
-): Promise<Read<ListMembersResponse>> {
-  const readable = await openReadable(asked, request.conversationId);
+): Promise<ReadResult<ListMembersResponse>> {
+  const readable = await openReadable(context, request.conversationId);
   if (readable === undefined) return { response: {}, index: 0 };
-  const question = ['members', asked.caller.user, readable.raw] as const;
+  const question = ['members', context.caller.user, readable.raw] as const;
   const { pageToken } = request;
   const after = pageToken === '' ? undefined : decodePageToken(pageToken, question, ID_BYTES);
-  const limit = pageSize(request.pageSize);
-  const users = memberIds(readable.view).sort(compareBytes);
+  const limit = clampPageSize(request.pageSize);
+  const users = listMemberIds(readable.view).sort(compareBytes);
   const rest = after === undefined ? users : users.filter((user) => compareBytes(user, after) > 0);
   const page = rest.slice(0, limit);
   const last = page.at(-1);
@@ -85,9 +90,9 @@ export async function listMembers(
   };
 }
 
-export function memberIds(view: ConversationView): Uint8Array[] {
+export function listMemberIds(view: ConversationView): Uint8Array[] {
   const users: Uint8Array[] = [];
-  view.eachMember((user) => {
+  view.forEachMember((user) => {
     users.push(user.slice());
     return true;
   });
@@ -104,14 +109,14 @@ export function renderMembers(
   });
 }
 
-export async function membersById(
-  asked: Asked,
+export async function readMembers(
+  context: ReadContext,
   request: Plain<MembersQuery>,
-): Promise<Read<MembersAnswer>> {
-  const readable = await openReadable(asked, request.conversationId);
+): Promise<ReadResult<MembersAnswer>> {
+  const readable = await openReadable(context, request.conversationId);
   if (readable === undefined) return { response: {}, index: 0 };
   const wanted = new Set(request.userIds.map((id) => hex(parseId('usr', id, 'userIds'))));
-  const present = memberIds(readable.view).filter((user) => wanted.has(hex(user)));
+  const present = listMemberIds(readable.view).filter((user) => wanted.has(hex(user)));
   return { response: { members: renderMembers(readable.view, present) }, index: readable.index };
 }
 
@@ -120,21 +125,25 @@ export async function membersById(
  * size limit is checked here. Creating a group that already exists is a no-op, so it always fits. Current members who
  * are added again are not counted.
  */
-export async function fits(asked: Asked, request: Plain<FitsQuery>): Promise<Read<FitsAnswer>> {
-  const { reads } = asked;
+export async function checkCapacity(
+  context: ReadContext,
+  request: Plain<FitsQuery>,
+): Promise<ReadResult<FitsAnswer>> {
+  const { reads } = context;
   const users = splitIds(request.users);
-  const { raw } = nameOf(request.conversationId, asked.caller);
+  const { raw } = parseConversationRef(request.conversationId, context.caller);
   let membersMax = reads.membersMax(raw);
   let count = users.length + 1;
   if (request.creates) {
-    if ((await reads.conversation(raw)) !== undefined) return { response: {}, index: 0 };
+    if ((await reads.loadConversation(raw)) !== undefined) return { response: {}, index: 0 };
   } else {
-    const readable = await openReadable(asked, request.conversationId);
+    const readable = await openReadable(context, request.conversationId);
     if (readable === undefined) return { response: {}, index: 0 };
     const { view } = readable;
     membersMax = view.membersMax;
-    if (!mayAdd(view, asked.caller.user, request.ifVersion)) return { response: {}, index: 0 };
-    const absent = users.filter((user) => view.membership(user) !== 'member');
+    if (!canAddMembers(view, context.caller.user, request.ifVersion))
+      return { response: {}, index: 0 };
+    const absent = users.filter((user) => view.getMembership(user) !== 'member');
     count = absent.length === 0 ? 0 : view.memberCount + absent.length;
   }
   if (count > membersMax)
@@ -142,7 +151,7 @@ export async function fits(asked: Asked, request: Plain<FitsQuery>): Promise<Rea
   return { response: {}, index: 0 };
 }
 
-function mayAdd(view: ConversationView, user: Uint8Array, ifVersion: number): boolean {
+function canAddMembers(view: ConversationView, user: Uint8Array, ifVersion: number): boolean {
   const role = view.me(user)?.role;
   const isOpen = view.kind === 'group' && !view.closed;
   const isAllowed =
@@ -156,19 +165,22 @@ function mayAdd(view: ConversationView, user: Uint8Array, ifVersion: number): bo
  * Returns conversations as the caller sees them, with previews, in request order. The result contains at least one
  * conversation and at most one page.
  */
-export async function views(asked: Asked, request: Plain<ViewsQuery>): Promise<Read<ViewsAnswer>> {
+export async function readViews(
+  context: ReadContext,
+  request: Plain<ViewsQuery>,
+): Promise<ReadResult<ViewsAnswer>> {
   const wanted = splitIds(request.conversations).slice(0, VIEWS_MAX);
-  const last = await newestMessages(asked, wanted);
+  const last = await readNewestMessages(context, wanted);
   const raws = wanted.slice(0, last.length);
   const recent =
     request.messages > 0
-      ? await recentMessages(asked, raws.slice(0, request.messagesOf), request.messages)
+      ? await readRecentMessages(context, raws.slice(0, request.messagesOf), request.messages)
       : [];
   // Read the conversations last, so that the response is at least as recent as any push sent before it.
   const conversations: (Sparse<Conversation> | undefined)[] = raws.map(() => undefined);
-  await asked.reads.conversations(raws, (i, view) => {
-    if (view?.membership(asked.caller.user) === 'member')
-      conversations[i] = conversationShape(view, asked.caller.user, last[i]);
+  await context.reads.loadConversations(raws, (i, view) => {
+    if (view?.getMembership(context.caller.user) === 'member')
+      conversations[i] = toConversationFields(view, context.caller.user, last[i]);
   });
   const places = raws.map((_, i) => i).filter((i) => conversations[i] !== undefined);
   return {
@@ -190,13 +202,13 @@ const NOTHING_WANTED: {
 } = { sequence: 0, first: 1, hidden: new Set() };
 
 /** Returns the newest message of each conversation, until the page is full. */
-async function newestMessages(
-  asked: Asked,
+async function readNewestMessages(
+  context: ReadContext,
   raws: readonly Uint8Array[],
-): Promise<readonly (StandingRow | undefined)[]> {
-  const { reads, caller } = asked;
+): Promise<readonly (CurrentRow | undefined)[]> {
+  const { reads, caller } = context;
   const wanted = raws.map(() => NOTHING_WANTED);
-  await reads.conversations(raws, (i, view) => {
+  await reads.loadConversations(raws, (i, view) => {
     const me = view?.me(caller.user);
     if (view !== undefined && me !== undefined)
       wanted[i] = {
@@ -205,15 +217,15 @@ async function newestMessages(
         hidden: new Set(me.hidden),
       };
   });
-  const last: (StandingRow | undefined)[] = [];
+  const last: (CurrentRow | undefined)[] = [];
   let bytes = 0;
   for (let at = 0; at < raws.length; at += LAST_AT_ONCE) {
     const some = raws.slice(at, at + LAST_AT_ONCE).map((raw, i) => {
       const { sequence, first, hidden } = wanted[at + i] ?? NOTHING_WANTED;
-      return newestShown(reads, { raw, first, hidden }, sequence);
+      return findNewestVisible(reads, { raw, first, hidden }, sequence);
     });
     for (const row of await Promise.all(some)) {
-      bytes += row === undefined ? 0 : bytesOf(row);
+      bytes += row === undefined ? 0 : getRowBytes(row);
       if (last.length > 0 && bytes > PAGE_BYTES_MAX) return last;
       last.push(row);
     }
@@ -221,8 +233,8 @@ async function newestMessages(
   return last;
 }
 
-async function recentMessages(
-  asked: Asked,
+async function readRecentMessages(
+  context: ReadContext,
   raws: readonly Uint8Array[],
   count: number,
 ): Promise<readonly { readonly place: number; readonly messages: Sparse<ViewMessages> }[]> {
@@ -230,18 +242,18 @@ async function recentMessages(
   let bytesMax = PAGE_BYTES_MAX;
   for (const [place, raw] of raws.entries()) {
     const conversationId = encodeId('cnv', raw);
-    const readable = await openReadable(asked, conversationId).catch((error: unknown) => {
+    const readable = await openReadable(context, conversationId).catch((error: unknown) => {
       // The caller has left the conversation since the list was built, so omit it.
       if (error instanceof ParleyError) return undefined;
       throw error;
     });
     if (readable === undefined) continue;
-    const limit = pageSize(count);
-    const { rows } = await standingBefore(asked.reads, readable, readable.head, {
+    const limit = clampPageSize(count);
+    const { rows } = await readMessagesBefore(context.reads, readable, readable.head, {
       limit,
       bytesMax,
     });
-    bytesMax -= rows.reduce((sum, row) => sum + bytesOf(row), 0);
+    bytesMax -= rows.reduce((sum, row) => sum + getRowBytes(row), 0);
     const messages = rows.map((row) => renderMessage(readable, row));
     all.push({ place, messages: { conversationId, messages } });
   }

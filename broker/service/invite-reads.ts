@@ -20,22 +20,22 @@ import type {
 import type { Invite } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { InvitationView } from '../conversation/contract.ts';
 import { FEATURE_LEVEL } from '../conversation/features.ts';
-import { roleMayInvite } from '../conversation/inviting.ts';
+import { canRoleInvite } from '../conversation/inviting.ts';
 import { openReadable } from './access.ts';
-import { nameOf, type Asked, type Read } from './asked.ts';
+import { parseConversationRef, type ReadContext, type ReadResult } from './asked.ts';
 
 /** Owners and admins see all invitations. Other members see only the ones that they created. */
 export async function listInvites(
-  asked: Asked,
+  context: ReadContext,
   request: Plain<ListInvitesRequest>,
-): Promise<Read<ListInvitesResponse>> {
-  const readable = await openReadable(asked, request.conversationId);
+): Promise<ReadResult<ListInvitesResponse>> {
+  const readable = await openReadable(context, request.conversationId);
   if (readable === undefined) return { response: {}, index: 0 };
   const { view, raw, index } = readable;
-  const { user } = asked.caller;
+  const { user } = context.caller;
   const role = view.me(user)?.role;
   const leads = role === ROLE.owner || role === ROLE.admin;
-  const seen = view.invitations().filter(({ maker }) => leads || sameBytes(maker, user));
+  const seen = view.listInvitations().filter(({ maker }) => leads || sameBytes(maker, user));
   return { response: { invites: seen.reverse().map((each) => renderInvite(raw, each)) }, index };
 }
 
@@ -56,15 +56,15 @@ function renderInvite(conversation: Uint8Array, invitation: InvitationView): Fie
  * Returns the group details that an invitation reveals to anyone with the code. For gateways, it also returns the users
  * whose sessions end when the invitation is revoked.
  */
-export async function invite(
-  { reads }: Asked,
+export async function readInvite(
+  { reads }: ReadContext,
   request: Plain<InviteQuery>,
-): Promise<Read<InviteAnswer>> {
+): Promise<ReadResult<InviteAnswer>> {
   const raw = parseId('cnv', request.conversationId, 'conversationId');
-  const index = await reads.readIndex(reads.shardOf(raw));
-  const view = await reads.conversation(raw);
+  const index = await reads.readIndex(reads.getShard(raw));
+  const view = await reads.loadConversation(raw);
   const found = view
-    ?.invitations()
+    ?.listInvitations()
     .find(({ id, secret }) =>
       request.secret.length > 0 ? sameBytes(secret, request.secret) : sameBytes(id, request.invite),
     );
@@ -72,7 +72,7 @@ export async function invite(
     throw new ParleyError('INVITE_UNKNOWN', 'invitation not found');
   const { usesMax, uses, expireTimeMs, guests, maker, target } = found;
   const role = view.me(maker)?.role;
-  const mayStillInvite = role !== undefined && roleMayInvite(role, view.settings.addMembersToo);
+  const mayStillInvite = role !== undefined && canRoleInvite(role, view.settings.addMembersToo);
   const isOrphaned = reads.featureLevel(raw) >= FEATURE_LEVEL.hardening && !mayStillInvite;
   return {
     response: {
@@ -96,12 +96,12 @@ export async function invite(
  * command that needs the level can then be sent to any leader. A replica running an older version could not parse such
  * a command and would stop.
  */
-export async function level(
-  { reads, caller }: Asked,
+export async function checkFeatureLevel(
+  { reads, caller }: ReadContext,
   request: Plain<LevelQuery>,
-): Promise<Read<LevelAnswer>> {
-  const { raw } = nameOf(request.conversationId, caller);
-  const index = await reads.readIndex(reads.shardOf(raw));
+): Promise<ReadResult<LevelAnswer>> {
+  const { raw } = parseConversationRef(request.conversationId, caller);
+  const index = await reads.readIndex(reads.getShard(raw));
   if (reads.featureLevel(raw) < request.level)
     throw new ParleyError('FEATURE_DISABLED', 'the server upgrade has not finished');
   return { response: {}, index };

@@ -1,28 +1,28 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { NO_ID } from '../../core/command.ts';
-import { groupConversationRaw, slotOf } from '../../core/ids.ts';
+import { groupConversationRaw, getSlot } from '../../core/ids.ts';
 import { BODY_KIND, RowView } from '../../core/row.ts';
-import { codecOf, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Plain } from '../../proto/codec.ts';
 import {
   LoggedAnswerSchema,
   LoggedQuerySchema,
   type LoggedAnswer,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import { idOf, markCommand } from '../conversation/test-kit.ts';
-import { ANA, BO, createGroup, DIRECT, hello, sendMany } from '../runtime/testing/talk.ts';
+import { testId, buildMarkCommand } from '../conversation/test-kit.ts';
+import { ANA, BO, createGroup, DIRECT, buildMessage, sendMany } from '../runtime/testing/talk.ts';
 import { TEST_LIMITS, TestNode } from '../runtime/testing/test-node.ts';
-import { ask } from './testing/ask.ts';
+import { queryStore } from './testing/ask.ts';
 
 const LOGGED = {
   method: 'Link.Logged',
   request: LoggedQuerySchema,
   response: LoggedAnswerSchema,
 } as const;
-const SHARD: number = slotOf(DIRECT) % TEST_LIMITS.shards;
+const SHARD: number = getSlot(DIRECT) % TEST_LIMITS.shards;
 const MESSAGES = 1 << BODY_KIND.message;
-const contents = codecOf(ContentSchema);
+const contents = getCodec(ContentSchema);
 
 function sequences({ rows, places }: Plain<LoggedAnswer>): readonly number[] {
   let at = 0;
@@ -42,11 +42,11 @@ describe('shard log reads for other services', () => {
     after: number,
     more: { kinds?: number; epoch?: number; marks?: boolean } = {},
   ): Promise<Plain<LoggedAnswer>> =>
-    ask(node, NO_ID, LOGGED, { shard: SHARD, after, kinds: MESSAGES, ...more });
+    queryStore(node, NO_ID, LOGGED, { shard: SHARD, after, kinds: MESSAGES, ...more });
 
   it('return each row once, whether it is flushed before, between or after the queries', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
     const found: number[] = [];
     let after = 0;
     const look = async (): Promise<void> => {
@@ -60,7 +60,7 @@ describe('shard log reads for other services', () => {
       if (round % 2 === 0) await look();
       sendMany(gateway, 3 + round * 5, 3);
       await node.time.settle();
-      if (round % 3 !== 0) await node.flushed();
+      if (round % 3 !== 0) await node.waitForFlush();
       if (round % 3 === 1) await look();
     }
     await look();
@@ -69,13 +69,13 @@ describe('shard log reads for other services', () => {
   });
 
   it('page through a busy shard without gaps', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
     const count = 2600;
     for (let from = 1; from <= count; from += 20) {
       sendMany(gateway, from, 20);
       await node.time.settle();
-      if (from === 1401) await node.flushed();
+      if (from === 1401) await node.waitForFlush();
     }
     const found: number[] = [];
     let pages = 0;
@@ -89,12 +89,12 @@ describe('shard log reads for other services', () => {
   });
 
   it('return rows of the requested kinds, without deleted content', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
     const body = contents.encode({ message: { text: { body: 'secret' } } });
-    gateway.command(hello(1, { body }));
+    gateway.command(buildMessage(1, { body }));
     const erase = contents.encode({ delete: { target: { sequence: 1 } } });
-    gateway.command(hello(2, { bodyKind: BODY_KIND.delete, target: 1, body: erase }));
+    gateway.command(buildMessage(2, { bodyKind: BODY_KIND.delete, target: 1, body: erase }));
     await node.time.settle();
     const { rows, places } = await logged(node, 0);
     assert.equal(places.length, 1);
@@ -104,12 +104,12 @@ describe('shard log reads for other services', () => {
   });
 
   it('report read markers, but not beyond the rows returned', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
     sendMany(gateway, 1, 3);
     await node.time.settle();
     const { through } = await logged(node, 0, { marks: true });
-    gateway.command(markCommand(DIRECT, BO, { read: 2 }));
+    gateway.command(buildMarkCommand(DIRECT, BO, { read: 2 }));
     await node.time.settle();
     const { marks, conversations } = await logged(node, through, { marks: true });
     assert.deepEqual(
@@ -122,8 +122,8 @@ describe('shard log reads for other services', () => {
   });
 
   it('continue at the start of a later epoch', async () => {
-    const node = await TestNode.started();
-    sendMany(node.gateway(), 1, 3);
+    const node = await TestNode.create();
+    sendMany(node.connectGateway(), 1, 3);
     await node.time.settle();
     const answer = await logged(node, 1e9, { epoch: 77 });
     assert.deepEqual(sequences(answer), [1, 2, 3], 'what the other epoch had there is gone');
@@ -131,17 +131,19 @@ describe('shard log reads for other services', () => {
   });
 
   it('identify groups, and are available only to the server itself', async () => {
-    const node = await TestNode.started();
-    const requestId = idOf(5, 5);
-    node.gateway().command(createGroup(requestId, [BO]));
+    const node = await TestNode.create();
+    const requestId = testId(5, 5);
+    node.connectGateway().command(createGroup(requestId, [BO]));
     await node.time.settle();
-    const shard = slotOf(groupConversationRaw(ANA, requestId)) % TEST_LIMITS.shards;
+    const shard = getSlot(groupConversationRaw(ANA, requestId)) % TEST_LIMITS.shards;
     const kinds = 1 << BODY_KIND.created;
-    const { conversations } = await ask(node, NO_ID, LOGGED, { shard, kinds });
+    const { conversations } = await queryStore(node, NO_ID, LOGGED, { shard, kinds });
     assert.deepEqual(
       conversations.map(({ group }) => group),
       [true],
     );
-    await assert.rejects(ask(node, ANA, LOGGED, { shard }), { reason: 'PROTOCOL_UNSUPPORTED' });
+    await assert.rejects(queryStore(node, ANA, LOGGED, { shard }), {
+      reason: 'PROTOCOL_UNSUPPORTED',
+    });
   });
 });

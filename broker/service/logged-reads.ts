@@ -3,7 +3,7 @@
  * current markers.
  */
 import { IdMap } from '../../core/id-map.ts';
-import { BODY_KIND, redactedRow, RowView } from '../../core/row.ts';
+import { BODY_KIND, redactRow, RowView } from '../../core/row.ts';
 import type { Plain, Sparse } from '../../proto/codec.ts';
 import type {
   LoggedAnswer,
@@ -12,39 +12,39 @@ import type {
   LoggedQuery,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ConversationView } from '../conversation/contract.ts';
-import type { StandingRow, StoreReads } from '../runtime/contract.ts';
-import type { LoggedMark, LoggedRow } from '../runtime/journal/logged-page.ts';
-import type { Asked, Read } from './asked.ts';
-import { memberIds } from './conversation-reads.ts';
-import { PAGE_BYTES_MAX, rowAt } from './message-reads.ts';
+import type { CurrentRow, StoreReads } from '../runtime/contract.ts';
+import type { MarkerRef, RowRef } from '../runtime/journal/logged-page.ts';
+import type { ReadContext, ReadResult } from './asked.ts';
+import { listMemberIds } from './conversation-reads.ts';
+import { PAGE_BYTES_MAX, readRow } from './message-reads.ts';
 import { isErased } from './render.ts';
-import { onlyTheServer } from './standing-reads.ts';
+import { requireServerCaller } from './standing-reads.ts';
 
 const ROWS_AT_ONCE = 128;
 
-export async function logged(
-  asked: Asked,
+export async function readLog(
+  context: ReadContext,
   { shard, ...range }: Plain<LoggedQuery>,
-): Promise<Read<LoggedAnswer>> {
-  onlyTheServer(asked);
-  const { reads } = asked;
-  const page = await reads.logged(shard, range);
-  const told = new ToldLog(reads, range.kinds);
-  const cutAt = await told.takeRows(page.rows);
+): Promise<ReadResult<LoggedAnswer>> {
+  requireServerCaller(context);
+  const { reads } = context;
+  const page = await reads.readLog(shard, range);
+  const builder = new LogResponseBuilder(reads, range.kinds);
+  const cutAt = await builder.addRows(page.rows);
   const through = cutAt === undefined ? page.through : cutAt - 1;
-  await told.takeMarks(page.marks.filter(({ index }) => index <= through));
+  await builder.addMarkers(page.marks.filter(({ index }) => index <= through));
   const hasMore = page.isFull || cutAt !== undefined;
-  return { response: told.answer({ through, epoch: reads.epoch, hasMore }), index: through };
+  return { response: builder.build({ through, epoch: reads.epoch, hasMore }), index: through };
 }
 
-class ToldLog {
+class LogResponseBuilder {
   readonly #reads: StoreReads;
   readonly #kinds: number;
-  readonly #places = new IdMap<number>();
+  readonly #positions = new IdMap<number>();
   readonly #conversations: Sparse<LoggedConversation>[] = [];
   readonly #rows: Uint8Array[] = [];
-  readonly #rowPlaces: number[] = [];
-  readonly #marks: Sparse<TellMark>[] = [];
+  readonly #rowPositions: number[] = [];
+  readonly #markers: Sparse<TellMark>[] = [];
   #bytes = 0;
 
   constructor(reads: StoreReads, kinds: number) {
@@ -53,7 +53,7 @@ class ToldLog {
   }
 
   /** Returns the index of the first row that did not fit, or undefined if all rows fit. */
-  async takeRows(rows: readonly LoggedRow[]): Promise<number | undefined> {
+  async addRows(rows: readonly RowRef[]): Promise<number | undefined> {
     let last = 0;
     for (let at = 0; at < rows.length; at += ROWS_AT_ONCE) {
       const some = rows.slice(at, at + ROWS_AT_ONCE);
@@ -64,20 +64,20 @@ class ToldLog {
         const row = found.get(conversation)?.get(sequence);
         if (row === undefined || (this.#kinds & (1 << new RowView(row).bodyKind)) === 0) continue;
         this.#rows.push(row);
-        this.#rowPlaces.push(await this.#place(conversation));
+        this.#rowPositions.push(await this.#getPosition(conversation));
         this.#bytes += row.length;
       }
     }
     return undefined;
   }
 
-  async takeMarks(marks: readonly LoggedMark[]): Promise<void> {
+  async addMarkers(marks: readonly MarkerRef[]): Promise<void> {
     for (const { conversation, user, head } of marks) {
-      const place = await this.#place(conversation);
-      const member = (await this.#reads.conversation(conversation))?.member(user, NOBODY);
+      const place = await this.#getPosition(conversation);
+      const member = (await this.#reads.loadConversation(conversation))?.member(user, NO_VIEWER);
       if (member === undefined) continue;
       const { deliveredThrough, deliveredTimeMs, readThrough, readTimeMs } = member;
-      this.#marks.push({
+      this.#markers.push({
         place,
         user,
         deliveredThrough: Math.min(deliveredThrough, head),
@@ -88,19 +88,19 @@ class ToldLog {
     }
   }
 
-  answer(end: Pick<Plain<LoggedAnswer>, 'through' | 'epoch' | 'hasMore'>): Sparse<LoggedAnswer> {
+  build(end: Pick<Plain<LoggedAnswer>, 'through' | 'epoch' | 'hasMore'>): Sparse<LoggedAnswer> {
     const rows = new Uint8Array(this.#bytes);
     let at = 0;
     for (const row of this.#rows) {
       rows.set(row, at);
       at += row.length;
     }
-    const [conversations, places, marks] = [this.#conversations, this.#rowPlaces, this.#marks];
+    const [conversations, places, marks] = [this.#conversations, this.#rowPositions, this.#markers];
     return { conversations, rows, places, marks, ...end };
   }
 
   /** Reads each conversation's rows in one batch, because they are stored together. */
-  async #read(rows: readonly LoggedRow[]): Promise<IdMap<Map<number, Uint8Array>>> {
+  async #read(rows: readonly RowRef[]): Promise<IdMap<Map<number, Uint8Array>>> {
     const spans = new IdMap<{ readonly raw: Uint8Array; readonly from: number; through: number }>();
     const all = [];
     for (const { conversation: raw, sequence } of rows) {
@@ -116,37 +116,40 @@ class ToldLog {
     for (const { raw, from, through } of all) {
       const range = { from, through, limit: through - from + 1, newest: false };
       const bySequence = new Map<number, Uint8Array>();
-      for (const standing of await this.#reads.rows(raw, range))
-        bySequence.set(standing.sequence, await this.#shown(raw, standing));
+      for (const standing of await this.#reads.readRows(raw, range))
+        bySequence.set(standing.sequence, await this.#getVisibleRow(raw, standing));
       found.set(raw, bySequence);
     }
     return found;
   }
 
   /** If a message is deleted, the text of its edits is also removed. */
-  async #shown(raw: Uint8Array, standing: StandingRow): Promise<Uint8Array> {
+  async #getVisibleRow(raw: Uint8Array, standing: CurrentRow): Promise<Uint8Array> {
     const row = new RowView(standing.row);
     const target =
-      row.bodyKind === BODY_KIND.edit ? await rowAt(this.#reads, raw, row.target) : undefined;
+      row.bodyKind === BODY_KIND.edit ? await readRow(this.#reads, raw, row.target) : undefined;
     const isGone = isErased(standing) || (target !== undefined && isErased(target));
-    return isGone ? redactedRow(standing.row) : standing.row;
+    return isGone ? redactRow(standing.row) : standing.row;
   }
 
-  async #place(raw: Uint8Array): Promise<number> {
-    const known = this.#places.get(raw);
+  async #getPosition(raw: Uint8Array): Promise<number> {
+    const known = this.#positions.get(raw);
     if (known !== undefined) return known;
-    const view = await this.#reads.conversation(raw);
+    const view = await this.#reads.loadConversation(raw);
     const place = this.#conversations.length;
-    this.#places.set(raw, place);
-    this.#conversations.push(shapeOf(raw, view));
+    this.#positions.set(raw, place);
+    this.#conversations.push(toLoggedConversation(raw, view));
     return place;
   }
 }
 
 /** A placeholder viewer who is not a member. It sees the same markers as a user who does not hide their own. */
-const NOBODY = new Uint8Array(16);
+const NO_VIEWER = new Uint8Array(16);
 
-function shapeOf(raw: Uint8Array, view: ConversationView | undefined): Sparse<LoggedConversation> {
+function toLoggedConversation(
+  raw: Uint8Array,
+  view: ConversationView | undefined,
+): Sparse<LoggedConversation> {
   if (view?.kind !== 'direct') return { conversation: raw, group: true };
-  return { conversation: raw, peers: Buffer.concat(memberIds(view)) };
+  return { conversation: raw, peers: Buffer.concat(listMemberIds(view)) };
 }

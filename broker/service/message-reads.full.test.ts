@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { encodeId } from '../../core/ids.ts';
 import { BODY_KIND } from '../../core/row.ts';
-import { codecOf, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Plain } from '../../proto/codec.ts';
 import {
   ListMessagesRequestSchema,
   ListMessagesResponseSchema,
@@ -15,10 +15,10 @@ import {
   SyncConversationResponseSchema,
 } from '../../proto/gen/parley/client/v1/sync_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import { BO, DIRECT, hello } from '../runtime/testing/talk.ts';
+import { BO, DIRECT, buildMessage } from '../runtime/testing/talk.ts';
 import { TestNode } from '../runtime/testing/test-node.ts';
 import { PAGE_BYTES_MAX, PAGE_MAX } from './message-reads.ts';
-import { ask } from './testing/ask.ts';
+import { queryStore } from './testing/ask.ts';
 
 const LIST = {
   method: 'Messages.List',
@@ -43,15 +43,15 @@ const COUNT = 40;
 const EPOCH = 1_700_000_000;
 /** The last changed message that fits in a page. */
 const LAST_OF_PAGE: number = Math.floor(PAGE_BYTES_MAX / LARGE);
-const contents = codecOf(ContentSchema);
+const contents = getCodec(ContentSchema);
 const text = (bytes: number): { text: { body: string } } => ({ text: { body: 'x'.repeat(bytes) } });
 
 /** Ana sends Bo messages of the given size, then edits each one to be `edited` bytes long. */
 async function talk(bytes: number, edited = 0, limits = {}): Promise<TestNode> {
-  const node = await TestNode.started({ limits });
-  const gateway = node.gateway();
+  const node = await TestNode.create({ limits });
+  const gateway = node.connectGateway();
   const message = contents.encode({ message: text(bytes) });
-  for (let n = 1; n <= COUNT; n++) gateway.command(hello(n, { body: message }));
+  for (let n = 1; n <= COUNT; n++) gateway.command(buildMessage(n, { body: message }));
   await node.time.settle();
   for (let n = 1; n <= COUNT && edited > 0; n++) {
     gateway.command(editOf(n, COUNT + n, edited));
@@ -62,7 +62,7 @@ async function talk(bytes: number, edited = 0, limits = {}): Promise<TestNode> {
 
 function editOf(target: number, clientSeq: number, bytes: number): Uint8Array {
   const body = contents.encode({ edit: { target: { sequence: target }, message: text(bytes) } });
-  return hello(clientSeq, { bodyKind: BODY_KIND.edit, target, body });
+  return buildMessage(clientSeq, { bodyKind: BODY_KIND.edit, target, body });
 }
 
 const sequences = (page: Pick<Plain<ListMessagesResponse>, 'messages'>): number[] =>
@@ -75,13 +75,17 @@ describe('pages of large messages', () => {
   it('stop short of the requested count, report that, and continue on the next page', async () => {
     const node = await talk(LARGE);
     const within = Math.floor(PAGE_BYTES_MAX / LARGE);
-    const newest = await ask(node, BO, LIST, { conversationId, limit: PAGE_MAX });
+    const newest = await queryStore(node, BO, LIST, { conversationId, limit: PAGE_MAX });
     assert.deepEqual(sequences(newest), range(COUNT - within + 1, COUNT));
     assert.deepEqual([newest.cut, newest.head, newest.first], [true, COUNT, 1]);
     let seen = sequences(newest);
     for (let isCut = true; isCut; ) {
       const [before] = seen;
-      const page = await ask(node, BO, LIST, { conversationId, before: before ?? 0, limit: 200 });
+      const page = await queryStore(node, BO, LIST, {
+        conversationId,
+        before: before ?? 0,
+        limit: 200,
+      });
       isCut = page.cut;
       assert.ok(page.messages.length > 0);
       seen = [...sequences(page), ...seen];
@@ -90,12 +94,12 @@ describe('pages of large messages', () => {
     let upwards = [1];
     for (let isCut = true; isCut; ) {
       const after = upwards.at(-1) ?? 0;
-      const page = await ask(node, BO, LIST, { conversationId, after, limit: 200 });
+      const page = await queryStore(node, BO, LIST, { conversationId, after, limit: 200 });
       isCut = page.cut;
       upwards = [...upwards, ...sequences(page)];
     }
     assert.deepEqual(upwards, range(1, COUNT));
-    const around = await ask(node, BO, LIST, { conversationId, around: 20, limit: 200 });
+    const around = await queryStore(node, BO, LIST, { conversationId, around: 20, limit: 200 });
     assert.ok(around.cut && around.messages.length <= within);
     const found = sequences(around);
     assert.deepEqual(found, range(found[0] ?? 0, found.at(-1) ?? 0));
@@ -106,13 +110,17 @@ describe('pages of large messages', () => {
     const node = await talk(10);
     const seen: number[] = [];
     for (;;) {
-      const page = await ask(node, BO, LIST, { conversationId, after: seen.at(-1) ?? 0, limit: 7 });
+      const page = await queryStore(node, BO, LIST, {
+        conversationId,
+        after: seen.at(-1) ?? 0,
+        limit: 7,
+      });
       if (page.messages.length === 0) break;
       seen.push(...sequences(page));
     }
     assert.deepEqual(seen, range(1, COUNT));
     const page = async (place: object): Promise<number[]> =>
-      sequences(await ask(node, BO, LIST, { conversationId, limit: 7, ...place }));
+      sequences(await queryStore(node, BO, LIST, { conversationId, limit: 7, ...place }));
     assert.deepEqual(await page({ around: 0 }), range(1, 7));
     assert.deepEqual(await page({ atTimeMs: 0 }), range(1, 7));
     assert.deepEqual(await page({ before: 0 }), []);
@@ -122,7 +130,7 @@ describe('pages of large messages', () => {
 
   it('are complete when below the size limit', async () => {
     const node = await talk(1_000);
-    const page = await ask(node, BO, LIST, { conversationId, limit: PAGE_MAX });
+    const page = await queryStore(node, BO, LIST, { conversationId, limit: PAGE_MAX });
     assert.deepEqual([page.messages.length, page.cut], [COUNT, false]);
   });
 
@@ -131,7 +139,7 @@ describe('pages of large messages', () => {
     const seen: number[] = [];
     for (let sequence = 0; sequence < COUNT; ) {
       const cursor = { epoch: EPOCH, sequence };
-      const page = await ask(node, BO, ROWS, { conversationId, cursor, limit: PAGE_MAX });
+      const page = await queryStore(node, BO, ROWS, { conversationId, cursor, limit: PAGE_MAX });
       assert.ok(page.rows.length > 0 && page.rows.length * LARGE <= PAGE_BYTES_MAX);
       seen.push(...page.rows.map((row) => row.sequence));
       sequence = page.cursor?.sequence ?? COUNT;
@@ -143,17 +151,17 @@ describe('pages of large messages', () => {
   it('start at the first row for a cursor without an epoch or sequence', async () => {
     const node = await talk(10);
     const cursor = { epoch: 0, sequence: 0 };
-    const { rows } = await ask(node, BO, ROWS, { conversationId, cursor, limit: 1 });
+    const { rows } = await queryStore(node, BO, ROWS, { conversationId, cursor, limit: 1 });
     assert.equal(rows[0]?.sequence, 1);
     assert.deepEqual(
-      sequences(await ask(node, BO, SYNC, { conversationId, cursor })),
+      sequences(await queryStore(node, BO, SYNC, { conversationId, cursor })),
       range(1, COUNT),
     );
   });
 
   it('leave the remainder as a gap in a sync', async () => {
     const node = await talk(LARGE);
-    const sync = await ask(node, BO, SYNC, { conversationId, limit: PAGE_MAX });
+    const sync = await queryStore(node, BO, SYNC, { conversationId, limit: PAGE_MAX });
     const [oldest] = sequences(sync);
     assert.ok(sync.messages.length * LARGE <= PAGE_BYTES_MAX);
     assert.deepEqual([sync.hole?.after, sync.hole?.before], [0, oldest]);
@@ -166,7 +174,7 @@ describe('pages of large messages', () => {
     const changed: number[] = [];
     let pageToken = '';
     do {
-      const page = await ask(node, BO, SYNC, { conversationId, cursor, pageToken });
+      const page = await queryStore(node, BO, SYNC, { conversationId, cursor, pageToken });
       assert.ok(page.changed.length > 0 && page.changed.length * LARGE <= PAGE_BYTES_MAX);
       changed.push(...page.changed.map(({ sequence }) => sequence));
       pageToken = page.nextPageToken;
@@ -179,11 +187,11 @@ describe('pages of large messages', () => {
     const limits = { blockCacheBytesMax: 1000, hotTailBytesMax: 1000 };
     for (let steps = 0; steps < 16; steps++) {
       const node = await talk(10, LARGE, limits);
-      await node.flushed();
+      await node.waitForFlush();
       await node.restart();
-      const gateway = node.gateway();
+      const gateway = node.connectGateway();
       const cursor = { epoch: EPOCH, sequence: COUNT };
-      const first = ask(node, BO, SYNC, { conversationId, cursor });
+      const first = queryStore(node, BO, SYNC, { conversationId, cursor });
       // Release disk reads one at a time, so that the edit lands between two of them.
       let release = node.holdState();
       for (let step = 0; step < 30; step++) {
@@ -198,7 +206,7 @@ describe('pages of large messages', () => {
         for (const { sequence } of page.changed) told.add(sequence);
         if (page.nextPageToken === '') break;
         const pageToken = page.nextPageToken;
-        page = await ask(node, BO, SYNC, { conversationId, cursor, pageToken });
+        page = await queryStore(node, BO, SYNC, { conversationId, cursor, pageToken });
       }
       assert.deepEqual(
         [...told].sort((a, b) => a - b),

@@ -2,7 +2,7 @@
 import { compareBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
-import { codecOf, type Plain, type Sparse } from '../../proto/codec.ts';
+import { getCodec, type Plain, type Sparse } from '../../proto/codec.ts';
 import {
   ListMessagesResponseSchema,
   type ListMessagesRequest,
@@ -14,11 +14,11 @@ import {
   type Sample,
 } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import type { Receipt } from '../../proto/gen/parley/v1/types_pb.ts';
-import { bytesOf, type StandingRow, type StoreReads } from '../runtime/contract.ts';
-import { conversationUnknown, openReadable, type Readable } from './access.ts';
-import type { Asked, Read } from './asked.ts';
+import { getRowBytes, type CurrentRow, type StoreReads } from '../runtime/contract.ts';
+import { unknownConversationError, openReadable, type ReadableConversation } from './access.ts';
+import type { ReadContext, ReadResult } from './asked.ts';
 import { encodeMessages } from './message-writer.ts';
-import { isErased, renderReceipt, renderRow, standsInTimeline } from './render.ts';
+import { isErased, renderReceipt, renderRow, isTimelineRow } from './render.ts';
 
 const PAGE_DEFAULT = 50;
 export const PAGE_MAX = 200;
@@ -31,28 +31,28 @@ export const PAGE_BYTES_MAX: number = 512 * 1024;
 const ROWS_AT_ONCE = 50;
 const SAMPLES_MAX = 64;
 const MESSAGES_FIELD = 1;
-const listResponses = codecOf(ListMessagesResponseSchema);
+const listResponseCodec = getCodec(ListMessagesResponseSchema);
 
-export interface Wanted {
+export interface PageLimits {
   readonly limit: number;
   readonly bytesMax: number;
 }
 
 export interface Page {
   /** Oldest first. */
-  readonly rows: readonly StandingRow[];
+  readonly rows: readonly CurrentRow[];
   /** True if more rows exist but would have made the page too large. */
   readonly isCut: boolean;
 }
 
-export function pageSize(asked: number): number {
-  return asked <= 0 ? PAGE_DEFAULT : Math.min(asked, PAGE_MAX);
+export function clampPageSize(request: number): number {
+  return request <= 0 ? PAGE_DEFAULT : Math.min(request, PAGE_MAX);
 }
 
 export async function listMessages(
-  asked: Asked,
+  context: ReadContext,
   request: Plain<ListMessagesRequest>,
-): Promise<Read<ListMessagesResponse>> {
+): Promise<ReadResult<ListMessagesResponse>> {
   const { before, after, around, atTimeMs, sequence } = request;
   const modes = Object.entries({ before, after, around, atTimeMs, sequence }).filter(
     ([, n]) => n !== undefined,
@@ -68,47 +68,52 @@ export async function listMessages(
       'set at most one of before, after, around, atTimeMs, sequence',
       { field: 'before' },
     );
-  const readable = await openReadable(asked, request.conversationId);
+  const readable = await openReadable(context, request.conversationId);
   if (readable === undefined) return { response: { first: 1 }, index: 0 };
-  const { rows, isCut } = await page(asked.reads, readable, request);
-  const samples = await sample(asked.reads, readable, Math.min(request.samples, SAMPLES_MAX));
+  const { rows, isCut } = await readPage(context.reads, readable, request);
+  const samples = await sampleTimeline(
+    context.reads,
+    readable,
+    Math.min(request.samples, SAMPLES_MAX),
+  );
   const { head, first, index } = readable;
   // Protobuf messages can be concatenated, so write `messages` first and then all other fields.
-  const rest = listResponses.encode({ asOf: head, first, head, samples, cut: isCut });
+  const rest = listResponseCodec.encode({ asOf: head, first, head, samples, cut: isCut });
   return { response: () => encodeMessages(MESSAGES_FIELD, readable, rows, rest), index };
 }
 
-async function page(
+async function readPage(
   reads: StoreReads,
-  at: Readable,
+  at: ReadableConversation,
   request: Plain<ListMessagesRequest>,
 ): Promise<Page> {
-  const limit = pageSize(request.limit);
+  const limit = clampPageSize(request.limit);
   const want = { limit, bytesMax: PAGE_BYTES_MAX };
   const { before, after, around, atTimeMs, sequence } = request;
   if (sequence !== undefined)
-    return { rows: [await oneMessage(reads, at, sequence)], isCut: false };
-  if (after !== undefined) return standingAfter(reads, at, after + 1, want);
-  if (before !== undefined) return standingBefore(reads, at, Math.min(before - 1, at.head), want);
-  const middle = atTimeMs === undefined ? around : await reads.sequenceAt(at.raw, atTimeMs);
-  if (middle === undefined) return standingBefore(reads, at, at.head, want);
-  const older = await standingBefore(reads, at, Math.min(middle, at.head), {
+    return { rows: [await readMessage(reads, at, sequence)], isCut: false };
+  if (after !== undefined) return readMessagesAfter(reads, at, after + 1, want);
+  if (before !== undefined)
+    return readMessagesBefore(reads, at, Math.min(before - 1, at.head), want);
+  const middle = atTimeMs === undefined ? around : await reads.findSequenceAt(at.raw, atTimeMs);
+  if (middle === undefined) return readMessagesBefore(reads, at, at.head, want);
+  const older = await readMessagesBefore(reads, at, Math.min(middle, at.head), {
     limit: Math.ceil(limit / 2),
     bytesMax: PAGE_BYTES_MAX / 2,
   });
-  const newer = await standingAfter(reads, at, Math.max(middle + 1, at.first), {
+  const newer = await readMessagesAfter(reads, at, Math.max(middle + 1, at.first), {
     limit: limit - older.rows.length,
-    bytesMax: PAGE_BYTES_MAX - older.rows.reduce((sum, row) => sum + bytesOf(row), 0),
+    bytesMax: PAGE_BYTES_MAX - older.rows.reduce((sum, row) => sum + getRowBytes(row), 0),
   });
   return { rows: [...older.rows, ...newer.rows], isCut: older.isCut || newer.isCut };
 }
 
-export async function rowAt(
+export async function readRow(
   reads: StoreReads,
   raw: Uint8Array,
   sequence: number,
-): Promise<StandingRow | undefined> {
-  const [row] = await reads.rows(raw, {
+): Promise<CurrentRow | undefined> {
+  const [row] = await reads.readRows(raw, {
     from: sequence,
     through: sequence,
     limit: 1,
@@ -118,14 +123,14 @@ export async function rowAt(
 }
 
 /** Returns the message at a sequence. Control rows do not count as messages. */
-export async function oneMessage(
+export async function readMessage(
   reads: StoreReads,
-  at: Readable,
+  at: ReadableConversation,
   sequence: number,
-): Promise<StandingRow> {
+): Promise<CurrentRow> {
   const isReadable = sequence >= at.first && sequence <= at.head && !at.hidden.has(sequence);
-  const row = isReadable ? await rowAt(reads, at.raw, sequence) : undefined;
-  if (row === undefined || !standsInTimeline(new RowView(row.row)))
+  const row = isReadable ? await readRow(reads, at.raw, sequence) : undefined;
+  if (row === undefined || !isTimelineRow(new RowView(row.row)))
     throw new ParleyError('MESSAGE_UNKNOWN', 'message not found', {
       sequence,
     });
@@ -133,22 +138,25 @@ export async function oneMessage(
 }
 
 /** Whether the row appears in the caller's timeline. */
-export function isShown({ hidden }: Readable, { sequence, row }: StandingRow): boolean {
-  return !hidden.has(sequence) && standsInTimeline(new RowView(row));
+export function isVisible(
+  { hidden }: ReadableConversation,
+  { sequence, row }: CurrentRow,
+): boolean {
+  return !hidden.has(sequence) && isTimelineRow(new RowView(row));
 }
 
 /** Returns the newest countable message that the caller has not hidden, or undefined if there is none. */
-export async function newestShown(
+export async function findNewestVisible(
   reads: StoreReads,
-  at: Pick<Readable, 'raw' | 'first' | 'hidden'>,
+  at: Pick<ReadableConversation, 'raw' | 'first' | 'hidden'>,
   newest: number,
-): Promise<StandingRow | undefined> {
+): Promise<CurrentRow | undefined> {
   if (newest < at.first) return undefined;
-  if (!at.hidden.has(newest)) return rowAt(reads, at.raw, newest);
+  if (!at.hidden.has(newest)) return readRow(reads, at.raw, newest);
   let through = newest - 1;
   while (through >= at.first) {
     const range = { from: at.first, through, limit: ROWS_AT_ONCE, newest: true };
-    const rows = await reads.rows(at.raw, range);
+    const rows = await reads.readRows(at.raw, range);
     const found = rows.findLast(
       ({ sequence, row }) => !at.hidden.has(sequence) && new RowView(row).has(ROW_FLAG.countable),
     );
@@ -160,46 +168,56 @@ export async function newestShown(
 }
 
 /** Returns the newest messages at or below `through`, oldest first. Returns at least one if any exist. */
-export async function standingBefore(
+export async function readMessagesBefore(
   reads: StoreReads,
-  at: Readable,
+  at: ReadableConversation,
   through: number,
-  want: Wanted,
+  want: PageLimits,
 ): Promise<Page> {
-  const found = new PageRows(want);
+  const found = new PageBuilder(want);
   let upTo = through;
   while (found.space > 0 && upTo >= at.first) {
     const limit = Math.min(found.space, ROWS_AT_ONCE);
-    const rows = await reads.rows(at.raw, { from: at.first, through: upTo, limit, newest: true });
+    const rows = await reads.readRows(at.raw, {
+      from: at.first,
+      through: upTo,
+      limit,
+      newest: true,
+    });
     const oldest = rows[0];
     if (oldest === undefined) break;
-    for (const row of rows.toReversed()) if (isShown(at, row)) found.offer(row);
+    for (const row of rows.toReversed()) if (isVisible(at, row)) found.offer(row);
     upTo = oldest.sequence - 1;
   }
   return { rows: found.rows.reverse(), isCut: found.isCut };
 }
 
 /** Returns the oldest messages starting at `from`. */
-async function standingAfter(
+async function readMessagesAfter(
   reads: StoreReads,
-  at: Readable,
+  at: ReadableConversation,
   from: number,
-  want: Wanted,
+  want: PageLimits,
 ): Promise<Page> {
-  return rowsAfter(reads, at, from, { ...want, isWanted: (row) => isShown(at, row) });
+  return readRowsAfter(reads, at, from, { ...want, isWanted: (row) => isVisible(at, row) });
 }
 
-export async function rowsAfter(
+export async function readRowsAfter(
   reads: StoreReads,
-  at: Readable,
+  at: ReadableConversation,
   from: number,
-  want: Wanted & { readonly isWanted: (row: StandingRow) => boolean },
+  want: PageLimits & { readonly isWanted: (row: CurrentRow) => boolean },
 ): Promise<Page> {
-  const found = new PageRows(want);
+  const found = new PageBuilder(want);
   let start = Math.max(from, at.first);
   while (found.space > 0 && start <= at.head) {
     const limit = Math.min(found.space, ROWS_AT_ONCE);
-    const rows = await reads.rows(at.raw, { from: start, through: at.head, limit, newest: false });
+    const rows = await reads.readRows(at.raw, {
+      from: start,
+      through: at.head,
+      limit,
+      newest: false,
+    });
     const newest = rows.at(-1);
     if (newest === undefined) break;
     for (const row of rows) if (want.isWanted(row)) found.offer(row);
@@ -209,57 +227,61 @@ export async function rowsAfter(
 }
 
 /** Collects a page's rows in read order, up to the page limits. The first row is always included, regardless of size. */
-class PageRows {
-  readonly rows: StandingRow[] = [];
+class PageBuilder {
+  readonly rows: CurrentRow[] = [];
   isCut = false;
-  readonly #want: Wanted;
+  readonly #limits: PageLimits;
   #bytes = 0;
 
-  constructor(want: Wanted) {
-    this.#want = want;
+  constructor(want: PageLimits) {
+    this.#limits = want;
   }
 
   /** The maximum number of rows that can still be added. */
   get space(): number {
-    return this.isCut ? 0 : this.#want.limit - this.rows.length;
+    return this.isCut ? 0 : this.#limits.limit - this.rows.length;
   }
 
-  offer(row: StandingRow): void {
+  offer(row: CurrentRow): void {
     if (this.isCut) return;
-    this.#bytes += bytesOf(row);
-    this.isCut = this.rows.length > 0 && this.#bytes > this.#want.bytesMax;
+    this.#bytes += getRowBytes(row);
+    this.isCut = this.rows.length > 0 && this.#bytes > this.#limits.bytesMax;
     if (!this.isCut) this.rows.push(row);
   }
 }
 
 /** Returns evenly spaced (sequence, time) pairs across the readable range, for a client's scrollbar. */
-async function sample(reads: StoreReads, at: Readable, wanted: number): Promise<Sparse<Sample>[]> {
+async function sampleTimeline(
+  reads: StoreReads,
+  at: ReadableConversation,
+  wanted: number,
+): Promise<Sparse<Sample>[]> {
   const span = at.head - at.first + 1;
   const count = Math.min(wanted, span);
   const picks = Array.from(
     { length: count },
     (_, i) => at.first + Math.floor((i * (span - 1)) / Math.max(count - 1, 1)),
   );
-  const rows = await Promise.all(picks.map((sequence) => rowAt(reads, at.raw, sequence)));
+  const rows = await Promise.all(picks.map((sequence) => readRow(reads, at.raw, sequence)));
   return rows
     .filter((row) => row !== undefined)
     .map((row) => ({ sequence: row.sequence, timeMs: new RowView(row.row).timeMs }));
 }
 
 export async function listRows(
-  asked: Asked,
+  context: ReadContext,
   request: Plain<ListRowsRequest>,
-): Promise<Read<ListRowsResponse>> {
-  const readable = await openReadable(asked, request.conversationId);
-  const epoch = asked.reads.epoch;
+): Promise<ReadResult<ListRowsResponse>> {
+  const readable = await openReadable(context, request.conversationId);
+  const epoch = context.reads.epoch;
   if (readable === undefined) return { response: { cursor: { epoch, sequence: 0 } }, index: 0 };
-  const after = cursorSequence(readable, epoch, request.cursor);
-  const { rows } = await rowsAfter(asked.reads, readable, after + 1, {
-    limit: pageSize(request.limit),
+  const after = resolveCursor(readable, epoch, request.cursor);
+  const { rows } = await readRowsAfter(context.reads, readable, after + 1, {
+    limit: clampPageSize(request.limit),
     bytesMax: PAGE_BYTES_MAX,
     isWanted: () => true,
   });
-  const rendered = await renderRows(asked.reads, readable, rows);
+  const rendered = await renderRows(context.reads, readable, rows);
   const sequence = rows.at(-1)?.sequence ?? after;
   return {
     response: { rows: rendered, cursor: { epoch, sequence }, head: readable.head },
@@ -273,8 +295,8 @@ export async function listRows(
  */
 export async function renderRows(
   reads: StoreReads,
-  at: Readable,
-  rows: readonly StandingRow[],
+  at: ReadableConversation,
+  rows: readonly CurrentRow[],
 ): Promise<ReturnType<typeof renderRow>[]> {
   const shown: ReturnType<typeof renderRow>[] = [];
   for (const row of rows) {
@@ -289,11 +311,11 @@ export async function renderRows(
 
 async function hasReadableBody(
   reads: StoreReads,
-  at: Readable,
+  at: ReadableConversation,
   sequence: number,
 ): Promise<boolean> {
   if (sequence < at.first || at.hidden.has(sequence)) return false;
-  const row = await rowAt(reads, at.raw, sequence);
+  const row = await readRow(reads, at.raw, sequence);
   return row !== undefined && !isErased(row);
 }
 
@@ -302,8 +324,8 @@ async function hasReadableBody(
  * sequence (protobuf clients send such empty cursors). If the cursor has been invalidated, the error includes the
  * position to restart from.
  */
-export function cursorSequence(
-  at: Readable,
+export function resolveCursor(
+  at: ReadableConversation,
   epoch: number,
   cursor: { readonly epoch: number; readonly sequence: number } | undefined,
 ): number {
@@ -322,30 +344,30 @@ export function cursorSequence(
 }
 
 export async function listReceipts(
-  asked: Asked,
+  context: ReadContext,
   request: Plain<ListReceiptsRequest>,
-): Promise<Read<ListReceiptsResponse>> {
-  const readable = await openReadable(asked, request.conversationId);
+): Promise<ReadResult<ListReceiptsResponse>> {
+  const readable = await openReadable(context, request.conversationId);
   if (readable === undefined)
     throw new ParleyError('MESSAGE_UNKNOWN', 'the conversation has no messages yet');
-  const standing = await oneMessage(asked.reads, readable, request.sequence);
+  const standing = await readMessage(context.reads, readable, request.sequence);
   const sender = new RowView(standing.row).sender;
   // Fetch the view again, because the await above invalidated it.
-  const view = await asked.reads.conversation(readable.raw);
-  if (view === undefined) throw conversationUnknown();
+  const view = await context.reads.loadConversation(readable.raw);
+  if (view === undefined) throw unknownConversationError();
   const { sequence } = request;
-  const { user: viewer } = asked.caller;
-  const counter = view.receipts({ from: sequence, through: sequence });
+  const { user: viewer } = context.caller;
+  const counter = view.computeReceipts({ from: sequence, through: sequence });
   const counts = counter.counts(sequence, sender, viewer);
   const receipts: Sparse<Receipt>[] = [];
-  view.eachMember((user) => {
+  view.forEachMember((user) => {
     const member = view.member(user, viewer);
     if (member === undefined || compareBytes(user, sender) === 0 || member.joinSequence >= sequence)
       return true;
     receipts.push(renderReceipt(member));
     return true;
   });
-  const queued = Math.min(asked.reads.queuedCount(view, sender), counts.of - counts.delivered);
+  const queued = Math.min(context.reads.countQueued(view, sender), counts.of - counts.delivered);
   return {
     response: { counts: { sequence, ...counts, queued }, receipts },
     index: readable.index,

@@ -3,17 +3,17 @@ import { randomBytes } from 'node:crypto';
 import { describe, it } from 'mocha';
 import { utf8 } from '../../core/bytes.ts';
 import { BODY_KIND, ROW_AT, ROW_FLAG, encodeRow } from '../../core/row.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import { ListMessagesResponseSchema } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { NO_OVERLAY, encodeOverlay } from '../conversation/overlay.ts';
 import { changeReactions } from '../conversation/reactions.ts';
-import type { StandingRow } from '../runtime/contract.ts';
+import type { CurrentRow } from '../runtime/contract.ts';
 import { encodeMessages } from './message-writer.ts';
 import { renderMessage, renderRow } from './render.ts';
 
-const pages = codecOf(ListMessagesResponseSchema);
-const contents = codecOf(ContentSchema);
+const pages = getCodec(ListMessagesResponseSchema);
+const contents = getCodec(ContentSchema);
 const READER = { raw: new Uint8Array(randomBytes(16)), slot: 9 };
 const ZERO = new Uint8Array(16);
 
@@ -21,7 +21,7 @@ function standing(
   sequence: number,
   text: string,
   more: { flags?: number; deleted?: boolean; server?: boolean; reactions?: Uint8Array } = {},
-): StandingRow {
+): CurrentRow {
   const isServer = more.server === true;
   const row = encodeRow({
     bodyKind: isServer ? BODY_KIND.created : BODY_KIND.message,

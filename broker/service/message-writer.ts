@@ -3,12 +3,12 @@
  * general-purpose codec is five times slower. message-writer.test.ts checks that both encoders produce the same bytes.
  */
 import { messageIdRaw } from '../../core/ids.ts';
-import { ROW_AT, ROW_FIXED_BYTES, ROW_FLAG, RowView, showsDevice } from '../../core/row.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { ROW_AT, ROW_FIXED_BYTES, ROW_FLAG, RowView, revealsDevice } from '../../core/row.ts';
+import { getCodec } from '../../proto/codec.ts';
 import { ReactionCountSchema } from '../../proto/gen/parley/v1/types_pb.ts';
 import { decodeOverlay, NO_OVERLAY, type Overlay } from '../conversation/overlay.ts';
 import { tallyReactions } from '../conversation/reactions.ts';
-import type { StandingRow } from '../runtime/contract.ts';
+import type { CurrentRow } from '../runtime/contract.ts';
 import { encodeMessage, type Reader } from './render.ts';
 
 /** Field numbers of parley.v1.Message. */
@@ -26,7 +26,7 @@ const FIELD = {
   messageId: 14,
 } as const;
 
-const reactions = codecOf(ReactionCountSchema);
+const reactionCodec = getCodec(ReactionCountSchema);
 
 const VARINT = 0;
 const BYTES = 2;
@@ -37,9 +37,9 @@ const HEAD_BYTES_MAX = 320;
 const HYPHEN = 45;
 const ALPHABET = new Uint8Array(32);
 for (let i = 0; i < 32; i++) ALPHABET[i] = '0123456789abcdefghjkmnpqrstvwxyz'.charCodeAt(i);
-const PREFIX = { usr: prefix('usr_'), dev: prefix('dev_'), msg: prefix('msg_') };
+const PREFIX = { usr: encodePrefix('usr_'), dev: encodePrefix('dev_'), msg: encodePrefix('msg_') };
 
-function prefix(text: string): Uint8Array {
+function encodePrefix(text: string): Uint8Array {
   return Uint8Array.from(text, (character) => character.charCodeAt(0));
 }
 
@@ -61,7 +61,7 @@ const SCRATCH = new Uint8Array(SCRATCH_BYTES);
 export function encodeMessages(
   field: number,
   reader: Reader,
-  rows: readonly StandingRow[],
+  rows: readonly CurrentRow[],
   rest: Uint8Array,
 ): Uint8Array {
   const heads = rows.length * (HEAD_BYTES_MAX - ROW_FIXED_BYTES) + HEAD_BYTES_MAX;
@@ -109,31 +109,31 @@ class PageWriter {
     // Reserve three bytes for the length, and close the gap later if the length needs fewer bytes.
     const lengthAt = this.#at;
     this.#at += 3;
-    this.#head(row, reader);
+    this.#writeHeader(row, reader);
     if (body !== undefined) {
       this.#tag(FIELD.content, BYTES);
       this.#varint(body.length);
       this.#copy(body);
     } else this.#number(11, 1);
-    if (overlay.rest.length > 0) this.#reactions(overlay.rest, reader.slot);
+    if (overlay.rest.length > 0) this.#writeReactions(overlay.rest, reader.slot);
     this.#number(FIELD.changeSequence, overlay.changeSequence || row.sequence);
     const messageId = messageIdRaw(row.timeMs, row.sequence, reader.raw);
     this.#id(FIELD.messageId, PREFIX.msg, messageId, 0);
-    this.#close(lengthAt);
+    this.#endMessage(lengthAt);
   }
 
-  #reactions(part: Uint8Array, slot: number): void {
+  #writeReactions(part: Uint8Array, slot: number): void {
     for (const reaction of tallyReactions(part, slot))
-      this.bytes(FIELD.reactions, reactions.encode(reaction));
+      this.bytes(FIELD.reactions, reactionCodec.encode(reaction));
     this.#reserve(HEAD_BYTES_MAX);
   }
 
-  #head(row: RowView, reader: Reader): void {
+  #writeHeader(row: RowView, reader: Reader): void {
     this.#number(FIELD.sequence, row.sequence);
     this.#number(FIELD.timeMs, row.timeMs);
     const { bytes } = row;
     this.#id(FIELD.sender, PREFIX.usr, bytes, ROW_AT.sender);
-    if (reader.slot < 0 || showsDevice(row))
+    if (reader.slot < 0 || revealsDevice(row))
       this.#id(FIELD.device, PREFIX.dev, bytes, ROW_AT.device);
     if (row.has(ROW_FLAG.outbox)) {
       this.#uuid(FIELD.outbox, bytes, ROW_AT.outbox);
@@ -143,7 +143,7 @@ class PageWriter {
       this.#uuid(FIELD.clientMessageId, bytes, ROW_AT.clientMessageId);
   }
 
-  #close(lengthAt: number): void {
+  #endMessage(lengthAt: number): void {
     const start = lengthAt + 3;
     const length = this.#at - start;
     const end = this.#at;

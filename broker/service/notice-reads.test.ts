@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { NO_ID } from '../../core/command.ts';
 import { sameBytes } from '../../core/bytes.ts';
-import { slotOf } from '../../core/ids.ts';
+import { getSlot } from '../../core/ids.ts';
 import { BODY_KIND } from '../../core/row.ts';
-import { codecOf, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Plain } from '../../proto/codec.ts';
 import {
   JournalAnswerSchema,
   JournalQuerySchema,
@@ -13,9 +13,9 @@ import {
   type Notice,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import { ANA, DIRECT, hello, sendMany } from '../runtime/testing/talk.ts';
+import { ANA, DIRECT, buildMessage, sendMany } from '../runtime/testing/talk.ts';
 import { TEST_LIMITS, TestNode } from '../runtime/testing/test-node.ts';
-import { ask } from './testing/ask.ts';
+import { queryStore } from './testing/ask.ts';
 
 const NOTICES = {
   method: 'Link.Notices',
@@ -27,8 +27,8 @@ const JOURNAL = {
   request: JournalQuerySchema,
   response: JournalAnswerSchema,
 } as const;
-const SHARD: number = slotOf(DIRECT) % TEST_LIMITS.shards;
-const contents = codecOf(ContentSchema);
+const SHARD: number = getSlot(DIRECT) % TEST_LIMITS.shards;
+const contents = getCodec(ContentSchema);
 const NO_ROWS = Number.MAX_SAFE_INTEGER;
 
 describe('notice reads for inactive users', () => {
@@ -38,33 +38,33 @@ describe('notice reads for inactive users', () => {
     sinceIndex = 0,
   ): Promise<Plain<Notice> | undefined> {
     const conversations = [{ conversation: DIRECT, after, sinceIndex }];
-    const { notices, answered } = await ask(node, NO_ID, NOTICES, { conversations });
+    const { notices, answered } = await queryStore(node, NO_ID, NOTICES, { conversations });
     assert.equal(answered, 1);
     return notices[0];
   }
 
   it('return messages deleted in the meantime, even behind many newer rows', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
     const body = contents.encode({ message: { text: { body: 'hello' } } });
     const deletion = contents.encode({ delete: { target: { sequence: 1 } } });
-    gateway.command(hello(1, { body }));
+    gateway.command(buildMessage(1, { body }));
     await node.time.settle();
-    gateway.command(hello(2, { bodyKind: BODY_KIND.delete, target: 1, body: deletion }));
+    gateway.command(buildMessage(2, { bodyKind: BODY_KIND.delete, target: 1, body: deletion }));
     await node.time.settle();
     assert.deepEqual((await notice(node, 1))?.deleted, [1]);
-    for (let i = 3; i <= 80; i++) gateway.command(hello(i, { body }));
+    for (let i = 3; i <= 80; i++) gateway.command(buildMessage(i, { body }));
     await node.time.settle();
     assert.deepEqual((await notice(node, 1))?.deleted, [1]);
     assert.deepEqual((await notice(node, 2))?.deleted, []);
   });
 
   it('return the newest messages after a row, and each member’s unread count', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
     for (let i = 1; i <= 20; i++) {
       const body = contents.encode({ message: { text: { body: `hello ${i}` } } });
-      gateway.command(hello(i, { body }));
+      gateway.command(buildMessage(i, { body }));
     }
     await node.time.settle();
     const found = await notice(node, 17);
@@ -81,30 +81,33 @@ describe('notice reads for inactive users', () => {
   });
 
   it('return only members who changed something if there are no new rows', async () => {
-    const node = await TestNode.started();
-    sendMany(node.gateway(), 1, 3);
+    const node = await TestNode.create();
+    sendMany(node.connectGateway(), 1, 3);
     await node.time.settle();
-    const { through } = await ask(node, NO_ID, JOURNAL, { shard: SHARD, after: NO_ROWS });
+    const { through } = await queryStore(node, NO_ID, JOURNAL, { shard: SHARD, after: NO_ROWS });
     assert.equal((await notice(node, NO_ROWS, through))?.members.length, 0);
     assert.equal((await notice(node, NO_ROWS, -1))?.members.length, 2);
   });
 
   it('get a conversation’s earliest possible new row from the journal', async () => {
-    const node = await TestNode.started();
-    await node.flushed();
-    const { through: after } = await ask(node, NO_ID, JOURNAL, { shard: SHARD, after: NO_ROWS });
+    const node = await TestNode.create();
+    await node.waitForFlush();
+    const { through: after } = await queryStore(node, NO_ID, JOURNAL, {
+      shard: SHARD,
+      after: NO_ROWS,
+    });
     const changes = async (): Promise<readonly number[]> =>
-      (await ask(node, NO_ID, JOURNAL, { shard: SHARD, after, withRows: true })).firstRows;
-    sendMany(node.gateway(), 1, 3);
+      (await queryStore(node, NO_ID, JOURNAL, { shard: SHARD, after, withRows: true })).firstRows;
+    sendMany(node.connectGateway(), 1, 3);
     await node.time.settle();
     assert.deepEqual((await changes()).filter(Boolean), [1]);
-    await node.flushed();
+    await node.waitForFlush();
     assert.deepEqual((await changes()).filter(Boolean), [1]);
   });
 
   it('reject signed-in callers', async () => {
-    const node = await TestNode.started();
-    await assert.rejects(ask(node, ANA, NOTICES, { conversations: [] }), {
+    const node = await TestNode.create();
+    await assert.rejects(queryStore(node, ANA, NOTICES, { conversations: [] }), {
       reason: 'PROTOCOL_UNSUPPORTED',
     });
   });

@@ -13,12 +13,12 @@ import type {
   NoticesQuery,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ConversationView } from '../conversation/contract.ts';
-import { bytesOf, type StandingRow, type StoreReads } from '../runtime/contract.ts';
-import type { Asked, Read } from './asked.ts';
-import { memberIds } from './conversation-reads.ts';
+import { getRowBytes, type CurrentRow, type StoreReads } from '../runtime/contract.ts';
+import type { ReadContext, ReadResult } from './asked.ts';
+import { listMemberIds } from './conversation-reads.ts';
 import { PAGE_BYTES_MAX } from './message-reads.ts';
 import { isErased, renderMessage, renderMe } from './render.ts';
-import { onlyTheServer } from './standing-reads.ts';
+import { requireServerCaller } from './standing-reads.ts';
 
 /** The maximum number of rows to scan for messages and for members who left. If there are more rows, only the newest are scanned. */
 const ROWS_MAX = 64;
@@ -29,13 +29,13 @@ const MEMBER_BYTES = 48;
 const CHANGED_PAGES_MAX = 16;
 const CHANGED_PAGE = 256;
 
-export async function notices(
-  asked: Asked,
+export async function readNotices(
+  context: ReadContext,
   { conversations, user }: Plain<NoticesQuery>,
-): Promise<Read<NoticesAnswer>> {
-  onlyTheServer(asked);
-  const { reads } = asked;
-  const shards = new Set(conversations.map(({ conversation }) => reads.shardOf(conversation)));
+): Promise<ReadResult<NoticesAnswer>> {
+  requireServerCaller(context);
+  const { reads } = context;
+  const shards = new Set(conversations.map(({ conversation }) => reads.getShard(conversation)));
   const [shard = 0, ...others] = shards;
   if (others.length > 0)
     throw new ParleyError('BAD_FIELD', 'the conversations belong to different shards');
@@ -45,7 +45,7 @@ export async function notices(
   let bytes = 0;
   for (const question of conversations) {
     if (bytes >= PAGE_BYTES_MAX) break;
-    const notice = await noticeOf(reads, question, user);
+    const notice = await buildNotice(reads, question, user);
     answered++;
     if (notice === undefined) continue;
     found.push(notice.notice);
@@ -54,27 +54,27 @@ export async function notices(
   return { response: { notices: found, answered, index, epoch: reads.epoch }, index };
 }
 
-async function noticeOf(
+async function buildNotice(
   reads: StoreReads,
   { conversation: raw, after, sinceIndex }: Plain<NoticeQuestion>,
   user: Uint8Array,
 ): Promise<{ readonly notice: Sparse<Notice>; readonly bytes: number } | undefined> {
-  const before = await reads.conversation(raw);
+  const before = await reads.loadConversation(raw);
   if (before === undefined) return undefined;
   const { head } = before;
   const range = { from: after + 1, through: head, limit: ROWS_MAX, newest: true };
-  const rows = head > after ? await reads.rows(raw, range) : [];
+  const rows = head > after ? await reads.readRows(raw, range) : [];
   const mayHaveDeleted = head - after > ROWS_MAX || rows.some(isDeletion);
-  const deleted = mayHaveDeleted ? await deletedSince(reads, raw, { after, head }) : [];
+  const deleted = mayHaveDeleted ? await listDeletedSince(reads, raw, { after, head }) : [];
   // Read the view last, so that the markers are at least as recent as the rows.
-  const view = await reads.conversation(raw);
+  const view = await reads.loadConversation(raw);
   if (view === undefined) return undefined;
-  const messages = newestMessages(rows);
+  const messages = pickNewestMessages(rows);
   const hasRows = head > after;
-  const asked = user.length > 0 ? [user] : memberIds(view);
-  const members = asked
-    .filter((one) => hasRows || view.ownChangeIndex(one) > sinceIndex)
-    .flatMap((one) => memberShape(view, one) ?? []);
+  const context = user.length > 0 ? [user] : listMemberIds(view);
+  const members = context
+    .filter((one) => hasRows || view.getUserChangeIndex(one) > sinceIndex)
+    .flatMap((one) => toNoticeMember(view, one) ?? []);
   const notice = {
     conversation: raw,
     kind: view.kind,
@@ -85,16 +85,19 @@ async function noticeOf(
     deleted,
     whole: user.length === 0 && mayHaveLeft(rows, head - after),
   };
-  const bytes = messages.reduce((sum, row) => sum + bytesOf(row), members.length * MEMBER_BYTES);
+  const bytes = messages.reduce(
+    (sum, row) => sum + getRowBytes(row),
+    members.length * MEMBER_BYTES,
+  );
   return { notice, bytes };
 }
 
-function isDeletion({ row }: StandingRow): boolean {
+function isDeletion({ row }: CurrentRow): boolean {
   const { bodyKind } = new RowView(row);
   return bodyKind === BODY_KIND.delete || bodyKind === BODY_KIND.trim;
 }
 
-async function deletedSince(
+async function listDeletedSince(
   reads: StoreReads,
   raw: Uint8Array,
   { after, head }: { readonly after: number; readonly head: number },
@@ -111,24 +114,27 @@ async function deletedSince(
 }
 
 /** Returns messages oldest first. The newest message is always included, regardless of size. */
-function newestMessages(rows: readonly StandingRow[]): readonly StandingRow[] {
-  const found: StandingRow[] = [];
+function pickNewestMessages(rows: readonly CurrentRow[]): readonly CurrentRow[] {
+  const found: CurrentRow[] = [];
   let bytes = 0;
   for (const row of rows.toReversed()) {
     const isCounted = new RowView(row.row).has(ROW_FLAG.countable);
     if (!isCounted || isErased(row)) continue;
-    bytes += bytesOf(row);
+    bytes += getRowBytes(row);
     if (found.length === MESSAGES_MAX || (found.length > 0 && bytes > MESSAGE_BYTES_MAX)) break;
     found.push(row);
   }
   return found.reverse();
 }
 
-function mayHaveLeft(rows: readonly StandingRow[], span: number): boolean {
+function mayHaveLeft(rows: readonly CurrentRow[], span: number): boolean {
   return span > ROWS_MAX || rows.some(({ row }) => new RowView(row).bodyKind === BODY_KIND.member);
 }
 
-function memberShape(view: ConversationView, user: Uint8Array): Sparse<NoticeMember> | undefined {
+function toNoticeMember(
+  view: ConversationView,
+  user: Uint8Array,
+): Sparse<NoticeMember> | undefined {
   const me = view.me(user);
   if (me === undefined) return undefined;
   const { readThrough, deliveredThrough, unreadCount, mentionCount, notify, muteUntilMs } =

@@ -11,27 +11,31 @@ const VERSION = 1;
 const HEAD_BYTES = 5;
 
 /** The values that a token is bound to: the list name, the caller and the arguments. */
-export type Question = readonly (string | number | Uint8Array)[];
+export type TokenScope = readonly (string | number | Uint8Array)[];
 
-export function encodePageToken(question: Question, place: Uint8Array): string {
+export function encodePageToken(question: TokenScope, place: Uint8Array): string {
   const out = new ByteWriter(HEAD_BYTES + place.length);
-  const bytes = out.u8(VERSION).u32(hashOf(question)).raw(place).finish();
+  const bytes = out.u8(VERSION).u32(hashScope(question)).raw(place).finish();
   return Buffer.from(bytes).toString('base64url');
 }
 
 /** Returns the position. Throws BAD_PAGE_TOKEN if the token belongs to a different query. */
-export function decodePageToken(text: string, question: Question, placeBytes: number): Uint8Array {
+export function decodePageToken(
+  text: string,
+  question: TokenScope,
+  placeBytes: number,
+): Uint8Array {
   const bytes = Buffer.from(text, 'base64url');
   const isWhole = bytes.length === HEAD_BYTES + placeBytes && bytes[0] === VERSION;
   const input = new ByteReader(bytes, 1);
-  if (!isWhole || input.u32() !== hashOf(question))
+  if (!isWhole || input.u32() !== hashScope(question))
     throw new ParleyError('BAD_PAGE_TOKEN', 'the page token does not belong to this list', {
       field: 'pageToken',
     });
   return input.rest();
 }
 
-function hashOf(question: Question): number {
+function hashScope(question: TokenScope): number {
   let hash = 0x811c9dc5;
   const add = (byte: number): void => {
     hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;

@@ -6,7 +6,7 @@ import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Clock } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
 import { QUERY, type QueryNumber } from '../../core/query.ts';
-import { codecOf, type Codec, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Codec, type Plain } from '../../proto/codec.ts';
 import { DecodeError } from '../../proto/decode-error.ts';
 import type { Message as ProtoMessage } from '@bufbuild/protobuf';
 import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
@@ -17,17 +17,23 @@ import * as syncPb from '../../proto/gen/parley/client/v1/sync_pb.ts';
 import { ConversationSchema } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { QueryHandler, StoreReads } from '../runtime/contract.ts';
 import { Arrivals } from './arrivals.ts';
-import type { Asked, Caller, Read } from './asked.ts';
-import { fits, getConversation, listMembers, membersById, views } from './conversation-reads.ts';
-import { held } from './held-reads.ts';
-import { invite, level, listInvites } from './invite-reads.ts';
-import { logged } from './logged-reads.ts';
+import type { ReadContext, Caller, ReadResult } from './asked.ts';
+import {
+  checkCapacity,
+  getConversation,
+  listMembers,
+  readMembers,
+  readViews,
+} from './conversation-reads.ts';
+import { readHeld } from './held-reads.ts';
+import { readInvite, checkFeatureLevel, listInvites } from './invite-reads.ts';
+import { readLog } from './logged-reads.ts';
 import { listMessages, listReceipts, listRows } from './message-reads.ts';
 import { listReactions } from './reaction-reads.ts';
-import { notices } from './notice-reads.ts';
-import { PresenceBoard } from './presence-board.ts';
-import { journal, standing, stored } from './standing-reads.ts';
-import { catchUp, changed, directory, syncConversation } from './sync-reads.ts';
+import { readNotices } from './notice-reads.ts';
+import { PresenceTracker } from './presence-board.ts';
+import { readJournal, readCurrentState, listStored } from './standing-reads.ts';
+import { catchUp, readChanged, readDirectory, syncConversation } from './sync-reads.ts';
 
 interface QueryResult {
   /** Encodes the response. The bytes are valid until the next response is encoded. */
@@ -36,7 +42,7 @@ interface QueryResult {
   readonly index: number;
 }
 
-type Handler = (asked: Asked, request: Uint8Array) => Promise<QueryResult>;
+type Handler = (context: ReadContext, request: Uint8Array) => Promise<QueryResult>;
 
 class QueryService {
   readonly #reads: StoreReads;
@@ -44,11 +50,11 @@ class QueryService {
 
   constructor(reads: StoreReads, clock: Clock) {
     this.#reads = reads;
-    this.#handlers = new Map([...apiReads(), ...linkQuestions(clock)]);
+    this.#handlers = new Map([...createApiHandlers(), ...createLinkHandlers(clock)]);
   }
 
   /** Rejects with ParleyError. Any other error is an internal failure of this process. */
-  async answer(method: number, caller: Caller, request: Uint8Array): Promise<QueryResult> {
+  async handle(method: number, caller: Caller, request: Uint8Array): Promise<QueryResult> {
     const handler = this.#handlers.get(method as QueryNumber);
     if (handler === undefined)
       throw new ParleyError('PROTOCOL_UNSUPPORTED', `this broker does not support query ${method}`);
@@ -57,7 +63,7 @@ class QueryService {
 }
 
 /** Adapts the service to the interface that a store calls. Logs any error that is not a request rejection. */
-export function queryHandlerOf(reads: StoreReads, log: Logger, clock: Clock): QueryHandler {
+export function createQueryHandler(reads: StoreReads, log: Logger, clock: Clock): QueryHandler {
   const service = new QueryService(reads, clock);
   return {
     query: ({ method: number, caller, device, request }, reply) => {
@@ -67,7 +73,7 @@ export function queryHandlerOf(reads: StoreReads, log: Logger, clock: Clock): Qu
           log.error('a query failed', { method: number, cause: String(error.cause) });
         reply.error(error);
       };
-      service.answer(number, { user: caller, device }, request).then(({ encode, index }) => {
+      service.handle(number, { user: caller, device }, request).then(({ encode, index }) => {
         let response: Uint8Array;
         try {
           response = encode();
@@ -84,11 +90,11 @@ export function queryHandlerOf(reads: StoreReads, log: Logger, clock: Clock): Qu
 type Handlers = readonly (readonly [QueryNumber, Handler])[];
 
 /** Returns the handlers for public API reads. */
-function apiReads(): Handlers {
+function createApiHandlers(): Handlers {
   return [
     [
       QUERY['Messages.List'],
-      method(
+      createHandler(
         messagesPb.ListMessagesRequestSchema,
         messagesPb.ListMessagesResponseSchema,
         listMessages,
@@ -96,11 +102,11 @@ function apiReads(): Handlers {
     ],
     [
       QUERY['Messages.ListRows'],
-      method(messagesPb.ListRowsRequestSchema, messagesPb.ListRowsResponseSchema, listRows),
+      createHandler(messagesPb.ListRowsRequestSchema, messagesPb.ListRowsResponseSchema, listRows),
     ],
     [
       QUERY['Messages.ListReceipts'],
-      method(
+      createHandler(
         messagesPb.ListReceiptsRequestSchema,
         messagesPb.ListReceiptsResponseSchema,
         listReceipts,
@@ -108,7 +114,7 @@ function apiReads(): Handlers {
     ],
     [
       QUERY['Messages.ListReactions'],
-      method(
+      createHandler(
         messagesPb.ListReactionsRequestSchema,
         messagesPb.ListReactionsResponseSchema,
         listReactions,
@@ -116,7 +122,7 @@ function apiReads(): Handlers {
     ],
     [
       QUERY['Sync.SyncConversation'],
-      method(
+      createHandler(
         syncPb.SyncConversationRequestSchema,
         syncPb.SyncConversationResponseSchema,
         syncConversation,
@@ -124,11 +130,15 @@ function apiReads(): Handlers {
     ],
     [
       QUERY['Conversations.Get'],
-      method(conversationsPb.GetConversationRequestSchema, ConversationSchema, getConversation),
+      createHandler(
+        conversationsPb.GetConversationRequestSchema,
+        ConversationSchema,
+        getConversation,
+      ),
     ],
     [
       QUERY['Conversations.ListMembers'],
-      method(
+      createHandler(
         conversationsPb.ListMembersRequestSchema,
         conversationsPb.ListMembersResponseSchema,
         listMembers,
@@ -136,7 +146,7 @@ function apiReads(): Handlers {
     ],
     [
       QUERY['Conversations.ListInvites'],
-      method(
+      createHandler(
         conversationsPb.ListInvitesRequestSchema,
         conversationsPb.ListInvitesResponseSchema,
         listInvites,
@@ -145,43 +155,77 @@ function apiReads(): Handlers {
   ];
 }
 
-function linkQuestions(clock: Clock): Handlers {
-  const { exchange } = new PresenceBoard(clock);
+function createLinkHandlers(clock: Clock): Handlers {
+  const { exchange } = new PresenceTracker(clock);
   return [
     [
       QUERY['Link.Directory'],
-      method(link.DirectoryQuerySchema, link.DirectoryAnswerSchema, directory),
+      createHandler(link.DirectoryQuerySchema, link.DirectoryAnswerSchema, readDirectory),
     ],
-    [QUERY['Link.Changed'], method(link.ChangedQuerySchema, link.ChangedAnswerSchema, changed)],
-    [QUERY['Link.Views'], method(link.ViewsQuerySchema, link.ViewsAnswerSchema, views)],
-    [QUERY['Link.CatchUp'], method(link.CatchUpQuerySchema, link.CatchUpAnswerSchema, catchUp)],
-    [QUERY['Link.Members'], method(link.MembersQuerySchema, link.MembersAnswerSchema, membersById)],
-    [QUERY['Link.Fits'], method(link.FitsQuerySchema, link.FitsAnswerSchema, fits)],
-    [QUERY['Link.Level'], method(link.LevelQuerySchema, link.LevelAnswerSchema, level)],
-    [QUERY['Link.Invite'], method(link.InviteQuerySchema, link.InviteAnswerSchema, invite)],
+    [
+      QUERY['Link.Changed'],
+      createHandler(link.ChangedQuerySchema, link.ChangedAnswerSchema, readChanged),
+    ],
+    [QUERY['Link.Views'], createHandler(link.ViewsQuerySchema, link.ViewsAnswerSchema, readViews)],
+    [
+      QUERY['Link.CatchUp'],
+      createHandler(link.CatchUpQuerySchema, link.CatchUpAnswerSchema, catchUp),
+    ],
+    [
+      QUERY['Link.Members'],
+      createHandler(link.MembersQuerySchema, link.MembersAnswerSchema, readMembers),
+    ],
+    [QUERY['Link.Fits'], createHandler(link.FitsQuerySchema, link.FitsAnswerSchema, checkCapacity)],
+    [
+      QUERY['Link.Level'],
+      createHandler(link.LevelQuerySchema, link.LevelAnswerSchema, checkFeatureLevel),
+    ],
+    [
+      QUERY['Link.Invite'],
+      createHandler(link.InviteQuerySchema, link.InviteAnswerSchema, readInvite),
+    ],
     [
       QUERY['Link.Arrivals'],
-      method(link.ArrivalsQuerySchema, link.ArrivalsAnswerSchema, new Arrivals(clock).judge),
+      createHandler(
+        link.ArrivalsQuerySchema,
+        link.ArrivalsAnswerSchema,
+        new Arrivals(clock).assignPositions,
+      ),
     ],
-    [QUERY['Link.Presence'], method(link.PresenceQuerySchema, link.PresenceAnswerSchema, exchange)],
-    [QUERY['Link.Journal'], method(link.JournalQuerySchema, link.JournalAnswerSchema, journal)],
-    [QUERY['Link.Stored'], method(link.StoredQuerySchema, link.StoredAnswerSchema, stored)],
-    [QUERY['Link.Standing'], method(link.StandingQuerySchema, link.StandingAnswerSchema, standing)],
-    [QUERY['Link.Notices'], method(link.NoticesQuerySchema, link.NoticesAnswerSchema, notices)],
-    [QUERY['Link.Logged'], method(link.LoggedQuerySchema, link.LoggedAnswerSchema, logged)],
-    [QUERY['Link.Held'], method(link.HeldQuerySchema, link.HeldAnswerSchema, held)],
+    [
+      QUERY['Link.Presence'],
+      createHandler(link.PresenceQuerySchema, link.PresenceAnswerSchema, exchange),
+    ],
+    [
+      QUERY['Link.Journal'],
+      createHandler(link.JournalQuerySchema, link.JournalAnswerSchema, readJournal),
+    ],
+    [
+      QUERY['Link.Stored'],
+      createHandler(link.StoredQuerySchema, link.StoredAnswerSchema, listStored),
+    ],
+    [
+      QUERY['Link.Standing'],
+      createHandler(link.StandingQuerySchema, link.StandingAnswerSchema, readCurrentState),
+    ],
+    [
+      QUERY['Link.Notices'],
+      createHandler(link.NoticesQuerySchema, link.NoticesAnswerSchema, readNotices),
+    ],
+    [QUERY['Link.Logged'], createHandler(link.LoggedQuerySchema, link.LoggedAnswerSchema, readLog)],
+    [QUERY['Link.Held'], createHandler(link.HeldQuerySchema, link.HeldAnswerSchema, readHeld)],
   ];
 }
 
-function method<Req extends ProtoMessage, Res extends ProtoMessage>(
+function createHandler<Req extends ProtoMessage, Res extends ProtoMessage>(
   requestType: GenMessage<Req>,
   responseType: GenMessage<Res>,
-  work: (asked: Asked, request: Plain<Req>) => Promise<Read<Res>>,
+  work: (context: ReadContext, request: Plain<Req>) => Promise<ReadResult<Res>>,
 ): Handler {
-  const requests = codecOf(requestType);
-  const responses = codecOf(responseType);
-  return async (asked, bytes) => {
-    const { response, index } = await work(asked, decode(requests, bytes));
+  const requests = getCodec(requestType);
+  const responses = getCodec(responseType);
+  return async (context, bytes) => {
+    const { response, index } = await work(context, decode(requests, bytes));
     const encode = typeof response === 'function' ? response : () => responses.encode(response);
     return { encode, index };
   };

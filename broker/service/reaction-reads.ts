@@ -7,37 +7,37 @@ import type {
   ListReactionsResponse,
 } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { decodeOverlay } from '../conversation/overlay.ts';
-import { reactorsOf } from '../conversation/reactions.ts';
-import { conversationUnknown, openReadable } from './access.ts';
-import type { Asked, Read } from './asked.ts';
-import { oneMessage, pageSize } from './message-reads.ts';
+import { listReactors } from '../conversation/reactions.ts';
+import { unknownConversationError, openReadable } from './access.ts';
+import type { ReadContext, ReadResult } from './asked.ts';
+import { readMessage, clampPageSize } from './message-reads.ts';
 import { decodePageToken, encodePageToken } from './page-token.ts';
 
 /** A page position is the slot of the next member. */
 const PLACE_BYTES = 4;
 
 export async function listReactions(
-  asked: Asked,
+  context: ReadContext,
   request: Plain<ListReactionsRequest>,
-): Promise<Read<ListReactionsResponse>> {
-  const readable = await openReadable(asked, request.conversationId);
-  if (readable === undefined) throw conversationUnknown();
+): Promise<ReadResult<ListReactionsResponse>> {
+  const readable = await openReadable(context, request.conversationId);
+  if (readable === undefined) throw unknownConversationError();
   const { sequence, emoji, pageToken } = request;
-  const question = ['reactions', asked.caller.user, readable.raw, sequence, emoji] as const;
+  const question = ['reactions', context.caller.user, readable.raw, sequence, emoji] as const;
   const from =
     pageToken === '' ? 0 : new ByteReader(decodePageToken(pageToken, question, PLACE_BYTES)).u32();
-  const standing = await oneMessage(asked.reads, readable, sequence);
-  const limit = pageSize(request.pageSize);
+  const standing = await readMessage(context.reads, readable, sequence);
+  const limit = clampPageSize(request.pageSize);
   const { rest } = decodeOverlay(standing.overlay);
-  const found = reactorsOf(rest, { from, limit: limit + 1, emoji });
+  const found = listReactors(rest, { from, limit: limit + 1, emoji });
   const next = found[limit];
   // Fetch the view again, because the await above invalidated it.
-  const view = await asked.reads.conversation(readable.raw);
-  if (view === undefined) throw conversationUnknown();
+  const view = await context.reads.loadConversation(readable.raw);
+  if (view === undefined) throw unknownConversationError();
   return {
     response: {
       reactors: found.slice(0, limit).map(({ slot, emojis }) => ({
-        userId: encodeId('usr', view.userIn(slot)),
+        userId: encodeId('usr', view.getUserAt(slot)),
         emojis: [...emojis],
       })),
       nextPageToken:

@@ -5,8 +5,8 @@
 import { encodeId, encodeUuid, messageIdRaw, type IdPrefix } from '../../core/ids.ts';
 import { ROLES } from '../../core/facts.ts';
 import { isZero } from '../../core/bytes.ts';
-import { BODY_KIND, ROW_FLAG, RowView, showsDevice, type BodyKind } from '../../core/row.ts';
-import { codecOf, type Fields } from '../../proto/codec.ts';
+import { BODY_KIND, ROW_FLAG, RowView, revealsDevice, type BodyKind } from '../../core/row.ts';
+import { getCodec, type Fields } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import {
   ConversationSchema,
@@ -21,11 +21,11 @@ import {
 import type { ConversationView, MemberView, MyView } from '../conversation/contract.ts';
 import { decodeOverlay } from '../conversation/overlay.ts';
 import { tallyReactions } from '../conversation/reactions.ts';
-import type { StandingRow } from '../runtime/contract.ts';
+import type { CurrentRow } from '../runtime/contract.ts';
 
-const contents = codecOf(ContentSchema);
-const conversations = codecOf(ConversationSchema);
-const messages = codecOf(MessageSchema);
+const contentCodec = getCodec(ContentSchema);
+const conversationCodec = getCodec(ConversationSchema);
+const messageCodec = getCodec(MessageSchema);
 const NOTIFY = ['all', 'mentions', 'none'] as const;
 
 /** The body kinds that appear in a timeline. All other kinds modify earlier rows. */
@@ -37,12 +37,12 @@ const STANDING: ReadonlySet<BodyKind> = new Set([
   BODY_KIND.update,
 ]);
 
-export function standsInTimeline(row: RowView): boolean {
+export function isTimelineRow(row: RowView): boolean {
   return STANDING.has(row.bodyKind);
 }
 
 /** Whether the row's body was deleted. */
-export function isErased(standing: StandingRow): boolean {
+export function isErased(standing: CurrentRow): boolean {
   if (standing.overlay.length > 0 && decodeOverlay(standing.overlay).deleted) return true;
   return new RowView(standing.row).has(ROW_FLAG.redacted);
 }
@@ -52,29 +52,30 @@ export function isErased(standing: StandingRow): boolean {
  * a delete without a target. Clients cannot tell what kind of row it was, and would otherwise show it as a deleted
  * message.
  */
-function erasedBody(row: RowView): Uint8Array | undefined {
+function getErasedBody(row: RowView): Uint8Array | undefined {
   const isUncounted = row.bodyKind === BODY_KIND.sealed && !row.has(ROW_FLAG.countable);
-  return isUncounted ? contents.encode({ delete: { target: {} } }) : undefined;
+  return isUncounted ? contentCodec.encode({ delete: { target: {} } }) : undefined;
 }
 
 /** Renders a row as it was appended, omitting the body if it has since been deleted. */
-export function renderRow(standing: StandingRow): Fields<Row> {
+export function renderRow(standing: CurrentRow): Fields<Row> {
   const row = new RowView(standing.row);
-  const body = isErased(standing) || row.body.length === 0 ? erasedBody(row) : bodyAsLogged(row);
-  return { ...origin(row), body };
+  const body =
+    isErased(standing) || row.body.length === 0 ? getErasedBody(row) : getLoggedBody(row);
+  return { ...renderBaseFields(row), body };
 }
 
 /**
  * A control row may identify its target by the sender's outbox number. This function replaces that number with the
  * target's sequence number.
  */
-function bodyAsLogged(row: RowView): Uint8Array {
-  if (row.target === 0 || standsInTimeline(row)) return row.body;
-  const content = contents.decode(row.body);
+function getLoggedBody(row: RowView): Uint8Array {
+  if (row.target === 0 || isTimelineRow(row)) return row.body;
+  const content = contentCodec.decode(row.body);
   const aimed = content.edit ?? content.delete ?? content.reaction ?? content.pin;
   if (aimed?.target === undefined || aimed.target.clientSeq === 0) return row.body;
   aimed.target = { sequence: row.target, clientSeq: 0 };
-  return contents.encode(content);
+  return contentCodec.encode(content);
 }
 
 /** The conversation, and the slot that identifies the reader in its reactions. */
@@ -85,16 +86,16 @@ export interface Reader {
 }
 
 /** Renders a message with its edits, deletion and reactions applied. */
-export function renderMessage(reader: Reader, standing: StandingRow): Fields<Message> {
+export function renderMessage(reader: Reader, standing: CurrentRow): Fields<Message> {
   const row = new RowView(standing.row);
   const messageId = encodeId('msg', messageIdRaw(row.timeMs, row.sequence, reader.raw));
-  const base = { ...origin(row, reader.slot < 0), messageId };
+  const base = { ...renderBaseFields(row, reader.slot < 0), messageId };
   if (standing.overlay.length === 0) {
     const deleted = row.has(ROW_FLAG.redacted);
     return {
       ...base,
       deleted,
-      content: deleted ? erasedBody(row) : row.body,
+      content: deleted ? getErasedBody(row) : row.body,
       changeSequence: row.sequence,
     };
   }
@@ -111,34 +112,34 @@ export function renderMessage(reader: Reader, standing: StandingRow): Fields<Mes
       ...base,
       changeSequence: overlay.changeSequence,
       deleted: true,
-      content: erasedBody(row),
+      content: getErasedBody(row),
     };
   return {
     ...shared,
-    content: overlay.body.length === 0 ? row.body : editedContent(overlay.body, row.body),
+    content: overlay.body.length === 0 ? row.body : buildEditedContent(overlay.body, row.body),
   };
 }
 
-export function encodeMessage(reader: Reader, standing: StandingRow): Uint8Array {
-  return messages.encode(renderMessage(reader, standing));
+export function encodeMessage(reader: Reader, standing: CurrentRow): Uint8Array {
+  return messageCodec.encode(renderMessage(reader, standing));
 }
 
 /** Renders the conversation as one user sees it. `last` is its newest message, if that was loaded. */
 export function renderConversation(
   view: ConversationView,
   user: Uint8Array,
-  last?: StandingRow,
+  last?: CurrentRow,
 ): Uint8Array {
-  return conversations.encode(conversationShape(view, user, last));
+  return conversationCodec.encode(toConversationFields(view, user, last));
 }
 
-export function conversationShape(
+export function toConversationFields(
   view: ConversationView,
   user: Uint8Array,
-  last?: StandingRow,
+  last?: CurrentRow,
 ): Fields<Conversation> {
   const me = view.me(user);
-  const reader = { raw: view.conversation, slot: view.slotOf(user) };
+  const reader = { raw: view.conversation, slot: view.findSlot(user) };
   const peer = view.kind === 'direct' ? view.peer(user) : undefined;
   const peerMarks = peer === undefined ? undefined : view.member(peer, user);
   return {
@@ -146,7 +147,7 @@ export function conversationShape(
     kind: view.kind,
     name: view.name,
     pictureMediaId: view.pictureMediaId,
-    creatorUserId: idOrEmpty('usr', view.creator),
+    creatorUserId: encodeOptionalId('usr', view.creator),
     encryption: view.keys === undefined ? 'none' : 'mls',
     ...view.keys,
     encryptedFrom: view.encryptedFrom,
@@ -185,7 +186,7 @@ export function renderMember(member: MemberView): Fields<Member> {
     role: ROLES[member.role] ?? 'member',
     joinTimeMs: member.joinTimeMs,
     joinSequence: member.joinSequence,
-    invitedBy: idOrEmpty('usr', member.invitedBy),
+    invitedBy: encodeOptionalId('usr', member.invitedBy),
   };
 }
 
@@ -218,35 +219,35 @@ export function renderMe(me: MyView): Fields<Me> {
   };
 }
 
-function origin(row: RowView, isForServer = false): Fields<Row> {
+function renderBaseFields(row: RowView, isForServer = false): Fields<Row> {
   const fromOutbox = row.has(ROW_FLAG.outbox);
   return {
     sequence: row.sequence,
     timeMs: row.timeMs,
-    senderUserId: idOrEmpty('usr', row.sender),
-    senderDeviceId: isForServer || showsDevice(row) ? idOrEmpty('dev', row.device) : '',
+    senderUserId: encodeOptionalId('usr', row.sender),
+    senderDeviceId: isForServer || revealsDevice(row) ? encodeOptionalId('dev', row.device) : '',
     outboxId: fromOutbox ? encodeUuid(row.outbox) : '',
     clientSeq: fromOutbox ? row.clientSeq : 0,
     clientMessageId: isZero(row.clientMessageId) ? '' : encodeUuid(row.clientMessageId),
   };
 }
 
-function idOrEmpty(prefix: IdPrefix, raw: Uint8Array): string {
+function encodeOptionalId(prefix: IdPrefix, raw: Uint8Array): string {
   return raw.length === 0 || isZero(raw) ? '' : encodeId(prefix, raw);
 }
 
 /** Returns an edit's new text as a message. An edit does not change the message's reply target or forwarding source. */
-function editedContent(body: Uint8Array, original: Uint8Array): Uint8Array {
-  const { edit, message } = contents.decode(body);
+function buildEditedContent(body: Uint8Array, original: Uint8Array): Uint8Array {
+  const { edit, message } = contentCodec.decode(body);
   const {
     replyTo = 0,
     forwardOf = '',
     expireAfterMs = 0,
     origin,
-  } = contents.decode(original).message ?? {};
+  } = contentCodec.decode(original).message ?? {};
   const past = origin === undefined ? {} : { origin, silent: true };
   const edited = edit?.message ?? message;
-  return contents.encode({
+  return contentCodec.encode({
     message: edited && { ...edited, replyTo, forwardOf, expireAfterMs, ...past },
   });
 }

@@ -5,19 +5,19 @@ import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
 import { encodeId, groupConversationRaw } from '../../core/ids.ts';
 import { RECORD } from '../../core/record.ts';
 import { BODY_KIND, RowView } from '../../core/row.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import * as link from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import * as messages from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import * as sync from '../../proto/gen/parley/client/v1/sync_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import { idOf } from '../conversation/test-kit.ts';
-import { ANA, BO, CEM, createGroup, hello } from '../runtime/testing/talk.ts';
-import { rowOfRecord, type TestGateway } from '../runtime/testing/test-gateway.ts';
+import { testId } from '../conversation/test-kit.ts';
+import { ANA, BO, CEM, createGroup, buildMessage } from '../runtime/testing/talk.ts';
+import { decodeRowRecord, type TestGateway } from '../runtime/testing/test-gateway.ts';
 import { TestNode } from '../runtime/testing/test-node.ts';
-import { ask } from './testing/ask.ts';
+import { queryStore } from './testing/ask.ts';
 
-const contents = codecOf(ContentSchema);
-const REQUEST = idOf(1, 6);
+const contents = getCodec(ContentSchema);
+const REQUEST = testId(1, 6);
 const GROUP = groupConversationRaw(ANA, REQUEST);
 const conversationId = encodeId('cnv', GROUP);
 const LIST = {
@@ -49,17 +49,17 @@ const NOTICES = {
 describe('an edit of a message sent before a member joined', () => {
   /** Row 2 is a message, 3 adds Cem, 4 is a message, 5 edits row 2, and 6 edits row 4. */
   async function edited(): Promise<{ node: TestNode; gateway: TestGateway }> {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
-    gateway.routes([
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    gateway.addRoutes([
       [12, BO],
       [13, CEM],
     ]);
     const send = (n: number, text: string, target = 0): Uint8Array => {
       const message = { text: { body: text } };
-      if (target === 0) return hello(n, { to: GROUP, body: contents.encode({ message }) });
+      if (target === 0) return buildMessage(n, { to: GROUP, body: contents.encode({ message }) });
       const body = contents.encode({ edit: { target: { sequence: target }, message } });
-      return hello(n, { to: GROUP, body, bodyKind: BODY_KIND.edit, target });
+      return buildMessage(n, { to: GROUP, body, bodyKind: BODY_KIND.edit, target });
     };
     const kind = COMMAND_KIND.addMembers;
     for (const command of [
@@ -80,8 +80,8 @@ describe('an edit of a message sent before a member joined', () => {
     const { gateway } = await edited();
     const editsFor = (handle: number): unknown[] =>
       gateway
-        .of(RECORD.row)
-        .map(rowOfRecord)
+        .getRecords(RECORD.row)
+        .map(decodeRowRecord)
         .filter(({ handles }) => handles.includes(handle))
         .map(({ row }) => new RowView(row))
         .filter(({ bodyKind }) => bodyKind === BODY_KIND.edit)
@@ -101,10 +101,10 @@ describe('an edit of a message sent before a member joined', () => {
     const cursor = { epoch: node.store.reads.epoch, sequence: 3 };
     const resume = { conversationId, cursor, rowsMax: 100, bytesMax: 1e6 };
     const reads = {
-      rows: (user: Uint8Array) => ask(node, user, ROWS, { conversationId }),
-      resume: (user: Uint8Array) => ask(node, user, CATCH_UP, resume),
-      sync: (user: Uint8Array) => ask(node, user, SYNC, { conversationId, cursor }),
-      list: (user: Uint8Array) => ask(node, user, LIST, { conversationId }),
+      rows: (user: Uint8Array) => queryStore(node, user, ROWS, { conversationId }),
+      resume: (user: Uint8Array) => queryStore(node, user, CATCH_UP, resume),
+      sync: (user: Uint8Array) => queryStore(node, user, SYNC, { conversationId, cursor }),
+      list: (user: Uint8Array) => queryStore(node, user, LIST, { conversationId }),
     };
     for (const [name, read] of Object.entries(reads)) {
       assert.match(JSON.stringify(await read(BO)), /secret, corrected/, name);
@@ -122,7 +122,7 @@ describe('an edit of a message sent before a member joined', () => {
   it('causes no push notification', async () => {
     const { node } = await edited();
     const conversations = [{ conversation: GROUP, after: 4 }];
-    const { notices } = await ask(node, NO_ID, NOTICES, { conversations });
+    const { notices } = await queryStore(node, NO_ID, NOTICES, { conversations });
     assert.deepEqual(notices[0]?.messages, []);
   });
 });

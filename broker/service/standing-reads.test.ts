@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { hex } from '../../core/bytes.ts';
 import { NO_ID } from '../../core/command.ts';
-import { directConversationRaw, slotOf } from '../../core/ids.ts';
+import { directConversationRaw, getSlot } from '../../core/ids.ts';
 import { BODY_KIND } from '../../core/row.ts';
-import { codecOf, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Plain } from '../../proto/codec.ts';
 import {
   JournalAnswerSchema,
   JournalQuerySchema,
@@ -15,12 +15,12 @@ import {
   type StandingAnswer,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import { idOf } from '../conversation/test-kit.ts';
+import { testId } from '../conversation/test-kit.ts';
 import { trimJournal } from '../runtime/journal/journal-walk.ts';
-import { ANA, DIRECT, hello, sendMany } from '../runtime/testing/talk.ts';
+import { ANA, DIRECT, buildMessage, sendMany } from '../runtime/testing/talk.ts';
 import { TEST_LIMITS, TestNode } from '../runtime/testing/test-node.ts';
 import { PAGE_MAX } from './message-reads.ts';
-import { ask } from './testing/ask.ts';
+import { queryStore } from './testing/ask.ts';
 
 const JOURNAL = {
   method: 'Link.Journal',
@@ -37,17 +37,17 @@ const STANDING = {
   request: StandingQuerySchema,
   response: StandingAnswerSchema,
 } as const;
-const SHARD: number = slotOf(DIRECT) % TEST_LIMITS.shards;
-const contents = codecOf(ContentSchema);
+const SHARD: number = getSlot(DIRECT) % TEST_LIMITS.shards;
+const contents = getCodec(ContentSchema);
 
 const standing = (
   node: TestNode,
   { through, changesThrough }: { through: number; changesThrough: number },
 ): Promise<Plain<StandingAnswer>> =>
-  ask(node, NO_ID, STANDING, { conversation: DIRECT, through, changesThrough });
+  queryStore(node, NO_ID, STANDING, { conversation: DIRECT, through, changesThrough });
 
 /** Returns the text of each message, or undefined if the message was deleted. */
-function said({ messages }: Plain<StandingAnswer>): Record<number, string | undefined> {
+function getTexts({ messages }: Plain<StandingAnswer>): Record<number, string | undefined> {
   return Object.fromEntries(
     messages.map(({ sequence, content }) => [sequence, content?.message?.text?.body]),
   );
@@ -55,55 +55,55 @@ function said({ messages }: Plain<StandingAnswer>): Record<number, string | unde
 
 describe('a reader that keeps a copy outside the broker', () => {
   it('is notified of a change before, during and after its flush, and then not again', async () => {
-    const node = await TestNode.started();
-    await node.flushed();
-    const begun = await ask(node, NO_ID, JOURNAL, { shard: SHARD, after: 1e9 });
-    sendMany(node.gateway(), 1, 3);
+    const node = await TestNode.create();
+    await node.waitForFlush();
+    const begun = await queryStore(node, NO_ID, JOURNAL, { shard: SHARD, after: 1e9 });
+    sendMany(node.connectGateway(), 1, 3);
     await node.time.settle();
     const after = begun.through;
     const changes = async (from: number): Promise<string> =>
-      hex((await ask(node, NO_ID, JOURNAL, { shard: SHARD, after: from })).conversations);
+      hex((await queryStore(node, NO_ID, JOURNAL, { shard: SHARD, after: from })).conversations);
     assert.equal(await changes(after), hex(DIRECT));
     const release = node.holdState();
     await node.time.advance(1500);
-    const unflushed = node.store.units[SHARD]?.unflushedAfter(after);
+    const unflushed = node.store.units[SHARD]?.getUnflushedChanges(after);
     assert.deepEqual(
       unflushed?.conversations.map(({ conversation }) => hex(conversation)),
       [hex(DIRECT)],
       'while a flush is under way',
     );
     release();
-    await node.flushed();
-    assert.deepEqual(node.store.units[SHARD]?.unflushedAfter(after).conversations, []);
+    await node.waitForFlush();
+    assert.deepEqual(node.store.units[SHARD]?.getUnflushedChanges(after).conversations, []);
     assert.equal(await changes(after), hex(DIRECT));
-    const { through } = await ask(node, NO_ID, JOURNAL, { shard: SHARD, after });
+    const { through } = await queryStore(node, NO_ID, JOURNAL, { shard: SHARD, after });
     assert.equal(await changes(through), '');
   });
 
   it('is notified when the journal no longer reaches back far enough', async () => {
-    const node = await TestNode.started();
-    sendMany(node.gateway(), 1, 3);
-    await node.flushed();
+    const node = await TestNode.create();
+    sendMany(node.connectGateway(), 1, 3);
+    await node.waitForFlush();
     const { state } = node.store.options.storage;
     const all = { sinceMs: Infinity, untilMs: Infinity, aboveIndex: Infinity };
     assert.ok((await node.until(trimJournal(state, SHARD, all))) > 0);
-    assert.ok((await ask(node, NO_ID, JOURNAL, { shard: SHARD, after: 1 })).trimmed);
+    assert.ok((await queryStore(node, NO_ID, JOURNAL, { shard: SHARD, after: 1 })).trimmed);
   });
 
   it('finds every stored conversation once, and nothing else', async () => {
-    const node = await TestNode.started();
-    const peers = Array.from({ length: 200 }, (_, i) => idOf(i + 10));
-    const gateway = node.gateway();
+    const node = await TestNode.create();
+    const peers = Array.from({ length: 200 }, (_, i) => testId(i + 10));
+    const gateway = node.connectGateway();
     for (const [i, peer] of peers.entries())
       gateway.command(
-        hello(1, { to: directConversationRaw(ANA, peer), peer, outbox: idOf(i + 1, 7) }),
+        buildMessage(1, { to: directConversationRaw(ANA, peer), peer, outbox: testId(i + 1, 7) }),
       );
     await node.time.settle();
-    await node.flushed();
+    await node.waitForFlush();
     const found: string[] = [];
     for (let shard = 0; shard < TEST_LIMITS.shards; shard++)
       for (let after: Uint8Array = new Uint8Array(0); ; ) {
-        const { conversations } = await ask(node, NO_ID, STORED, { shard, after });
+        const { conversations } = await queryStore(node, NO_ID, STORED, { shard, after });
         if (conversations.length === 0) break;
         for (let at = 0; at < conversations.length; at += 16)
           found.push(hex(conversations.subarray(at, at + 16)));
@@ -114,12 +114,12 @@ describe('a reader that keeps a copy outside the broker', () => {
   });
 
   it('gets all messages page by page, then only new or changed ones', async () => {
-    const node = await TestNode.started();
+    const node = await TestNode.create();
     const count = PAGE_MAX + 50;
-    const gateway = node.gateway();
+    const gateway = node.connectGateway();
     const write = (n: number): number =>
       gateway.command(
-        hello(n, { body: contents.encode({ message: { text: { body: `hello ${n}` } } }) }),
+        buildMessage(n, { body: contents.encode({ message: { text: { body: `hello ${n}` } } }) }),
       );
     for (let n = 1; n <= count; n++) write(n);
     await node.time.settle();
@@ -130,24 +130,30 @@ describe('a reader that keeps a copy outside the broker', () => {
     assert.deepEqual([second.messages.length, second.hasMore, second.through], [50, false, count]);
     const message = { text: { body: 'other' } };
     const body = contents.encode({ edit: { target: { sequence: 7 }, message } });
-    gateway.command(hello(count + 1, { bodyKind: BODY_KIND.edit, target: 7, body }));
+    gateway.command(buildMessage(count + 1, { bodyKind: BODY_KIND.edit, target: 7, body }));
     await node.time.settle();
     const erase = contents.encode({ delete: { target: { sequence: 9 } } });
-    gateway.command(hello(count + 2, { bodyKind: BODY_KIND.delete, target: 9, body: erase }));
+    gateway.command(
+      buildMessage(count + 2, { bodyKind: BODY_KIND.delete, target: 9, body: erase }),
+    );
     write(count + 3);
     await node.time.settle();
     const third = await standing(node, second);
-    assert.deepEqual(said(third), { 7: 'other', 9: undefined, [count + 3]: `hello ${count + 3}` });
-    assert.deepEqual(said(await standing(node, third)), {});
+    assert.deepEqual(getTexts(third), {
+      7: 'other',
+      9: undefined,
+      [count + 3]: `hello ${count + 3}`,
+    });
+    assert.deepEqual(getTexts(await standing(node, third)), {});
   });
 
   it('must be the server itself, not a signed-in user', async () => {
-    const node = await TestNode.started();
-    sendMany(node.gateway(), 1, 1);
+    const node = await TestNode.create();
+    sendMany(node.connectGateway(), 1, 1);
     await node.time.settle();
     const refused = { reason: 'PROTOCOL_UNSUPPORTED' };
-    await assert.rejects(ask(node, ANA, JOURNAL, { shard: SHARD }), refused);
-    await assert.rejects(ask(node, ANA, STORED, { shard: SHARD }), refused);
-    await assert.rejects(ask(node, ANA, STANDING, { conversation: DIRECT }), refused);
+    await assert.rejects(queryStore(node, ANA, JOURNAL, { shard: SHARD }), refused);
+    await assert.rejects(queryStore(node, ANA, STORED, { shard: SHARD }), refused);
+    await assert.rejects(queryStore(node, ANA, STANDING, { conversation: DIRECT }), refused);
   });
 });

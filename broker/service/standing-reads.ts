@@ -19,54 +19,54 @@ import type {
   StoredQuery,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ConversationView, MemberView } from '../conversation/contract.ts';
-import type { ChangedRows, StandingRow } from '../runtime/contract.ts';
-import { conversationUnknown, openReadable, type Readable } from './access.ts';
-import type { Asked, Read } from './asked.ts';
-import { memberIds } from './conversation-reads.ts';
-import { PAGE_BYTES_MAX, PAGE_MAX, rowsAfter } from './message-reads.ts';
-import { conversationShape, renderMessage } from './render.ts';
+import type { ChangedRows, CurrentRow } from '../runtime/contract.ts';
+import { unknownConversationError, openReadable, type ReadableConversation } from './access.ts';
+import type { ReadContext, ReadResult } from './asked.ts';
+import { listMemberIds } from './conversation-reads.ts';
+import { PAGE_BYTES_MAX, PAGE_MAX, readRowsAfter } from './message-reads.ts';
+import { toConversationFields, renderMessage } from './render.ts';
 
 const CHANGED_MAX = 256;
 const NOTHING_CHANGED: ChangedRows = { rows: [], through: 0, isWhole: true };
 const OF_MEMBERS: ReadonlySet<BodyKind> = new Set([BODY_KIND.created, BODY_KIND.member]);
 
-export async function journal(
-  asked: Asked,
+export async function readJournal(
+  context: ReadContext,
   { shard, after, withRows }: Plain<JournalQuery>,
-): Promise<Read<JournalAnswer>> {
-  onlyTheServer(asked);
-  const found = await asked.reads.changesAfter(shard, after);
+): Promise<ReadResult<JournalAnswer>> {
+  requireServerCaller(context);
+  const found = await context.reads.readChanges(shard, after);
   const { through, isTrimmed, hasMore } = found;
-  const { epoch } = asked.reads;
-  const conversations = joined(found.conversations.map(({ conversation }) => conversation));
+  const { epoch } = context.reads;
+  const conversations = concatIds(found.conversations.map(({ conversation }) => conversation));
   const firstRows = withRows ? found.conversations.map(({ firstRow }) => firstRow) : [];
   const response = { conversations, firstRows, through, trimmed: isTrimmed, hasMore, epoch };
   return { response, index: through };
 }
 
-export async function stored(
-  asked: Asked,
+export async function listStored(
+  context: ReadContext,
   { shard, after }: Plain<StoredQuery>,
-): Promise<Read<StoredAnswer>> {
-  onlyTheServer(asked);
-  const { conversations, through } = await asked.reads.storedAfter(shard, after);
-  const { epoch } = asked.reads;
-  return { response: { conversations: joined(conversations), through, epoch }, index: through };
+): Promise<ReadResult<StoredAnswer>> {
+  requireServerCaller(context);
+  const { conversations, through } = await context.reads.listStored(shard, after);
+  const { epoch } = context.reads;
+  return { response: { conversations: concatIds(conversations), through, epoch }, index: through };
 }
 
-export async function standing(
-  asked: Asked,
+export async function readCurrentState(
+  context: ReadContext,
   request: Plain<StandingQuery>,
-): Promise<Read<StandingAnswer>> {
-  onlyTheServer(asked);
-  const { reads, caller } = asked;
-  const readable = await openReadable(asked, encodeId('cnv', request.conversation));
-  if (readable === undefined) throw conversationUnknown();
-  const page = await pageOf(asked, readable, request);
+): Promise<ReadResult<StandingAnswer>> {
+  requireServerCaller(context);
+  const { reads, caller } = context;
+  const readable = await openReadable(context, encodeId('cnv', request.conversation));
+  if (readable === undefined) throw unknownConversationError();
+  const page = await readStatePage(context, readable, request);
   // Read the view last, so that members and markers are not older than the rows.
-  const view = await reads.conversation(readable.raw);
-  if (view === undefined) throw conversationUnknown();
-  const members = memberIds(view).flatMap((user) => view.member(user, caller.user) ?? []);
+  const view = await reads.loadConversation(readable.raw);
+  if (view === undefined) throw unknownConversationError();
+  const members = listMemberIds(view).flatMap((user) => view.member(user, caller.user) ?? []);
   return {
     response: {
       messages: page.rows
@@ -75,20 +75,20 @@ export async function standing(
       through: page.through,
       changesThrough: page.changesThrough,
       hasMore: page.hasMore,
-      conversation: conversationShape(view, caller.user),
-      members: page.isOfMembers ? members.map((member) => memberShape(view, member)) : [],
+      conversation: toConversationFields(view, caller.user),
+      members: page.isOfMembers ? members.map((member) => toMemberState(view, member)) : [],
       first: view.firstKept,
       held: reads.isHeld(readable.raw),
-      delivered: lowest(view, members, ({ deliveredThrough }) => deliveredThrough),
-      read: lowest(view, members, ({ readThrough }) => readThrough),
+      delivered: findLowestMarkers(view, members, ({ deliveredThrough }) => deliveredThrough),
+      read: findLowestMarkers(view, members, ({ readThrough }) => readThrough),
       peers: view.kind === 'direct' ? members.map(({ user }) => encodeId('usr', user)) : [],
     },
     index: readable.index,
   };
 }
 
-interface StandingPage {
-  readonly rows: readonly StandingRow[];
+interface StatePage {
+  readonly rows: readonly CurrentRow[];
   readonly through: number;
   readonly changesThrough: number;
   readonly hasMore: boolean;
@@ -97,11 +97,11 @@ interface StandingPage {
 }
 
 /** Returns changes to the rows that the reader already has, followed by newer rows. */
-async function pageOf(
-  { reads }: Asked,
-  at: Readable,
+async function readStatePage(
+  { reads }: ReadContext,
+  at: ReadableConversation,
   request: Plain<StandingQuery>,
-): Promise<StandingPage> {
+): Promise<StatePage> {
   const { through, changesThrough } = request;
   const { raw, head } = at;
   const changed =
@@ -121,7 +121,7 @@ async function pageOf(
       hasMore: true,
       isOfMembers: false,
     };
-  const { rows } = await rowsAfter(reads, at, through + 1, {
+  const { rows } = await readRowsAfter(reads, at, through + 1, {
     limit: PAGE_MAX,
     bytesMax: PAGE_BYTES_MAX,
     isWanted: () => true,
@@ -137,7 +137,7 @@ async function pageOf(
   };
 }
 
-function memberShape(view: ConversationView, member: MemberView): Sparse<StandingMember> {
+function toMemberState(view: ConversationView, member: MemberView): Sparse<StandingMember> {
   return {
     user: member.user,
     role: ROLES[member.role] ?? 'member',
@@ -150,7 +150,7 @@ function memberShape(view: ConversationView, member: MemberView): Sparse<Standin
  * A message counts as received by everyone once every member except its sender has received it. Rows from before a
  * member joined the group count as received by that member, even if the member hides their read status.
  */
-function lowest(
+function findLowestMarkers(
   view: ConversationView,
   members: readonly MemberView[],
   markOf: (member: MemberView) => number,
@@ -172,11 +172,11 @@ function lowest(
 }
 
 /** Only the server itself can send a zero ID, because gateways fill in the signed-in user's ID. */
-export function onlyTheServer({ caller }: Asked): void {
+export function requireServerCaller({ caller }: ReadContext): void {
   if (!isZero(caller.user)) throw new ParleyError('PROTOCOL_UNSUPPORTED', 'unsupported query');
 }
 
-function joined(ids: readonly Uint8Array[]): Uint8Array {
+function concatIds(ids: readonly Uint8Array[]): Uint8Array {
   const bytes = new Uint8Array(ids.length * ID_BYTES);
   for (const [i, id] of ids.entries()) bytes.set(id, i * ID_BYTES);
   return bytes;

@@ -19,59 +19,59 @@ import type {
 } from '../../proto/gen/parley/client/v1/sync_pb.ts';
 import type { Receipt, ReceiptCounts } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { ConversationView } from '../conversation/contract.ts';
-import type { StandingRow } from '../runtime/contract.ts';
-import { conversationUnknown, openReadable, type Readable } from './access.ts';
-import { memberIds, renderMembers } from './conversation-reads.ts';
+import type { CurrentRow } from '../runtime/contract.ts';
+import { unknownConversationError, openReadable, type ReadableConversation } from './access.ts';
+import { listMemberIds, renderMembers } from './conversation-reads.ts';
 import {
-  cursorSequence,
-  isShown,
+  resolveCursor,
+  isVisible,
   PAGE_BYTES_MAX,
-  pageSize,
+  clampPageSize,
   renderRows,
-  standingBefore,
+  readMessagesBefore,
 } from './message-reads.ts';
-import { decodePageToken, encodePageToken, type Question } from './page-token.ts';
-import type { Asked, Read } from './asked.ts';
-import { conversationShape, renderMessage, renderReceipt } from './render.ts';
+import { decodePageToken, encodePageToken, type TokenScope } from './page-token.ts';
+import type { ReadContext, ReadResult } from './asked.ts';
+import { toConversationFields, renderMessage, renderReceipt } from './render.ts';
 
 const CHANGED_PAGE = 256;
 const ROW_OVERHEAD_BYTES = 64;
 
 export async function syncConversation(
-  asked: Asked,
+  context: ReadContext,
   request: Plain<SyncConversationRequest>,
-): Promise<Read<SyncConversationResponse>> {
-  const readable = await openReadable(asked, request.conversationId);
-  const epoch = asked.reads.epoch;
+): Promise<ReadResult<SyncConversationResponse>> {
+  const readable = await openReadable(context, request.conversationId);
+  const epoch = context.reads.epoch;
   if (readable === undefined) return { response: { cursor: { epoch, sequence: 0 } }, index: 0 };
-  const after = cursorSequence(readable, epoch, request.cursor);
-  const question = ['changed', asked.caller.user, readable.raw, after] as const;
-  const page = changePage(request.pageToken, question, after);
-  const found = await asked.reads.changed(readable.raw, {
+  const after = resolveCursor(readable, epoch, request.cursor);
+  const question = ['changed', context.caller.user, readable.raw, after] as const;
+  const page = parseChangeToken(request.pageToken, question, after);
+  const found = await context.reads.changed(readable.raw, {
     above: page.above,
     through: after,
     limit: CHANGED_PAGE,
     bytesMax: PAGE_BYTES_MAX,
   });
   const standing = found.rows.filter(
-    (row) => row.sequence >= readable.first && isShown(readable, row),
+    (row) => row.sequence >= readable.first && isVisible(readable, row),
   );
   const shared = {
     changed: standing.map((row) => renderMessage(readable, row)),
-    nextPageToken: found.isWhole ? '' : encodePageToken(question, place(found.through)),
+    nextPageToken: found.isWhole ? '' : encodePageToken(question, encodePosition(found.through)),
   };
   if (!page.first) return { response: shared, index: readable.index };
   return {
-    response: { ...shared, ...(await firstPage(asked, readable, after, request.limit)) },
+    response: { ...shared, ...(await readFirstPage(context, readable, after, request.limit)) },
     index: readable.index,
   };
 }
 
 const PLACE_BYTES = 8;
 
-function changePage(
+function parseChangeToken(
   token: string,
-  question: Question,
+  question: TokenScope,
   after: number,
 ): { readonly above: number; readonly first: boolean } {
   if (token === '') return { above: after, first: true };
@@ -79,56 +79,56 @@ function changePage(
   return { above: Math.min(above, SEQUENCE_MAX), first: false };
 }
 
-function place(lastChange: number): Uint8Array {
+function encodePosition(lastChange: number): Uint8Array {
   return new ByteWriter(PLACE_BYTES).u53(lastChange).finish();
 }
 
 /** Returns all fields except `changed`: the newest messages, the gap before them, the conversation and the receipts. */
-async function firstPage(
-  asked: Asked,
-  at: Readable,
+async function readFirstPage(
+  context: ReadContext,
+  at: ReadableConversation,
   after: number,
   limit: number,
 ): Promise<Fields<SyncConversationResponse>> {
-  const { reads, caller } = asked;
+  const { reads, caller } = context;
   const above = { ...at, first: after + 1 };
-  const { rows, isCut } = await standingBefore(reads, above, at.head, {
-    limit: pageSize(limit),
+  const { rows, isCut } = await readMessagesBefore(reads, above, at.head, {
+    limit: clampPageSize(limit),
     bytesMax: PAGE_BYTES_MAX,
   });
-  const view = await reads.conversation(at.raw);
-  if (view === undefined) throw conversationUnknown();
+  const view = await reads.loadConversation(at.raw);
+  if (view === undefined) throw unknownConversationError();
   const oldest = rows[0];
-  const isShort = rows.length < pageSize(limit) && !isCut;
+  const isShort = rows.length < clampPageSize(limit) && !isCut;
   const isWhole = isShort || oldest === undefined || oldest.sequence <= after + 1;
   const last = rows.findLast(({ row }) => new RowView(row).has(ROW_FLAG.countable));
   return {
     messages: rows.map((row) => renderMessage(at, row)),
     hole: isWhole ? undefined : { after, before: oldest.sequence },
-    conversation: conversationShape(view, caller.user, last),
-    members: view.kind === 'group' ? renderMembers(view, memberIds(view)) : [],
-    receipts: peerReceipts(view, caller.user),
-    counts: view.kind === 'group' ? ownCounts(asked, view, rows) : [],
+    conversation: toConversationFields(view, caller.user, last),
+    members: view.kind === 'group' ? renderMembers(view, listMemberIds(view)) : [],
+    receipts: getPeerReceipts(view, caller.user),
+    counts: view.kind === 'group' ? countOwnReceipts(context, view, rows) : [],
     cursor: { epoch: reads.epoch, sequence: at.head },
   };
 }
 
-function peerReceipts(view: ConversationView, user: Uint8Array): Sparse<Receipt>[] {
+function getPeerReceipts(view: ConversationView, user: Uint8Array): Sparse<Receipt>[] {
   const peer = view.kind === 'direct' ? view.peer(user) : undefined;
   const member = peer === undefined ? undefined : view.member(peer, user);
   return member === undefined ? [] : [renderReceipt(member)];
 }
 
-function ownCounts(
-  asked: Asked,
+function countOwnReceipts(
+  context: ReadContext,
   view: ConversationView,
-  rows: readonly StandingRow[],
+  rows: readonly CurrentRow[],
 ): Sparse<ReceiptCounts>[] {
-  const user = asked.caller.user;
-  const unreachable = asked.reads.queuedCount(view, user);
+  const user = context.caller.user;
+  const unreachable = context.reads.countQueued(view, user);
   const [from, through] = [rows[0]?.sequence, rows.at(-1)?.sequence];
   if (from === undefined || through === undefined) return [];
-  const receipts = view.receipts({ from, through });
+  const receipts = view.computeReceipts({ from, through });
   return rows
     .filter((row) => sameBytes(new RowView(row.row).sender, user))
     .map((row) => {
@@ -141,14 +141,14 @@ function ownCounts(
     });
 }
 
-export async function directory(
-  asked: Asked,
+export async function readDirectory(
+  context: ReadContext,
   request: Plain<DirectoryQuery>,
-): Promise<Read<DirectoryAnswer>> {
-  const { reads, caller } = asked;
-  await reads.delivered(caller.user);
-  const index = await reads.readIndex(reads.shardOf(caller.user));
-  const view = await reads.directory(caller.user);
+): Promise<ReadResult<DirectoryAnswer>> {
+  const { reads, caller } = context;
+  await reads.waitForDelivery(caller.user);
+  const index = await reads.readIndex(reads.getShard(caller.user));
+  const view = await reads.loadDirectory(caller.user);
   const since = request.sinceAccountSequence;
   const response = {
     open: view?.open().slice() ?? new Uint8Array(0),
@@ -161,15 +161,15 @@ export async function directory(
   return { response, index };
 }
 
-export async function changed(
-  asked: Asked,
+export async function readChanged(
+  context: ReadContext,
   request: Plain<ChangedQuery>,
-): Promise<Read<ChangedAnswer>> {
-  const { reads, caller } = asked;
+): Promise<ReadResult<ChangedAnswer>> {
+  const { reads, caller } = context;
   const shards: Sparse<ShardAnswer>[] = await Promise.all(
     request.shards.map(async ({ shard, sinceIndex, conversations }) => {
       await reads.readIndex(shard);
-      const answer = await reads.changedConversations({
+      const answer = await reads.findChangedConversations({
         shard,
         sinceIndex,
         conversations,
@@ -188,11 +188,11 @@ export async function changed(
 
 /** Returns the rows that a resuming client is missing, or the start of its gap if there are too many. */
 export async function catchUp(
-  asked: Asked,
+  context: ReadContext,
   request: Plain<CatchUpQuery>,
-): Promise<Read<CatchUpAnswer>> {
-  const epoch = asked.reads.epoch;
-  const readable = await openReadable(asked, request.conversationId).catch((error: unknown) => {
+): Promise<ReadResult<CatchUpAnswer>> {
+  const epoch = context.reads.epoch;
+  const readable = await openReadable(context, request.conversationId).catch((error: unknown) => {
     if (
       error instanceof ParleyError &&
       (error.reason === 'NOT_A_MEMBER' || error.reason === 'CONVERSATION_UNKNOWN')
@@ -210,7 +210,7 @@ export async function catchUp(
   if (after >= head) return { response: { head, epoch }, index };
   if (head - after > request.rowsMax)
     return { response: { head, epoch, gapFrom: after + 1 }, index };
-  const rows = await asked.reads.rows(readable.raw, {
+  const rows = await context.reads.readRows(readable.raw, {
     from: after + 1,
     through: head,
     limit: request.rowsMax,
@@ -218,5 +218,8 @@ export async function catchUp(
   });
   const bytes = rows.reduce((sum, row) => sum + row.row.length + ROW_OVERHEAD_BYTES, 0);
   if (bytes > request.bytesMax) return { response: { head, epoch, gapFrom: after + 1 }, index };
-  return { response: { rows: await renderRows(asked.reads, readable, rows), head, epoch }, index };
+  return {
+    response: { rows: await renderRows(context.reads, readable, rows), head, epoch },
+    index,
+  };
 }

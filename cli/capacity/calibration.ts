@@ -1,11 +1,11 @@
 /** The real runs on one, two and three nodes from which costs are derived. */
 import { availableParallelism, cpus } from 'node:os';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
-import { busyShareOf, type Run, type Runs } from './fit.ts';
-import { USUAL_HABITS } from './habits.ts';
+import { computeUtilization, type Run, type Runs } from './fit.ts';
+import { DEFAULT_USAGE } from './habits.ts';
 import { withTrial, type Step } from './trial.ts';
-import { failed } from './trial-device.ts';
-import type { TrialPlace } from './trial-nodes.ts';
+import { trialError } from './trial-device.ts';
+import type { TrialContext } from './trial-nodes.ts';
 
 const SECONDS = 4;
 /** Saturated nodes use at least this share of a thread or of the CPU. */
@@ -36,22 +36,25 @@ const SEARCHED: readonly Step[] = [1000, 400, 100, 0].map((messagesPerSecond) =>
   seconds: SECONDS,
 }));
 
-export function machineName(): string {
+export function describeMachine(): string {
   return `${cpus()[0]?.model.trim() ?? 'unknown processor'}, ${availableParallelism()} cores`;
 }
 
-export async function calibrate(place: TrialPlace, say: (line: string) => void): Promise<Runs> {
-  const { groupMembers } = USUAL_HABITS;
+export async function calibrate(
+  context: TrialContext,
+  print: (line: string) => void,
+): Promise<Runs> {
+  const { groupMembers } = DEFAULT_USAGE;
   const flushIntervalMs = CONFIG_TABLE.flushIntervalMs.default;
   const runsOf = (nodes: number, hasSearch: boolean, steps: readonly Step[]): Promise<Run[]> =>
-    withTrial(place, { nodes, hasSearch, groupMembers, flushIntervalMs }, async (run) => {
+    withTrial(context, { nodes, hasSearch, groupMembers, flushIntervalMs }, async (run) => {
       await run(WARMING);
       const runs: Run[] = [];
       for (const step of steps) {
         const one = await run(step);
         const isEmpty = one.messagesPerSecond === 0 && step.messagesPerSecond > 0;
         if (isEmpty || (one.refusal !== '' && step.messagesPerSecond < Infinity))
-          throw failed(
+          throw trialError(
             `this machine is too busy (messages failed with ${one.refusal || 'no response'})`,
           );
         runs.push(one);
@@ -60,13 +63,13 @@ export async function calibrate(place: TrialPlace, say: (line: string) => void):
     });
   const runs: Run[] = [];
   for (const [i, name] of ['one node', 'two nodes', 'three nodes'].entries()) {
-    say(`Measuring ${name}.`);
+    print(`Measuring ${name}.`);
     runs.push(...(await runsOf(i + 1, false, STEPS)));
   }
-  const isHeldBack = runs.some((run) => !run.isPaced && busyShareOf(run) < FULL_SHARE_MIN);
+  const isHeldBack = runs.some((run) => !run.isPaced && computeUtilization(run) < FULL_SHARE_MIN);
   if (isHeldBack)
-    say('Other load or a slow disk slowed the nodes down, so these costs are unreliable.');
-  const machine = `${machineName()}${isHeldBack ? ' (unreliable: slowed by other load or the disk)' : ''}`;
-  say('Measuring search.');
+    print('Other load or a slow disk slowed the nodes down, so these costs are unreliable.');
+  const machine = `${describeMachine()}${isHeldBack ? ' (unreliable: slowed by other load or the disk)' : ''}`;
+  print('Measuring search.');
   return { machine, runs, withSearch: await runsOf(1, true, SEARCHED) };
 }

@@ -2,15 +2,21 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
-import { coresFor, costsIn, shippedCostsFile, type Costs } from './costs.ts';
-import { busyShareOf, fitCosts, type Run, type Runs } from './fit.ts';
-import { USUAL_HABITS, type Mix } from './habits.ts';
-import { planFor, type Plan, type Question } from './plan.ts';
-import { climb, fitting, judged, type Facts, type Tried } from './this-machine.ts';
-import { trafficOf } from './traffic.ts';
-import { byPart, searchWorkOf, sumOf, workOf } from './work.ts';
+import { computeCores, parseCosts, getBundledCostsPath, type Costs } from './costs.ts';
+import { computeUtilization, fitCosts, type Run, type Runs } from './fit.ts';
+import { DEFAULT_USAGE, type MessageMix } from './habits.ts';
+import { planCapacity, type Plan, type PlanRequest } from './plan.ts';
+import {
+  rampUp,
+  computeCapacity,
+  evaluateRun,
+  type MachineInfo,
+  type StepResult,
+} from './this-machine.ts';
+import { simulateTraffic } from './traffic.ts';
+import { mapParts, computeSearchWork, sumBy, computeWork } from './work.ts';
 
-const DIRECTS: Mix = { groupShare: 0, groupMembers: 10, marks: 0 };
+const DIRECTS: MessageMix = { groupShare: 0, groupMembers: 10, marks: 0 };
 /** Synthetic costs, so that these tests do not depend on a measurement. */
 const COSTS: Costs = {
   machine: 'made up',
@@ -25,12 +31,12 @@ const COSTS: Costs = {
     rest: { seconds: 5000, turns: 100, messages: 20 },
     database: { seconds: 1000 },
   },
-  searchUs: byPart((part) => ({ seconds: 0, messages: part === 'main' ? 200 : 0 })),
+  searchUs: mapParts((part) => ({ seconds: 0, messages: part === 'main' ? 200 : 0 })),
   p99Ms: { calm: 5, busy: 50, full: 120 },
 };
-const QUESTION: Question = {
+const QUESTION: PlanRequest = {
   users: 1000,
-  habits: { ...USUAL_HABITS, ...DIRECTS, onlineShare: 0.01, hasSearch: false },
+  habits: { ...DEFAULT_USAGE, ...DIRECTS, onlineShare: 0.01, hasSearch: false },
   machine: {
     cores: 8,
     memoryBytes: 64e9,
@@ -55,8 +61,8 @@ describe('simulated cluster traffic', () => {
     for (let seed = 0; seed < 8; seed++) {
       const [nodes, shards, groupMembers] = [3 + below(60), 2 ** below(9), 2 + below(40)];
       const mix = { groupShare: 0.5, groupMembers, marks: 2 };
-      const { stores, deliveries } = trafficOf({ nodes, shards, replicas: 3 }, mix, seed);
-      const sum = (of: (store: (typeof stores)[number]) => number): number => sumOf(stores, of);
+      const { stores, deliveries } = simulateTraffic({ nodes, shards, replicas: 3 }, mix, seed);
+      const sum = (of: (store: (typeof stores)[number]) => number): number => sumBy(stores, of);
       near(
         sum(({ led }) => led.messages),
         1,
@@ -77,9 +83,9 @@ describe('simulated cluster traffic', () => {
   it('sends a row once to each gateway that has a member, at the rate that random placement predicts', () => {
     for (const nodes of [1, 3, 30, 1000]) {
       const mix = { groupShare: 1, groupMembers: 20, marks: 0 };
-      const { stores } = trafficOf({ nodes, shards: 16, replicas: 3 }, mix);
+      const { stores } = simulateTraffic({ nodes, shards: 16, replicas: 3 }, mix);
       near(
-        sumOf(stores, ({ rows }) => rows),
+        sumBy(stores, ({ rows }) => rows),
         nodes * (1 - (1 - 1 / nodes) ** 20),
         0.03,
       );
@@ -88,36 +94,43 @@ describe('simulated cluster traffic', () => {
 
   it('sends a marker to its author, and also to the peer in a direct conversation', () => {
     const receipts = (groupShare: number): number | undefined =>
-      trafficOf({ nodes: 1, shards: 1, replicas: 1 }, { groupShare, groupMembers: 2, marks: 1 })
-        .stores[0]?.receipts;
+      simulateTraffic(
+        { nodes: 1, shards: 1, replicas: 1 },
+        { groupShare, groupMembers: 2, marks: 1 },
+      ).stores[0]?.receipts;
     assert.deepEqual([receipts(0), receipts(1)], [2, 1]);
   });
 
   it('is deterministic for a given seed', () => {
     const of = (seed: number): unknown =>
-      trafficOf({ nodes: 9, shards: 64, replicas: 3 }, USUAL_HABITS, seed);
+      simulateTraffic({ nodes: 9, shards: 64, replicas: 3 }, DEFAULT_USAGE, seed);
     assert.deepEqual(of(1), of(1));
     assert.notDeepEqual(of(1), of(2));
   });
 });
 
 describe('fitting costs to benchmark runs', () => {
-  function runOf(nodes: number, messagesPerSecond: number, mix: Mix, hasSearch = false): Run {
+  function runOf(
+    nodes: number,
+    messagesPerSecond: number,
+    mix: MessageMix,
+    hasSearch = false,
+  ): Run {
     const shape = { nodes, shards: 16, replicas: Math.min(nodes, 3) };
     const demand = { messagesPerSecond, connections: 200 };
     const isPaced = messagesPerSecond < 6000;
     const gatherMs = isPaced ? COSTS.gatherMs : 14 + 2 * nodes;
-    const works = workOf(trafficOf(shape, mix), demand, gatherMs);
+    const works = computeWork(simulateTraffic(shape, mix), demand, gatherMs);
     const entries = messagesPerSecond * (1 + mix.marks);
     const syncsPerSecond = 1000 / (gatherMs + 1000 / entries);
-    const search = hasSearch ? searchWorkOf(shape, demand) : {};
-    const cores = byPart(
+    const search = hasSearch ? computeSearchWork(shape, demand) : {};
+    const cores = mapParts(
       (part) =>
-        sumOf(works, (work) => coresFor(work[part], COSTS.unitUs[part])) / nodes +
-        coresFor(search, COSTS.searchUs[part]),
+        sumBy(works, (work) => computeCores(work[part], COSTS.unitUs[part])) / nodes +
+        computeCores(search, COSTS.searchUs[part]),
     );
     const run = { shape, mix, ...demand, cores, isPaced, coresLeft: 4, syncsPerSecond, p99Ms: 0 };
-    const aloneMs = isPaced ? 5 * 10 ** busyShareOf(run) : 120;
+    const aloneMs = isPaced ? 5 * 10 ** computeUtilization(run) : 120;
     return { ...run, p99Ms: aloneMs * Math.min(nodes, 2) };
   }
 
@@ -140,41 +153,42 @@ describe('fitting costs to benchmark runs', () => {
   it('finds costs that predict a larger cluster than the ones measured', () => {
     const costs = fitCosts(madeUpRuns());
     assert.deepEqual([costs.gatherMs, costs.fullGatherMs, costs.furtherNodeMs], [2, 16, 2]);
-    const asked = { ...QUESTION, users: 2e6, nodes: 8, habits: USUAL_HABITS };
-    near(planFor({ ...asked, costs }).nodeCores, planFor(asked).nodeCores, 0.05);
+    const asked = { ...QUESTION, users: 2e6, nodes: 8, habits: DEFAULT_USAGE };
+    near(planCapacity({ ...asked, costs }).nodeCores, planCapacity(asked).nodeCores, 0.05);
   });
 
   it('reproduces the bundled costs from the bundled runs', () => {
-    const text = readFileSync(shippedCostsFile(), 'utf8');
-    const [shipped, found] = [costsIn(text, ''), fitCosts(JSON.parse(text) as Runs)];
+    const text = readFileSync(getBundledCostsPath(), 'utf8');
+    const [shipped, found] = [parseCosts(text, ''), fitCosts(JSON.parse(text) as Runs)];
     assert.deepEqual(found, shipped);
   });
 
   it('rejects an unrelated file and reports what is missing', () => {
     assert.throws(
-      () => costsIn('{', 'a.json'),
+      () => parseCosts('{', 'a.json'),
       /a\.json is not a valid costs file: it is not JSON/,
     );
-    assert.throws(() => costsIn('null', 'a.json'), /gatherMs is not a non-negative number/);
+    assert.throws(() => parseCosts('null', 'a.json'), /gatherMs is not a non-negative number/);
     const wrong = { ...COSTS, unitUs: { ...COSTS.unitUs, store: { seconds: 0, turns: -1 } } };
-    assert.throws(() => costsIn(JSON.stringify(wrong), 'a.json'), /unitUs\.store\.turns is not/);
+    assert.throws(() => parseCosts(JSON.stringify(wrong), 'a.json'), /unitUs\.store\.turns is not/);
   });
 });
 
 describe('a capacity plan', () => {
   it('uses the fewest nodes that suffice, and fits exactly as many users as it reports', () => {
-    assert.equal(planFor(QUESTION).nodes, 1);
+    assert.equal(planCapacity(QUESTION).nodes, 1);
     const asked = { ...QUESTION, users: 25e6 };
-    const { nodes, fits, usersMax } = planFor(asked);
+    const { nodes, fits, usersMax } = planCapacity(asked);
     assert.ok(fits && nodes > 3);
-    assert.equal(planFor({ ...asked, nodes: nodes - 1 }).fits, false);
-    assert.equal(planFor({ ...asked, nodes, users: usersMax }).fits, true);
-    assert.equal(planFor({ ...asked, nodes, users: usersMax + 1 }).fits, false);
+    assert.equal(planCapacity({ ...asked, nodes: nodes - 1 }).fits, false);
+    assert.equal(planCapacity({ ...asked, nodes, users: usersMax }).fits, true);
+    assert.equal(planCapacity({ ...asked, nodes, users: usersMax + 1 }).fits, false);
   });
 
   it('gains nothing from more cores when a thread is saturated, and scales less than tenfold with ten times the nodes', () => {
     const most = (nodes: number, cores: number): number =>
-      planFor({ ...QUESTION, nodes, machine: { ...QUESTION.machine, cores } }).messagesPerSecondMax;
+      planCapacity({ ...QUESTION, nodes, machine: { ...QUESTION.machine, cores } })
+        .messagesPerSecondMax;
     assert.ok(most(3, 1) < most(3, 8));
     assert.equal(most(3, 8), most(3, 64));
     assert.ok(most(12, 8) > most(3, 8));
@@ -185,15 +199,15 @@ describe('a capacity plan', () => {
     // The leader of the first shard has 254 Links. With 16 ms per iteration, their slabs would exceed its thread's
     // capacity.
     const store = { seconds: 9000, slabs: 40, messages: 30 };
-    const costs = { ...COSTS, unitUs: { ...byPart(() => ({})), store } };
+    const costs = { ...COSTS, unitUs: { ...mapParts(() => ({})), store } };
     const most = (nodes: number, furtherNodeMs: number): number =>
-      planFor({ ...QUESTION, nodes, costs: { ...costs, furtherNodeMs } }).messagesPerSecondMax;
+      planCapacity({ ...QUESTION, nodes, costs: { ...costs, furtherNodeMs } }).messagesPerSecondMax;
     assert.ok(most(255, 2) > 10 * most(3, 2));
     assert.ok(most(255, 2) > 2 * most(255, 0));
   });
 
   it('simulates 1,000 nodes, and reports that they cannot be built and that most would lead no shard', () => {
-    const plan = planFor({ ...QUESTION, nodes: 1000 });
+    const plan = planCapacity({ ...QUESTION, nodes: 1000 });
     assert.deepEqual([plan.canBeBuilt, plan.fits, plan.shards], [false, false, 256]);
     assert.equal(plan.leadingNothing, 1000 - 256);
   });
@@ -201,7 +215,7 @@ describe('a capacity plan', () => {
   it('finds no cluster size for fifty million connections, because every store tracks all of them', () => {
     const habits = { ...QUESTION.habits, onlineShare: 1, messagesEach: 0.01 };
     const machine = { ...QUESTION.machine, connectionsMax: 1e7, memoryBytes: 1e12, cores: 64 };
-    const plan = planFor({ ...QUESTION, users: 50e6, habits, machine });
+    const plan = planCapacity({ ...QUESTION, users: 50e6, habits, machine });
     assert.deepEqual([plan.fits, plan.limit], [false, 'routes']);
     assert.ok(plan.usersMax < 50e6 && plan.nodes <= 255);
   });
@@ -209,15 +223,15 @@ describe('a capacity plan', () => {
   it('sizes disks for every replica with headroom, and needs more nodes for small disks', () => {
     const asked = { ...QUESTION, users: 1e6 };
     const stored = 1e6 * 40 * 365 * 330;
-    near(planFor({ ...asked, nodes: 3 }).diskBytes, stored / 0.7, 0.001);
-    const plan = planFor({ ...asked, machine: { ...asked.machine, diskBytes: 2e12 } });
+    near(planCapacity({ ...asked, nodes: 3 }).diskBytes, stored / 0.7, 0.001);
+    const plan = planCapacity({ ...asked, machine: { ...asked.machine, diskBytes: 2e12 } });
     assert.deepEqual([plan.fits, plan.limit], [true, 'disk']);
     assert.ok(plan.nodes * 2e12 > (3 * stored) / 0.7);
   });
 
   it('raises P99 with load and inter-node latency, and reports none above full load', () => {
     const p99 = (users: number, roundTripMs = 0): number | null =>
-      planFor({ ...QUESTION, users, nodes: 3, machine: { ...QUESTION.machine, roundTripMs } })
+      planCapacity({ ...QUESTION, users, nodes: 3, machine: { ...QUESTION.machine, roundTripMs } })
         .p99Ms;
     near((p99(1000, 10) ?? 0) - (p99(1000) ?? 0), 20, 0.02);
     assert.ok((p99(5e6) ?? 0) > (p99(1000) ?? Infinity));
@@ -227,7 +241,7 @@ describe('a capacity plan', () => {
   it('moves P99 from the idle value to the full-load value', () => {
     const habits = { ...QUESTION.habits, peak: 1, onlineShare: 0 };
     const at = (perSecond: number): Plan =>
-      planFor({
+      planCapacity({
         ...QUESTION,
         nodes: 3,
         users: 86_400,
@@ -239,7 +253,7 @@ describe('a capacity plan', () => {
 });
 
 describe('measuring a machine', () => {
-  const MACHINE: Facts = {
+  const MACHINE: MachineInfo = {
     name: 'made up',
     cores: 4,
     memoryBytes: 64e9,
@@ -248,22 +262,22 @@ describe('measuring a machine', () => {
     openFilesMax: 1e7,
   };
 
-  function triedAt(rate: number, store: number, p99Ms = 5): Tried {
+  function triedAt(rate: number, store: number, p99Ms = 5): StepResult {
     const run = {
       shape: { nodes: 1, shards: 16, replicas: 1 },
       ...{ mix: DIRECTS, connections: 200, messagesPerSecond: rate, isPaced: true, refusal: '' },
-      ...{ cores: byPart((part) => (part === 'store' ? store : 0)), coresLeft: 4, p99Ms },
+      ...{ cores: mapParts((part) => (part === 'store' ? store : 0)), coresLeft: 4, p99Ms },
       syncsPerSecond: rate,
     };
-    return judged(run, rate, MACHINE.cores);
+    return evaluateRun(run, rate, MACHINE.cores);
   }
 
   it('reports a sustained rate just below the overload point, and identifies the bottleneck thread', async () => {
     for (const most of [120, 1500, 9000]) {
-      const tried = await climb((rate) =>
+      const tried = await rampUp((rate) =>
         Promise.resolve(triedAt(rate, 0.7 * (rate / most) ** 0.5)),
       );
-      const { carried, limit, users } = fitting(tried, MACHINE, USUAL_HABITS);
+      const { carried, limit, users } = computeCapacity(tried, MACHINE, DEFAULT_USAGE);
       const rate = carried?.messagesPerSecond ?? 0;
       assert.ok(rate <= most && rate > most * 0.85, `${rate} of ${most}`);
       assert.equal(limit, 'store');
@@ -272,17 +286,17 @@ describe('measuring a machine', () => {
   });
 
   it('reports zero users when all messages are late', async () => {
-    const tried = await climb((rate) => Promise.resolve(triedAt(rate, 0.1, 900)));
-    const { carried, limit, users } = fitting(tried, MACHINE, USUAL_HABITS);
+    const tried = await rampUp((rate) => Promise.resolve(triedAt(rate, 0.1, 900)));
+    const { carried, limit, users } = computeCapacity(tried, MACHINE, DEFAULT_USAGE);
     assert.deepEqual([carried, limit, users], [null, 'delay', 0]);
   });
 
   it('identifies any other resource that is scarcer', () => {
-    const limitOf = (facts: Partial<Facts>): readonly unknown[] => {
-      const { limit, users } = fitting(
+    const limitOf = (facts: Partial<MachineInfo>): readonly unknown[] => {
+      const { limit, users } = computeCapacity(
         [triedAt(1000, 0.5)],
         { ...MACHINE, ...facts },
-        USUAL_HABITS,
+        DEFAULT_USAGE,
       );
       return [limit, users];
     };

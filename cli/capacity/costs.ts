@@ -1,7 +1,7 @@
 /** The cost of each unit of work (work.ts) on one type of machine, and a parser for cost files. */
 import { fileURLToPath } from 'node:url';
 import { ParleyError } from '../../core/errors.ts';
-import { HEARTBEAT_MS, PARTS, UNITS, byPart, sumOf, type Part, type Units } from './work.ts';
+import { HEARTBEAT_MS, PARTS, UNITS, mapParts, sumBy, type Part, type Units } from './work.ts';
 
 export interface Costs {
   /** The CPU that the costs were measured on. */
@@ -21,26 +21,26 @@ export interface Costs {
 }
 
 /** The costs shipped with Parley: the output of `--save-costs` on the machine described in docs/reference/benchmarks.md. */
-export function shippedCostsFile(): string {
+export function getBundledCostsPath(): string {
   return fileURLToPath(new URL('./measured-costs.json', import.meta.url));
 }
 
-export function coresFor(work: Units, unitUs: Units): number {
-  return sumOf(UNITS, (unit) => (work[unit] ?? 0) * (unitUs[unit] ?? 0)) / 1e6;
+export function computeCores(work: Units, unitUs: Units): number {
+  return sumBy(UNITS, (unit) => (work[unit] ?? 0) * (unitUs[unit] ?? 0)) / 1e6;
 }
 
 /** On a saturated node, event loop iterations get longer as the number of Links grows, up to the point where heartbeats would be late. */
-export function longestTurnMs({ fullGatherMs, furtherNodeMs }: Costs, nodes: number): number {
+export function maxIterationMs({ fullGatherMs, furtherNodeMs }: Costs, nodes: number): number {
   return Math.max(fullGatherMs, Math.min(HEARTBEAT_MS, fullGatherMs + (nodes - 1) * furtherNodeMs));
 }
 
 /** In a cluster, a message also waits for a follower and for Links, so it waits twice as long as on a single node. */
-export function waitsOn(nodes: number): number {
+export function countWaits(nodes: number): number {
   return nodes === 1 ? 1 : 2;
 }
 
 /** Throws BAD_FIELD with a description of the problem if the file is invalid. */
-export function costsIn(text: string, file: string): Costs {
+export function parseCosts(text: string, file: string): Costs {
   const refuse = (what: string): never => {
     const advice = 'create the file with `parley capacity --save-costs <file>`';
     throw new ParleyError('BAD_FIELD', `${file} is not a valid costs file: ${what}; ${advice}`);
@@ -62,7 +62,7 @@ export function costsIn(text: string, file: string): Costs {
   const fullGatherMs = amount('fullGatherMs');
   if (fullGatherMs < gatherMs) refuse('fullGatherMs is less than gatherMs');
   const unitsAt = (name: string): Record<Part, Units> =>
-    byPart((part) => {
+    mapParts((part) => {
       const named = UNITS.filter((one) => one === 'seconds' || at(name, part, one) !== undefined);
       return Object.fromEntries(named.map((unit) => [unit, amount(name, part, unit)]));
     });

@@ -2,7 +2,7 @@
 import { KIB, MIB, GIB } from '../../core/units.ts';
 
 /** The work that a message triggers. */
-export interface Mix {
+export interface MessageMix {
   /** The share of messages sent to groups. The rest are direct messages. */
   readonly groupShare: number;
   readonly groupMembers: number;
@@ -10,7 +10,7 @@ export interface Mix {
   readonly marks: number;
 }
 
-export interface Habits extends Mix {
+export interface UsageProfile extends MessageMix {
   /** Messages per user per day. */
   readonly messagesEach: number;
   /** The ratio of peak load to the daily average. */
@@ -23,7 +23,7 @@ export interface Habits extends Mix {
   readonly hasSearch: boolean;
 }
 
-export const USUAL_HABITS: Habits = {
+export const DEFAULT_USAGE: UsageProfile = {
   messagesEach: 40,
   peak: 3,
   onlineShare: 0.2,
@@ -36,7 +36,7 @@ export const USUAL_HABITS: Habits = {
 };
 
 /** The maximum utilization of a thread, the CPU, memory and disk. The rest is headroom for flushes, bursts and compaction. */
-export const USED_SHARE_MAX = 0.7;
+export const UTILIZATION_MAX = 0.7;
 
 /** Sizes that a short trial cannot measure. */
 export const SIZES = {
@@ -59,11 +59,11 @@ export const TRIAL_MESSAGE_BYTES: number = KIB;
 const DAY_SECONDS = 86_400;
 
 /** Messages per second that one user adds at peak. */
-export function peakRateEach({ messagesEach, peak }: Habits): number {
+export function peakRatePerUser({ messagesEach, peak }: UsageProfile): number {
   return (messagesEach * peak) / DAY_SECONDS;
 }
 
 /** The bytes that one user adds to one full replica of the data. */
-export function storedBytesEach({ messagesEach, days, messageBytes }: Habits): number {
+export function storedBytesPerUser({ messagesEach, days, messageBytes }: UsageProfile): number {
   return messagesEach * days * (messageBytes + SIZES.rowBytes);
 }

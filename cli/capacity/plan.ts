@@ -4,24 +4,24 @@
  */
 import { SHARDS_MAX } from '../../broker/placement/shard-map.ts';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
-import { coresFor, longestTurnMs, waitsOn, type Costs } from './costs.ts';
-import { rounded } from './fit.ts';
+import { computeCores, maxIterationMs, countWaits, type Costs } from './costs.ts';
+import { roundSignificant } from './fit.ts';
 import {
   LOG_BYTES,
   SIZES,
-  USED_SHARE_MAX,
-  peakRateEach,
-  storedBytesEach,
-  type Habits,
+  UTILIZATION_MAX,
+  peakRatePerUser,
+  storedBytesPerUser,
+  type UsageProfile,
 } from './habits.ts';
-import { trafficOf, type Shape, type Traffic } from './traffic.ts';
+import { simulateTraffic, type Topology, type Traffic } from './traffic.ts';
 import {
   PARTS,
   THREADS,
-  byPart,
-  searchWorkOf,
-  sumOf,
-  workOf,
+  mapParts,
+  computeSearchWork,
+  sumBy,
+  computeWork,
   type Demand,
   type Part,
 } from './work.ts';
@@ -37,9 +37,9 @@ export interface Machine {
   readonly roundTripMs: number;
 }
 
-export interface Question {
+export interface PlanRequest {
   readonly users: number;
-  readonly habits: Habits;
+  readonly habits: UsageProfile;
   readonly machine: Machine;
   readonly replicas: number;
   /** If undefined, the planner chooses the value. */
@@ -56,7 +56,7 @@ export type Limit =
   | 'routes'
   | 'disk';
 
-export interface Plan extends Shape, Demand {
+export interface Plan extends Topology, Demand {
   /** True if a cluster of this size can be built and no limit is exceeded. */
   readonly fits: boolean;
   readonly canBeBuilt: boolean;
@@ -94,87 +94,88 @@ const HALVINGS = 40;
 const SEARCHED_MAX = 1e12;
 
 /** If no cluster size can support all users, returns the size that supports the most. */
-export function planFor(question: Question): Plan {
-  if (question.nodes !== undefined) return planOf(question, question.nodes);
+export function planCapacity(question: PlanRequest): Plan {
+  if (question.nodes !== undefined) return computePlan(question, question.nodes);
   const tooSmall: Plan[] = [];
   for (const nodes of SIZES_TRIED) {
-    const plan = planOf(question, nodes);
-    if (plan.fits) return smallestAbove(question, Math.max(2, tooSmall.at(-1)?.nodes ?? 0), plan);
+    const plan = computePlan(question, nodes);
+    if (plan.fits) return findSmallestFit(question, Math.max(2, tooSmall.at(-1)?.nodes ?? 0), plan);
     tooSmall.push(plan);
   }
   return tooSmall.reduce((best, plan) => (plan.usersMax > best.usersMax ? plan : best));
 }
 
-function smallestAbove(question: Question, tooFew: number, fitting: Plan): Plan {
+function findSmallestFit(question: PlanRequest, tooFew: number, fitting: Plan): Plan {
   if (fitting.nodes - tooFew <= 1) return fitting;
-  const between = planOf(question, (tooFew + fitting.nodes) >> 1);
+  const between = computePlan(question, (tooFew + fitting.nodes) >> 1);
   return between.fits
-    ? smallestAbove(question, tooFew, between)
-    : smallestAbove(question, between.nodes, fitting);
+    ? findSmallestFit(question, tooFew, between)
+    : findSmallestFit(question, between.nodes, fitting);
 }
 
-function planOf(question: Question, nodes: number): Plan {
+function computePlan(question: PlanRequest, nodes: number): Plan {
   const { users, habits, machine, costs } = question;
   const even = 2 ** Math.ceil(Math.log2(nodes * SHARDS_EACH));
   const shards = Math.min(SHARDS_MAX, Math.max(CONFIG_TABLE.shards.default, even));
   const replicas = Math.min(nodes, question.replicas);
   const shape = { nodes, shards: question.shards ?? shards, replicas };
-  const traffic = trafficOf(shape, habits);
-  const loadWith = (count: number): Load => loadOf(question, traffic, count);
+  const traffic = simulateTraffic(shape, habits);
+  const loadWith = (count: number): Load => computeLoad(question, traffic, count);
   const { demand, used, diskBytes, memoryBytes } = loadWith(users);
-  const usersMax = Math.floor(mostWith((count) => mostUsed(loadWith(count).used)[1] <= 1));
-  const gatherMsMax = longestTurnMs(costs, nodes);
+  const usersMax = Math.floor(findLargest((count) => findBottleneck(loadWith(count).used)[1] <= 1));
+  const gatherMsMax = maxIterationMs(costs, nodes);
   const isTaken = (messagesPerSecond: number): boolean =>
-    coresOf(question, traffic, { ...demand, messagesPerSecond }, gatherMsMax).busyShare <= 1;
-  const longerMs = longerTurnMs(question, traffic, demand);
-  const cores = coresOf(question, traffic, demand, costs.gatherMs + longerMs);
+    computeCoreUsage(question, traffic, { ...demand, messagesPerSecond }, gatherMsMax).busyShare <=
+    1;
+  const longerMs = estimateIterationMs(question, traffic, demand);
+  const cores = computeCoreUsage(question, traffic, demand, costs.gatherMs + longerMs);
   const canBeBuilt = nodes <= NODES_MAX;
   return {
-    fits: canBeBuilt && mostUsed(used)[1] <= 1,
+    fits: canBeBuilt && findBottleneck(used)[1] <= 1,
     canBeBuilt,
     ...shape,
-    messagesPerSecond: rounded(demand.messagesPerSecond),
+    messagesPerSecond: roundSignificant(demand.messagesPerSecond),
     connections: Math.round(demand.connections),
     p99Ms: isTaken(demand.messagesPerSecond)
-      ? p99MsOf(question, nodes, { longerMs, ...cores })
+      ? estimateP99Ms(question, nodes, { longerMs, ...cores })
       : null,
     diskBytes: Math.ceil(diskBytes),
     memoryBytes: Math.ceil(memoryBytes),
-    nodeCores: rounded(Math.min(cores.mean, machine.cores)),
-    databaseCores: rounded(cores.database),
+    nodeCores: roundSignificant(Math.min(cores.mean, machine.cores)),
+    databaseCores: roundSignificant(cores.database),
     used: Object.fromEntries(
-      Object.entries(used).map(([limit, share]) => [limit, rounded(share)]),
+      Object.entries(used).map(([limit, share]) => [limit, roundSignificant(share)]),
     ) as Plan['used'],
-    limit: mostUsed(loadWith(usersMax + 1).used)[0],
+    limit: findBottleneck(loadWith(usersMax + 1).used)[0],
     usersMax,
-    messagesPerSecondMax: Math.floor(mostWith(isTaken)),
+    messagesPerSecondMax: Math.floor(findLargest(isTaken)),
     leadingNothing: traffic.stores.filter(({ led }) => led.messages === 0).length,
   };
 }
 
 /** On a saturated node, event loop iterations get longer until the node keeps up. Returns the increase in iteration time. */
-function longerTurnMs(question: Question, traffic: Traffic, demand: Demand): number {
+function estimateIterationMs(question: PlanRequest, traffic: Traffic, demand: Demand): number {
   const { costs } = question;
-  const mostMs = longestTurnMs(costs, traffic.shape.nodes) - costs.gatherMs;
+  const mostMs = maxIterationMs(costs, traffic.shape.nodes) - costs.gatherMs;
   const isBehind = (us: number): boolean =>
     us <= mostMs * 1000 &&
-    coresOf(question, traffic, demand, costs.gatherMs + us / 1000).busyShare > 1;
-  return mostWith(isBehind) / 1000;
+    computeCoreUsage(question, traffic, demand, costs.gatherMs + us / 1000).busyShare > 1;
+  return findLargest(isBehind) / 1000;
 }
 
 /** Latency grows exponentially with utilization until the node is saturated, and then grows with the length of an event loop iteration. */
-function p99MsOf(
-  { costs, machine }: Question,
+function estimateP99Ms(
+  { costs, machine }: PlanRequest,
   nodes: number,
   { busyShare, longerMs }: { readonly busyShare: number; readonly longerMs: number },
 ): number {
   const { calm, busy, full } = costs.p99Ms;
-  const measuredLongerMs = longestTurnMs(costs, Math.min(nodes, MEASURED_NODES)) - costs.gatherMs;
+  const measuredLongerMs = maxIterationMs(costs, Math.min(nodes, MEASURED_NODES)) - costs.gatherMs;
   const fullShare = measuredLongerMs === 0 ? 0 : longerMs / measuredLongerMs;
   const share = Math.min(1, busyShare);
   const aloneMs = calm ** (1 - share) * busy ** share + fullShare * (full - busy);
   const wayMs = nodes === 1 ? 0 : ROUND_TRIPS * machine.roundTripMs;
-  return rounded(aloneMs * waitsOn(nodes) + wayMs);
+  return roundSignificant(aloneMs * countWaits(nodes) + wayMs);
 }
 
 interface Load {
@@ -184,36 +185,36 @@ interface Load {
   readonly memoryBytes: number;
 }
 
-function loadOf(question: Question, traffic: Traffic, users: number): Load {
+function computeLoad(question: PlanRequest, traffic: Traffic, users: number): Load {
   const { habits, machine } = question;
   const connections = users * habits.onlineShare;
-  const demand = { messagesPerSecond: users * peakRateEach(habits), connections };
+  const demand = { messagesPerSecond: users * peakRatePerUser(habits), connections };
   // A node spends its spare capacity on small batches. That capacity is reclaimed under load, so it is not counted.
-  const gatherMs = longestTurnMs(question.costs, traffic.shape.nodes);
-  const cores = coresOf(question, traffic, demand, gatherMs);
+  const gatherMs = maxIterationMs(question.costs, traffic.shape.nodes);
+  const cores = computeCoreUsage(question, traffic, demand, gatherMs);
   const connectionsEach = connections / traffic.stores.length;
   // Gateways announce all their users to all stores, so adding nodes does not reduce the number of routes.
   const routeBytes = connections * SIZES.routeBytes;
   const memoryBytes =
-    SIZES.nodeBytes + (connectionsEach * SIZES.connectionBytes + routeBytes) / USED_SHARE_MAX;
+    SIZES.nodeBytes + (connectionsEach * SIZES.connectionBytes + routeBytes) / UTILIZATION_MAX;
   const heldShare = Math.max(...traffic.stores.map(({ held }) => held.messages));
-  const diskBytes = LOG_BYTES + (users * storedBytesEach(habits) * heldShare) / USED_SHARE_MAX;
+  const diskBytes = LOG_BYTES + (users * storedBytesPerUser(habits) * heldShare) / UTILIZATION_MAX;
   const used = {
-    gateway: cores.most.gateway / USED_SHARE_MAX,
-    store: cores.most.store / USED_SHARE_MAX,
-    nodes: cores.most.nodes / USED_SHARE_MAX,
-    main: cores.most.main / USED_SHARE_MAX,
-    cores: cores.busiest / machine.cores / USED_SHARE_MAX,
+    gateway: cores.most.gateway / UTILIZATION_MAX,
+    store: cores.most.store / UTILIZATION_MAX,
+    nodes: cores.most.nodes / UTILIZATION_MAX,
+    main: cores.most.main / UTILIZATION_MAX,
+    cores: cores.busiest / machine.cores / UTILIZATION_MAX,
     // In a cluster, the remaining nodes take over the connections of a failed node.
     connections: connections / Math.max(1, traffic.shape.nodes - 1) / machine.connectionsMax,
     memory: memoryBytes / machine.memoryBytes,
-    routes: routeBytes / SIZES.heapBytes / USED_SHARE_MAX,
+    routes: routeBytes / SIZES.heapBytes / UTILIZATION_MAX,
     disk: diskBytes / (machine.diskBytes ?? Infinity),
   };
   return { demand, used, diskBytes, memoryBytes };
 }
 
-interface Cores {
+interface CoreUsage {
   /** The usage of each component, on the node where it is highest. */
   readonly most: Readonly<Record<Part, number>>;
   /** Totals for a whole node. */
@@ -224,33 +225,34 @@ interface Cores {
   readonly busyShare: number;
 }
 
-function coresOf(
-  { costs, habits, machine }: Question,
+function computeCoreUsage(
+  { costs, habits, machine }: PlanRequest,
   traffic: Traffic,
   demand: Demand,
   gatherMs: number,
-): Cores {
-  const search = habits.hasSearch ? searchWorkOf(traffic.shape, demand) : {};
-  const nodes = workOf(traffic, demand, gatherMs).map((work) =>
-    byPart(
-      (part) => coresFor(work[part], costs.unitUs[part]) + coresFor(search, costs.searchUs[part]),
+): CoreUsage {
+  const search = habits.hasSearch ? computeSearchWork(traffic.shape, demand) : {};
+  const nodes = computeWork(traffic, demand, gatherMs).map((work) =>
+    mapParts(
+      (part) =>
+        computeCores(work[part], costs.unitUs[part]) + computeCores(search, costs.searchUs[part]),
     ),
   );
   // In a single-node deployment, the database runs on the same machine.
   const own = PARTS.filter((part) => part !== 'database' || nodes.length === 1);
-  const wholes = nodes.map((node) => sumOf(own, (part) => node[part]));
-  const most = byPart((part) => Math.max(...nodes.map((node) => node[part])));
+  const wholes = nodes.map((node) => sumBy(own, (part) => node[part]));
+  const most = mapParts((part) => Math.max(...nodes.map((node) => node[part])));
   const busiest = Math.max(...wholes);
   return {
     most,
     busiest,
-    mean: sumOf(wholes, (whole) => whole) / nodes.length,
-    database: sumOf(nodes, (node) => node.database),
+    mean: sumBy(wholes, (whole) => whole) / nodes.length,
+    database: sumBy(nodes, (node) => node.database),
     busyShare: Math.max(busiest / machine.cores, ...THREADS.map((thread) => most[thread])),
   };
 }
 
-function mostUsed(used: Plan['used']): readonly [Limit, number] {
+function findBottleneck(used: Plan['used']): readonly [Limit, number] {
   const all = Object.entries(used) as [Limit, number][];
   return all.reduce((most, one) => (one[1] > most[1] ? one : most));
 }
@@ -259,7 +261,7 @@ function mostUsed(used: Plan['used']): readonly [Limit, number] {
  * Returns the largest amount for which the predicate is true, or 0 if there is none. The predicate must also be true
  * for all smaller amounts.
  */
-function mostWith(holds: (amount: number) => boolean): number {
+function findLargest(holds: (amount: number) => boolean): number {
   let [low, high] = [0, SEARCHED_MAX];
   for (let i = 0; i < HALVINGS; i++) {
     const middle = Math.floor((low + high) / 2);

@@ -4,25 +4,25 @@
  */
 import { readFileSync, statfsSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
-import { machineName } from './calibration.ts';
-import { rounded } from './fit.ts';
+import { describeMachine } from './calibration.ts';
+import { roundSignificant } from './fit.ts';
 import {
   LOG_BYTES,
   SIZES,
-  USED_SHARE_MAX,
-  peakRateEach,
-  storedBytesEach,
-  type Habits,
+  UTILIZATION_MAX,
+  peakRatePerUser,
+  storedBytesPerUser,
+  type UsageProfile,
 } from './habits.ts';
 import type { Limit } from './plan.ts';
 import { withTrial, type TrialRun } from './trial.ts';
-import type { TrialPlace } from './trial-nodes.ts';
-import { PARTS, sumOf } from './work.ts';
+import type { TrialContext } from './trial-nodes.ts';
+import { PARTS, sumBy } from './work.ts';
 
 /** `delay`: messages were late or rejected. `trial`: the trial ended before reaching a limit. */
 export type MachineLimit = Limit | 'files' | 'delay' | 'trial';
 
-export interface Facts {
+export interface MachineInfo {
   readonly name: string;
   readonly cores: number;
   readonly memoryBytes: number;
@@ -31,7 +31,7 @@ export interface Facts {
   readonly openFilesMax: number;
 }
 
-export interface Tried {
+export interface StepResult {
   readonly offeredPerSecond: number;
   readonly messagesPerSecond: number;
   readonly p99Ms: number;
@@ -42,15 +42,15 @@ export interface Tried {
   readonly used: number;
 }
 
-export interface Fitting {
+export interface MachineCapacity {
   readonly users: number;
   readonly limit: MachineLimit;
   /** The number of users that each limit allows on its own, lowest first. */
   readonly limits: readonly { readonly limit: MachineLimit; readonly users: number }[];
   /** Null if no rate was sustained. */
-  readonly carried: Tried | null;
-  readonly tried: readonly Tried[];
-  readonly machine: Facts;
+  readonly carried: StepResult | null;
+  readonly tried: readonly StepResult[];
+  readonly machine: MachineInfo;
 }
 
 /** The maximum sender-to-receiver latency. */
@@ -67,14 +67,14 @@ const GROWTH_MAX = 4;
 const OWN_FILES = 1000;
 
 export async function measureMachine(
-  place: TrialPlace,
-  { habits, connectionsMax }: { readonly habits: Habits; readonly connectionsMax: number },
-  told: (tried: Tried) => void,
-): Promise<Fitting> {
-  const { bavail, bsize } = statfsSync(place.directory);
-  const [, files] = /^Max open files +(\d+)/m.exec(limitsText()) ?? [];
+  context: TrialContext,
+  { habits, connectionsMax }: { readonly habits: UsageProfile; readonly connectionsMax: number },
+  onStep: (tried: StepResult) => void,
+): Promise<MachineCapacity> {
+  const { bavail, bsize } = statfsSync(context.directory);
+  const [, files] = /^Max open files +(\d+)/m.exec(readProcessLimits()) ?? [];
   const machine = {
-    name: machineName(),
+    name: describeMachine(),
     cores: availableParallelism(),
     memoryBytes: Math.min(totalmem(), process.constrainedMemory() || Infinity),
     diskFreeBytes: bavail * bsize,
@@ -84,43 +84,49 @@ export async function measureMachine(
   const { groupShare, marks } = habits;
   // The rate increases with each step, so each step must include the cost of its own flushes.
   const wanted = { ...habits, nodes: 1, flushIntervalMs: STEP_SECONDS * 1000 };
-  const tried = await withTrial(place, wanted, async (run) => {
+  const tried = await withTrial(context, wanted, async (run) => {
     await run({ groupShare, marks, messagesPerSecond: FIRST_RATE, seconds: WARM_SECONDS });
-    return climb(async (messagesPerSecond) => {
+    return rampUp(async (messagesPerSecond) => {
       const ran = await run({ groupShare, marks, messagesPerSecond, seconds: STEP_SECONDS });
-      const one = judged(ran, messagesPerSecond, machine.cores);
-      told(one);
+      const one = evaluateRun(ran, messagesPerSecond, machine.cores);
+      onStep(one);
       return one;
     });
   });
-  return fitting(tried, machine, habits);
+  return computeCapacity(tried, machine, habits);
 }
 
 /** This file exists only on Linux. On other platforms, the trial reports the error. */
-function limitsText(): string {
+function readProcessLimits(): string {
   return process.platform === 'linux' ? readFileSync('/proc/self/limits', 'utf8') : '';
 }
 
-export function judged(run: TrialRun, offeredPerSecond: number, machineCores: number): Tried {
+export function evaluateRun(
+  run: TrialRun,
+  offeredPerSecond: number,
+  machineCores: number,
+): StepResult {
   const { cores, messagesPerSecond, p99Ms } = run;
-  const all = sumOf(PARTS, (part) => cores[part]);
+  const all = sumBy(PARTS, (part) => cores[part]);
   const shares: readonly (readonly [MachineLimit, number])[] = [
-    ['gateway', cores.gateway / USED_SHARE_MAX],
-    ['store', cores.store / USED_SHARE_MAX],
-    ['main', cores.main / USED_SHARE_MAX],
-    ['cores', all / machineCores / USED_SHARE_MAX],
+    ['gateway', cores.gateway / UTILIZATION_MAX],
+    ['store', cores.store / UTILIZATION_MAX],
+    ['main', cores.main / UTILIZATION_MAX],
+    ['cores', all / machineCores / UTILIZATION_MAX],
   ];
   const [busiest, share] = shares.reduce((most, one) => (one[1] > most[1] ? one : most));
   const isBehind = messagesPerSecond * CLOSE_ENOUGH < offeredPerSecond || !run.isPaced;
   // A saturated CPU is the root cause of late messages, so it is reported first.
   const isLate = share <= 1 && (isBehind || p99Ms > P99_MS_MAX);
   const [limit, used] = isLate ? (['delay', CLOSE_ENOUGH] as const) : [busiest, share];
-  return { offeredPerSecond, messagesPerSecond, p99Ms, cores: rounded(all), limit, used };
+  return { offeredPerSecond, messagesPerSecond, p99Ms, cores: roundSignificant(all), limit, used };
 }
 
 /** Raises the rate until it is too high, then bisects between that rate and the highest sustained rate. */
-export async function climb(step: (perSecond: number) => Promise<Tried>): Promise<Tried[]> {
-  const tried: Tried[] = [];
+export async function rampUp(
+  step: (perSecond: number) => Promise<StepResult>,
+): Promise<StepResult[]> {
+  const tried: StepResult[] = [];
   let [carried, tooMuch, next] = [0, Infinity, FIRST_RATE];
   while (tried.length < STEPS_MAX && carried * CLOSE_ENOUGH < tooMuch) {
     const one = await step(next);
@@ -134,20 +140,24 @@ export async function climb(step: (perSecond: number) => Promise<Tried>): Promis
   return tried;
 }
 
-export function fitting(tried: readonly Tried[], machine: Facts, habits: Habits): Fitting {
+export function computeCapacity(
+  tried: readonly StepResult[],
+  machine: MachineInfo,
+  habits: UsageProfile,
+): MachineCapacity {
   const carried = tried.findLast(({ used }) => used <= 1) ?? null;
   const { onlineShare } = habits;
-  const onlineBytes = (SIZES.connectionBytes + SIZES.routeBytes) / USED_SHARE_MAX;
-  const diskBytes = (machine.diskFreeBytes - LOG_BYTES) * USED_SHARE_MAX;
+  const onlineBytes = (SIZES.connectionBytes + SIZES.routeBytes) / UTILIZATION_MAX;
+  const diskBytes = (machine.diskFreeBytes - LOG_BYTES) * UTILIZATION_MAX;
   const each: readonly (readonly [MachineLimit, number])[] = [
     [
       tried.findLast(({ used }) => used > 1)?.limit ?? 'trial',
-      (carried?.messagesPerSecond ?? 0) / peakRateEach(habits),
+      (carried?.messagesPerSecond ?? 0) / peakRatePerUser(habits),
     ],
     ['connections', machine.connectionsMax / onlineShare],
     ['files', (machine.openFilesMax - OWN_FILES) / onlineShare],
     ['memory', (machine.memoryBytes - SIZES.nodeBytes) / onlineBytes / onlineShare],
-    ['disk', diskBytes / storedBytesEach(habits)],
+    ['disk', diskBytes / storedBytesPerUser(habits)],
   ];
   const limits = each
     .map(([limit, users]) => ({ limit, users: Math.max(0, Math.floor(users)) }))

@@ -6,8 +6,8 @@ import { randomUUID } from 'node:crypto';
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { WebSocket } from 'ws';
 import { ParleyError } from '../../core/errors.ts';
-import { delimited } from '../../gateways/wire.ts';
-import { codecOf, type Fields } from '../../proto/codec.ts';
+import { addLengthPrefix } from '../../gateways/wire.ts';
+import { getCodec, type Fields } from '../../proto/codec.ts';
 import {
   ClientFrameSchema,
   ServerFrameSchema,
@@ -16,33 +16,33 @@ import {
 import type { NodeAddress } from './trial-nodes.ts';
 
 /** `refusal` is '' if the send was committed. */
-type Answered = (refusal: string) => void;
+type SendCallback = (rejection: string) => void;
 
-export interface Arrival {
+export interface ReceivedMessage {
   readonly text: string;
-  readonly mark: (as: 'delivered' | 'read') => void;
+  readonly sendMarker: (as: 'delivered' | 'read') => void;
 }
 
-const clientFrames = codecOf(ClientFrameSchema);
-const serverFrames = codecOf(ServerFrameSchema);
+const clientFrames = getCodec(ClientFrameSchema);
+const serverFrames = getCodec(ServerFrameSchema);
 const ANSWER_MS_MAX = 60_000;
 
 export class TrialDevice {
   readonly #address: NodeAddress;
-  readonly #arrived: (arrival: Arrival) => void;
-  readonly #answers = new Map<number, Answered>();
+  readonly #onMessage: (arrival: ReceivedMessage) => void;
+  readonly #pending = new Map<number, SendCallback>();
   readonly #outboxes = new Map<string, { readonly outboxId: string; last: number }>();
   #socket: WebSocket | undefined;
   #token = '';
   #lastId = 0;
   userId = '';
 
-  constructor(address: NodeAddress, arrived: (arrival: Arrival) => void) {
+  constructor(address: NodeAddress, arrived: (arrival: ReceivedMessage) => void) {
     this.#address = address;
-    this.#arrived = arrived;
+    this.#onMessage = arrived;
   }
 
-  async join(username: string): Promise<void> {
+  async signUpAndConnect(username: string): Promise<void> {
     const { tokens } = await this.#post<{ tokens: { userId: string; accessToken: string } }>(
       '/v1/auth/signup',
       { username, password: randomUUID() },
@@ -58,31 +58,31 @@ export class TrialDevice {
     // The close event that follows an error settles all pending requests.
     socket.on('error', () => undefined);
     socket.on('close', (code) => {
-      for (const id of [...this.#answers.keys()]) this.#answer(id, `close code ${code}`);
+      for (const id of [...this.#pending.keys()]) this.#completePending(id, `close code ${code}`);
     });
-    const refusal = await new Promise<string>((done) => {
-      const id = this.#expect(done);
+    const rejection = await new Promise<string>((done) => {
+      const id = this.#addPending(done);
       socket.once('open', () => this.#write({ id, hello: { token: this.#token } }));
     });
-    if (refusal !== '') throw failed(`a connection failed with ${refusal}`);
+    if (rejection !== '') throw trialError(`a connection failed with ${rejection}`);
   }
 
   /** Returns the id of the group. */
-  async found(members: readonly string[]): Promise<string> {
+  async createGroup(members: readonly string[]): Promise<string> {
     const group = { requestId: randomUUID(), name: 'trial', members };
     const made = await this.#post<{ conversationId: string }>('/v1/conversations', group);
     return made.conversationId;
   }
 
-  send(to: string, text: string, answered: Answered): void {
+  send(to: string, text: string, answered: SendCallback): void {
     if (this.#socket?.readyState !== WebSocket.OPEN)
       return void setImmediate(answered, 'a closed connection');
     const body = { message: { text: { body: text } } };
-    const outbox = this.#numbered(to);
-    const id = this.#expect((refusal) => {
+    const outbox = this.#nextOutboxFields(to);
+    const id = this.#addPending((rejection) => {
       // Reset the outbox, because later sends would otherwise wait forever for the rejected send.
-      if (refusal !== '') this.#outboxes.delete(to);
-      answered(refusal);
+      if (rejection !== '') this.#outboxes.delete(to);
+      answered(rejection);
     });
     this.#write({ id, send: { to, ...outbox, clientMessageId: randomUUID(), body } });
   }
@@ -91,25 +91,25 @@ export class TrialDevice {
     this.#socket?.terminate();
   }
 
-  #numbered(to: string): { outboxId: string; clientSeq: number; after: number } {
+  #nextOutboxFields(to: string): { outboxId: string; clientSeq: number; after: number } {
     const outbox = this.#outboxes.get(to) ?? { outboxId: randomUUID(), last: 0 };
     this.#outboxes.set(to, outbox);
     return { outboxId: outbox.outboxId, after: outbox.last, clientSeq: ++outbox.last };
   }
 
-  #expect(answered: Answered): number {
-    this.#answers.set(++this.#lastId, answered);
+  #addPending(answered: SendCallback): number {
+    this.#pending.set(++this.#lastId, answered);
     return this.#lastId;
   }
 
-  #answer(id: number, refusal: string): void {
-    const answered = this.#answers.get(id);
-    this.#answers.delete(id);
-    answered?.(refusal);
+  #completePending(id: number, rejection: string): void {
+    const answered = this.#pending.get(id);
+    this.#pending.delete(id);
+    answered?.(rejection);
   }
 
   #write(frame: Fields<ClientFrame>): void {
-    this.#socket?.send(delimited(clientFrames.encode(frame)));
+    this.#socket?.send(addLengthPrefix(clientFrames.encode(frame)));
   }
 
   #read(bytes: Buffer): void {
@@ -118,20 +118,21 @@ export class TrialDevice {
       const one = reader.bytes();
       // Most frames are receipts and commits, for which only the frame type is needed.
       const { id, ready, commit, error, ping, rows } = serverFrames.open(one);
-      if (ready !== undefined || commit !== undefined) this.#answer(id, '');
+      if (ready !== undefined || commit !== undefined) this.#completePending(id, '');
       else if (ping !== undefined) this.#write({ pong: {} });
-      else if (error !== undefined) this.#answer(id, serverFrames.decode(one).error?.reason ?? '?');
-      else if (rows !== undefined) this.#rows(one);
+      else if (error !== undefined)
+        this.#completePending(id, serverFrames.decode(one).error?.reason ?? '?');
+      else if (rows !== undefined) this.#handleRows(one);
     }
   }
 
-  #rows(frame: Uint8Array): void {
+  #handleRows(frame: Uint8Array): void {
     for (const { conversationId, epoch, rows } of serverFrames.decode(frame).rows?.items ?? [])
       for (const { sequence, senderUserId, body } of rows) {
         const text = body?.message?.text?.body;
         if (text === undefined || senderUserId === this.userId) continue;
         const marks = [{ conversationId, epoch, sequence }];
-        this.#arrived({ text, mark: (as) => this.#write({ receipt: { [as]: marks } }) });
+        this.#onMessage({ text, sendMarker: (as) => this.#write({ receipt: { [as]: marks } }) });
       }
   }
 
@@ -143,13 +144,13 @@ export class TrialDevice {
       body: JSON.stringify(body),
       signal: AbortSignal.timeout(ANSWER_MS_MAX),
     }).catch((cause: unknown) => {
-      throw failed(`${path} did not respond (${String(cause)})`);
+      throw trialError(`${path} did not respond (${String(cause)})`);
     });
-    if (!response.ok) throw failed(`${path} returned ${await response.text()}`);
+    if (!response.ok) throw trialError(`${path} returned ${await response.text()}`);
     return (await response.json()) as T;
   }
 }
 
-export function failed(why: string): ParleyError {
+export function trialError(why: string): ParleyError {
   return new ParleyError('BACKEND_UNAVAILABLE', `the measurement failed: ${why}`);
 }

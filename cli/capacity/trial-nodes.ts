@@ -8,29 +8,29 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError } from '../../core/errors.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
-import { EmbeddedPostgres, postgresUrlOf } from '../../server/postgres/embedded-postgres.ts';
-import { LOOPBACK, nodePorts, type NodePorts } from '../../server/local-cluster/node-ports.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
+import { LOOPBACK, findNodePorts, type NodePorts } from '../../server/local-cluster/node-ports.ts';
 import { NodeProcess } from '../../server/local-cluster/node-process.ts';
-import { postgresProcessesOn } from '../../server/postgres/postmaster.ts';
+import { findPostgresProcesses } from '../../server/postgres/postmaster.ts';
 import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { THREAD_TIME } from '../../server/monitoring/thread-time.ts';
-import type { Shape } from './traffic.ts';
-import { THREADS, byPart, sumOf, type Part } from './work.ts';
+import type { Topology } from './traffic.ts';
+import { THREADS, mapParts, sumBy, type Part } from './work.ts';
 
-export interface TrialPlace {
+export interface TrialContext {
   /** A temporary folder is created in this directory and removed afterward. */
   readonly directory: string;
   readonly signal: AbortSignal;
 }
 
-export interface NodesWanted {
+export interface TrialNodesOptions {
   readonly nodes: number;
   readonly hasSearch: boolean;
   readonly flushIntervalMs: number;
 }
 
 /** Cumulative totals since startup. */
-export interface Spent {
+export interface ResourceUsage {
   /** CPU time in seconds. */
   readonly cpu: Readonly<Record<Part, number>>;
   readonly syncs: number;
@@ -57,27 +57,27 @@ const SERVES = /^node \d+ serves: process \d+, (\S+), (\S+)$/;
 const START_MS_MAX = 180_000;
 const ANSWER_MS_MAX = 30_000;
 const STOP_MS = 6000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 /** A thread that is too busy to report is omitted from the metrics page. */
 const READINGS_MAX = 10;
 const TICKS_PER_SECOND = 100;
 
 export class TrialNodes {
-  readonly shape: Shape;
+  readonly shape: Topology;
   readonly addresses: NodeAddress[] = [];
-  readonly #place: TrialPlace;
-  readonly #wanted: NodesWanted;
+  readonly #context: TrialContext;
+  readonly #options: TrialNodesOptions;
   #root = '';
   #postgres: EmbeddedPostgres | undefined;
   #processes: readonly NodeProcess[] = [];
   #failure: ParleyError | undefined;
 
-  constructor(place: TrialPlace, wanted: NodesWanted) {
+  constructor(context: TrialContext, wanted: TrialNodesOptions) {
     const { nodes } = wanted;
     const replicas = Math.min(nodes, CONFIG_TABLE.clusterReplicas.default);
     this.shape = { nodes, shards: CONFIG_TABLE.shards.default, replicas };
-    this.#place = place;
-    this.#wanted = wanted;
+    this.#context = context;
+    this.#options = wanted;
   }
 
   /** The caller must call `stop` afterward, even if this fails. */
@@ -87,47 +87,47 @@ export class TrialNodes {
         'BACKEND_UNAVAILABLE',
         'measuring requires Linux and Node 22.19 or newer',
       );
-    this.#root = mkdtempSync(join(this.#place.directory, 'parley-capacity-'));
+    this.#root = mkdtempSync(join(this.#context.directory, 'parley-capacity-'));
     const keyFile = join(this.#root, 'key');
     openKeyFile(keyFile, { isDataDirectoryNew: true, random: REAL_RANDOM });
     this.#postgres = new EmbeddedPostgres({ dataDir: this.#root, orphanLingerMs: STOP_MS });
-    const postgresUrl = postgresUrlOf(await this.#postgres.start());
-    const ports = await nodePorts(this.shape.nodes);
+    const postgresUrl = formatPostgresUrl(await this.#postgres.start());
+    const ports = await findNodePorts(this.shape.nodes);
     const peers = ports.map((one, i) => `${i + 1}=${LOOPBACK}:${one.peers}`);
     const foreign = Object.entries(process.env).filter(([name]) => !/^(PARLEY|OTEL)_/.test(name));
     const env = {
       ...Object.fromEntries(foreign),
       ...SETTINGS,
-      PARLEY_FLUSH_INTERVAL_MS: String(this.#wanted.flushIntervalMs),
+      PARLEY_FLUSH_INTERVAL_MS: String(this.#options.flushIntervalMs),
       PARLEY_KEY_FILE: keyFile,
       PARLEY_POSTGRES_URL: postgresUrl,
       PARLEY_MEDIA_DIR: join(this.#root, 'media'),
       ...(peers.length > 1 && { PARLEY_CLUSTER_NODES: peers.join(',') }),
-      ...(!this.#wanted.hasSearch && { PARLEY_FEATURES_OFF: 'search' }),
+      ...(!this.#options.hasSearch && { PARLEY_FEATURES_OFF: 'search' }),
     };
-    this.#processes = ports.map((one, i) => this.#node(i + 1, one, env));
+    this.#processes = ports.map((one, i) => this.#createNode(i + 1, one, env));
     for (const node of this.#processes) node.start();
     const untilMs = performance.now() + START_MS_MAX;
     while (this.addresses.length < this.shape.nodes) {
-      this.check();
+      this.assertRunning();
       if (performance.now() > untilMs)
         throw new ParleyError('BACKEND_UNAVAILABLE', 'the temporary server did not start in time');
-      await sleep(LOOK_MS);
+      await sleep(POLL_MS);
     }
   }
 
   /** Throws if the trial was interrupted or a node has exited. */
-  check(): void {
-    this.#place.signal.throwIfAborted();
+  assertRunning(): void {
+    this.#context.signal.throwIfAborted();
     if (this.#failure !== undefined) throw this.#failure;
   }
 
   /** Returns the total usage of all nodes. */
-  async spent(): Promise<Spent> {
-    const nodes = await Promise.all(this.addresses.map(({ url }) => this.#spentBy(url)));
-    const database = sumOf(postgresProcessesOn(join(this.#root, 'postgres')), processSeconds);
-    const cpu = { ...byPart((part) => sumOf(nodes, (node) => node.cpu[part])), database };
-    return { cpu, syncs: sumOf(nodes, (node) => node.syncs) };
+  async readUsage(): Promise<ResourceUsage> {
+    const nodes = await Promise.all(this.addresses.map(({ url }) => this.#readNodeUsage(url)));
+    const database = sumBy(findPostgresProcesses(join(this.#root, 'postgres')), readCpuSeconds);
+    const cpu = { ...mapParts((part) => sumBy(nodes, (node) => node.cpu[part])), database };
+    return { cpu, syncs: sumBy(nodes, (node) => node.syncs) };
   }
 
   async stop(): Promise<void> {
@@ -136,7 +136,7 @@ export class TrialNodes {
     if (this.#root !== '') rmSync(this.#root, { recursive: true, force: true });
   }
 
-  #node(id: number, ports: NodePorts, env: Record<string, string | undefined>): NodeProcess {
+  #createNode(id: number, ports: NodePorts, env: Record<string, string | undefined>): NodeProcess {
     const logFile = join(this.#root, `node-${id}.log`);
     const own = {
       PARLEY_NODE_ID: String(id),
@@ -144,7 +144,7 @@ export class TrialNodes {
       PARLEY_HTTP_PORT: String(ports.http),
       PARLEY_GRPC_PORT: String(ports.grpc),
     };
-    const say = (line: string): void => {
+    const print = (line: string): void => {
       const [, url, webSocketUrl = ''] = SERVES.exec(line) ?? [];
       if (url !== undefined) return void this.addresses.push({ url, webSocketUrl });
       const last = readFileSync(logFile, 'utf8').trim().split('\n').at(-1) ?? '';
@@ -154,10 +154,10 @@ export class TrialNodes {
         `the temporary server exited: ${why}`,
       );
     };
-    return new NodeProcess({ id, flags: [], env: { ...env, ...own }, logFile, say });
+    return new NodeProcess({ id, flags: [], env: { ...env, ...own }, logFile, print });
   }
 
-  async #spentBy(url: string): Promise<Spent> {
+  async #readNodeUsage(url: string): Promise<ResourceUsage> {
     for (let reading = 0; reading < READINGS_MAX; reading++) {
       const signal = AbortSignal.timeout(ANSWER_MS_MAX);
       const lines = (await (await fetch(`${url}/metrics`, { signal })).text()).split('\n');
@@ -167,21 +167,21 @@ export class TrialNodes {
         thread === 'nodes' && this.shape.nodes === 1
           ? 0
           : valueOf(`${THREAD_TIME}{thread="${thread}"}`);
-      const rest = valueOf('parley_process_process_cpu_seconds_total') - sumOf(THREADS, ofThread);
+      const rest = valueOf('parley_process_process_cpu_seconds_total') - sumBy(THREADS, ofThread);
       const syncs = valueOf('parley_store_frames_total');
       if (!Number.isNaN(rest + syncs))
-        return { cpu: { ...byPart(ofThread), rest, database: 0 }, syncs };
+        return { cpu: { ...mapParts(ofThread), rest, database: 0 }, syncs };
     }
     throw new ParleyError('BACKEND_UNAVAILABLE', 'the temporary server is too busy to be measured');
   }
 }
 
 /** proc(5): user and system time, including that of exited children. */
-function processSeconds(pid: number): number {
+function readCpuSeconds(pid: number): number {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    return sumOf(fields.slice(11, 15), Number) / TICKS_PER_SECOND;
+    return sumBy(fields.slice(11, 15), Number) / TICKS_PER_SECOND;
   } catch {
     // The process has exited, and its time is now counted in its parent.
     return 0;

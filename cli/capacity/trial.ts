@@ -1,17 +1,22 @@
 /** Simulates users messaging each other on the trial nodes, and measures the resources used. */
 import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { rounded, type Run } from './fit.ts';
-import { TRIAL_MESSAGE_BYTES, type Mix } from './habits.ts';
-import { TrialDevice, failed, type Arrival } from './trial-device.ts';
-import { TrialNodes, type NodesWanted, type Spent, type TrialPlace } from './trial-nodes.ts';
-import { byPart } from './work.ts';
+import { roundSignificant, type Run } from './fit.ts';
+import { TRIAL_MESSAGE_BYTES, type MessageMix } from './habits.ts';
+import { TrialDevice, trialError, type ReceivedMessage } from './trial-device.ts';
+import {
+  TrialNodes,
+  type TrialNodesOptions,
+  type ResourceUsage,
+  type TrialContext,
+} from './trial-nodes.ts';
+import { mapParts } from './work.ts';
 
-export interface TrialWanted extends NodesWanted {
+export interface TrialOptions extends TrialNodesOptions {
   readonly groupMembers: number;
 }
 
-export interface Step extends Omit<Mix, 'groupMembers'> {
+export interface Step extends Omit<MessageMix, 'groupMembers'> {
   /** Infinity means as fast as responses arrive. */
   readonly messagesPerSecond: number;
   readonly seconds: number;
@@ -23,12 +28,12 @@ export interface TrialRun extends Run {
 }
 
 /** Also the maximum group size in a trial. */
-export const TRIAL_PEOPLE = 200;
+export const TRIAL_USERS = 200;
 /** The number of conversations is high enough that few messages share a marker or a storage block, as with real users. */
 const DIRECTS_EACH = 10;
 const GROUPS_EACH = 10;
 const AT_ONCE = 16;
-const UNDER_WAY_MAX = 400;
+const IN_FLIGHT_MAX = 400;
 const WARM_MS = 1000;
 /** Sampling the nodes' resource usage delays messages. This is how long to wait for the delayed messages to arrive. */
 const AFTER_SAMPLE_MS = 100;
@@ -45,11 +50,11 @@ interface Target {
 
 /** Always cleans up the trial completely, whether it succeeds or fails. */
 export async function withTrial<T>(
-  place: TrialPlace,
-  wanted: TrialWanted,
+  context: TrialContext,
+  wanted: TrialOptions,
   work: (run: (step: Step) => Promise<TrialRun>) => Promise<T>,
 ): Promise<T> {
-  const nodes = new TrialNodes(place, wanted);
+  const nodes = new TrialNodes(context, wanted);
   const trial = new Trial(nodes, wanted.groupMembers);
   try {
     await nodes.start();
@@ -57,7 +62,7 @@ export async function withTrial<T>(
     return await work((step) => trial.run(step));
   } catch (thrown) {
     // If a node has exited, that is the root cause of any other failure.
-    nodes.check();
+    nodes.assertRunning();
     throw thrown;
   } finally {
     trial.close();
@@ -75,12 +80,12 @@ class Trial {
   #delaysMs: number[] = [];
   #measuredFromMs = Infinity;
   #measuredUntilMs = Infinity;
-  #marks = 0;
-  #marksOwed = 0;
+  #markersPerMessage = 0;
+  #markersDue = 0;
   #sent = 0;
-  #underWay = 0;
+  #inFlight = 0;
   #acknowledged = 0;
-  #refusal = '';
+  #rejection = '';
 
   constructor(nodes: TrialNodes, groupMembers: number) {
     this.#nodes = nodes;
@@ -91,49 +96,55 @@ class Trial {
   async prepare(): Promise<void> {
     const { addresses } = this.#nodes;
     const devices = this.#devices;
-    while (devices.length < TRIAL_PEOPLE)
-      for (const address of addresses.slice(0, TRIAL_PEOPLE - devices.length))
-        devices.push(new TrialDevice(address, (arrival) => this.#arrived(arrival)));
-    const at = (i: number): TrialDevice => devices[i % TRIAL_PEOPLE] as TrialDevice;
-    await this.#each(TRIAL_PEOPLE, (i) => at(i).join(`trial${i}`));
+    while (devices.length < TRIAL_USERS)
+      for (const address of addresses.slice(0, TRIAL_USERS - devices.length))
+        devices.push(new TrialDevice(address, (arrival) => this.#onMessage(arrival)));
+    const at = (i: number): TrialDevice => devices[i % TRIAL_USERS] as TrialDevice;
+    await this.#runConcurrently(TRIAL_USERS, (i) => at(i).signUpAndConnect(`trial${i}`));
     for (let further = 1; further <= DIRECTS_EACH; further++)
       for (const [i, device] of devices.entries())
         this.#directs.push({ device, to: `direct:${at(i + further).userId}` });
     const size = this.#groupMembers;
-    await this.#each(Math.ceil((TRIAL_PEOPLE * GROUPS_EACH) / size), async (i) => {
+    await this.#runConcurrently(Math.ceil((TRIAL_USERS * GROUPS_EACH) / size), async (i) => {
       const others = Array.from({ length: size - 1 }, (_, k) => at(i + k + 1).userId);
-      this.#groups.push({ device: at(i), to: await at(i).found(others) });
+      this.#groups.push({ device: at(i), to: await at(i).createGroup(others) });
     });
     const all = [...this.#directs, ...this.#groups];
-    await this.#each(all.length, (i) => this.#first(all[i] as Target), UNDER_WAY_MAX / 4);
+    await this.#runConcurrently(
+      all.length,
+      (i) => this.#sendFirst(all[i] as Target),
+      IN_FLIGHT_MAX / 4,
+    );
   }
 
   async run({ messagesPerSecond, seconds, ...step }: Step): Promise<TrialRun> {
-    this.#marks = step.marks;
-    this.#refusal = '';
+    this.#markersPerMessage = step.marks;
+    this.#rejection = '';
     this.#delaysMs = [];
     this.#measuredFromMs = this.#measuredUntilMs = Infinity;
     const ended = new AbortController();
-    const writing = this.#write(messagesPerSecond, step.groupShare, ended.signal);
-    const [before, after] = await this.#sampled(seconds).finally(() => ended.abort());
+    const writing = this.#generateLoad(messagesPerSecond, step.groupShare, ended.signal);
+    const [before, after] = await this.#takeSamples(seconds).finally(() => ended.abort());
     await writing;
-    await this.#settled();
+    await this.#waitForPending();
     const tookSeconds = (after.atMs - before.atMs) / 1000;
     const { shape } = this.#nodes;
     const delaysMs = Float64Array.from(this.#delaysMs).sort();
     return {
       shape,
       mix: { ...step, groupMembers: this.#groupMembers },
-      connections: TRIAL_PEOPLE,
+      connections: TRIAL_USERS,
       messagesPerSecond: Math.round((after.acknowledged - before.acknowledged) / tookSeconds),
-      isPaced: messagesPerSecond < Infinity && this.#refusal === '',
-      cores: byPart((part) =>
-        rounded(Math.max(0, after.cpu[part] - before.cpu[part]) / tookSeconds / shape.nodes),
+      isPaced: messagesPerSecond < Infinity && this.#rejection === '',
+      cores: mapParts((part) =>
+        roundSignificant(
+          Math.max(0, after.cpu[part] - before.cpu[part]) / tookSeconds / shape.nodes,
+        ),
       ),
-      coresLeft: rounded(availableParallelism() - (after.own - before.own) / tookSeconds),
-      p99Ms: rounded(delaysMs[Math.floor(delaysMs.length * 0.99)] ?? 0),
-      syncsPerSecond: rounded((after.syncs - before.syncs) / tookSeconds / shape.nodes),
-      refusal: this.#refusal,
+      coresLeft: roundSignificant(availableParallelism() - (after.own - before.own) / tookSeconds),
+      p99Ms: roundSignificant(delaysMs[Math.floor(delaysMs.length * 0.99)] ?? 0),
+      syncsPerSecond: roundSignificant((after.syncs - before.syncs) / tookSeconds / shape.nodes),
+      refusal: this.#rejection,
     };
   }
 
@@ -141,10 +152,10 @@ class Trial {
     for (const device of this.#devices) device.close();
   }
 
-  async #sampled(seconds: number): Promise<readonly [Sample, Sample]> {
+  async #takeSamples(seconds: number): Promise<readonly [Sample, Sample]> {
     const sample = async (): Promise<Sample> => {
-      this.#nodes.check();
-      const spent = await this.#nodes.spent();
+      this.#nodes.assertRunning();
+      const spent = await this.#nodes.readUsage();
       const { user, system } = process.cpuUsage();
       const own = (user + system) / 1e6;
       return { atMs: performance.now(), acknowledged: this.#acknowledged, ...spent, own };
@@ -158,10 +169,10 @@ class Trial {
   }
 
   /** Latency is measured from the scheduled send time, so stalls are not hidden. */
-  async #write(perSecond: number, groupShare: number, ended: AbortSignal): Promise<void> {
+  async #generateLoad(perSecond: number, groupShare: number, ended: AbortSignal): Promise<void> {
     const beganMs = performance.now();
     for (let count = 0; !ended.aborted; await sleep(1))
-      while (perSecond > 0 && this.#underWay < UNDER_WAY_MAX) {
+      while (perSecond > 0 && this.#inFlight < IN_FLIGHT_MAX) {
         const nowMs = performance.now();
         const dueMs = perSecond === Infinity ? nowMs : beganMs + (count * 1000) / perSecond;
         if (dueMs > nowMs) break;
@@ -170,58 +181,62 @@ class Trial {
         const [targets, turn] = isGroup
           ? [this.#groups, toGroups]
           : [this.#directs, count - toGroups];
-        this.#send(targets[turn % targets.length] as Target, dueMs, (refusal) => {
-          this.#refusal ||= refusal;
+        this.#send(targets[turn % targets.length] as Target, dueMs, (rejection) => {
+          this.#rejection ||= rejection;
         });
       }
   }
 
-  #send({ device, to }: Target, dueMs: number, answered: (refusal: string) => void): void {
+  #send({ device, to }: Target, dueMs: number, answered: (rejection: string) => void): void {
     const text = `${dueMs.toFixed(2)} ${this.#sent++} `.padEnd(TRIAL_MESSAGE_BYTES, WORDS);
-    this.#underWay++;
-    device.send(to, text, (refusal) => {
-      this.#underWay--;
-      if (refusal === '') this.#acknowledged++;
-      answered(refusal);
+    this.#inFlight++;
+    device.send(to, text, (rejection) => {
+      this.#inFlight--;
+      if (rejection === '') this.#acknowledged++;
+      answered(rejection);
     });
   }
 
   /** Leaders may still be changing just after a cluster starts. */
-  async #first(target: Target): Promise<void> {
+  async #sendFirst(target: Target): Promise<void> {
     for (let tries = 1; ; tries++) {
-      const refusal = await new Promise<string>((done) => this.#send(target, 0, done));
-      if (refusal === '') return;
-      if (tries === TRIES_MAX) throw failed(`a message failed with ${refusal}`);
+      const rejection = await new Promise<string>((done) => this.#send(target, 0, done));
+      if (rejection === '') return;
+      if (tries === TRIES_MAX) throw trialError(`a message failed with ${rejection}`);
       await sleep(AGAIN_MS);
-      this.#nodes.check();
+      this.#nodes.assertRunning();
     }
   }
 
-  #arrived({ text, mark }: Arrival): void {
+  #onMessage({ text, sendMarker }: ReceivedMessage): void {
     const [nowMs, dueMs] = [performance.now(), Number.parseFloat(text)];
     const isMeasured = nowMs >= this.#measuredFromMs && dueMs <= this.#measuredUntilMs;
     if (isMeasured && dueMs > 0) this.#delaysMs.push(nowMs - dueMs);
-    this.#marksOwed += this.#marks;
-    if (this.#marksOwed >= 1) mark('delivered');
-    if (this.#marksOwed >= 2) setTimeout(mark, READ_AFTER_MS, 'read').unref();
-    this.#marksOwed %= 1;
+    this.#markersDue += this.#markersPerMessage;
+    if (this.#markersDue >= 1) sendMarker('delivered');
+    if (this.#markersDue >= 2) setTimeout(sendMarker, READ_AFTER_MS, 'read').unref();
+    this.#markersDue %= 1;
   }
 
-  async #settled(): Promise<void> {
+  async #waitForPending(): Promise<void> {
     const untilMs = performance.now() + LAST_ONES_MS;
-    while (this.#underWay > 0) {
-      this.#nodes.check();
-      if (performance.now() > untilMs) throw failed('messages were not acknowledged');
+    while (this.#inFlight > 0) {
+      this.#nodes.assertRunning();
+      if (performance.now() > untilMs) throw trialError('messages were not acknowledged');
       await sleep(AGAIN_MS / 10);
     }
   }
 
-  async #each(count: number, one: (i: number) => Promise<void>, atOnce = AT_ONCE): Promise<void> {
+  async #runConcurrently(
+    count: number,
+    one: (i: number) => Promise<void>,
+    atOnce = AT_ONCE,
+  ): Promise<void> {
     let next = 0;
     const lane = async (): Promise<void> => {
       try {
         while (next < count) {
-          this.#nodes.check();
+          this.#nodes.assertRunning();
           await one(next++);
         }
       } finally {
@@ -235,7 +250,7 @@ class Trial {
   }
 }
 
-interface Sample extends Spent {
+interface Sample extends ResourceUsage {
   readonly atMs: number;
   readonly acknowledged: number;
   /** CPU time of this process, which generates the load. */

@@ -6,7 +6,7 @@
  * spread over more Links.
  */
 import { LAN_TICKS } from '../../broker/runtime/store-options.ts';
-import type { Shape, StoreTraffic, Traffic } from './traffic.ts';
+import type { Topology, StoreTraffic, Traffic } from './traffic.ts';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
 
 /** A node has one of each thread, so each can use at most one core. `nodes` runs the Links to other nodes. */
@@ -48,18 +48,18 @@ const CLOCKS_PER_SECOND = 2;
 /** A store that leads shards reports its progress to every gateway. */
 const PROGRESS_PER_SECOND = 5;
 
-export function byPart<T>(of: (part: Part) => T): Record<Part, T> {
+export function mapParts<T>(of: (part: Part) => T): Record<Part, T> {
   return Object.fromEntries(PARTS.map((part) => [part, of(part)])) as Record<Part, T>;
 }
 
-export function sumOf<T>(items: Iterable<T>, of: (item: T) => number): number {
+export function sumBy<T>(items: Iterable<T>, of: (item: T) => number): number {
   let sum = 0;
   for (const item of items) sum += of(item);
   return sum;
 }
 
 /** Returns the work for each node. Records that arrive within `gatherMs` of a record are batched with it. */
-export function workOf(traffic: Traffic, demand: Demand, gatherMs: number): readonly Work[] {
+export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number): readonly Work[] {
   const { stores } = traffic;
   const rate = demand.messagesPerSecond;
   const nodes = stores.length;
@@ -71,9 +71,9 @@ export function workOf(traffic: Traffic, demand: Demand, gatherMs: number): read
   const recordsOf = (store: StoreTraffic): number =>
     store.led.messages === 0 ? 0 : rowsOf(store) + marksOf(store) + PROGRESS_PER_SECOND;
   const pings = (demand.connections / nodes) * (1000 / CONFIG_TABLE.pingIntervalMs.default);
-  const [rows, marks] = [sumOf(stores, rowsOf), sumOf(stores, marksOf)];
-  const records = sumOf(stores, recordsOf);
-  const slabs = sumOf(stores, (store) => gathered(recordsOf(store)));
+  const [rows, marks] = [sumBy(stores, rowsOf), sumBy(stores, marksOf)];
+  const records = sumBy(stores, recordsOf);
+  const slabs = sumBy(stores, (store) => gathered(recordsOf(store)));
   const gateway = {
     seconds: 1,
     turns: gathered(records + pings),
@@ -88,10 +88,10 @@ export function workOf(traffic: Traffic, demand: Demand, gatherMs: number): read
     const peers = [...store.peers.values()];
     const raft = peers.map((one) => 2 * rate * (one.messages + one.marks) + HEARTBEATS_PER_SECOND);
     const clocks = (nodes - 1) * CLOCKS_PER_SECOND;
-    const peerRecords = sumOf(raft, (count) => count) + clocks;
-    const peerSlabs = sumOf(raft, gathered) + clocks;
-    const copies = (rate * sumOf(peers, (one) => one.messages)) / 2;
-    const markCopies = (rate * sumOf(peers, (one) => one.marks)) / 2;
+    const peerRecords = sumBy(raft, (count) => count) + clocks;
+    const peerSlabs = sumBy(raft, gathered) + clocks;
+    const copies = (rate * sumBy(peers, (one) => one.messages)) / 2;
+    const markCopies = (rate * sumBy(peers, (one) => one.marks)) / 2;
     const own = recordsOf(store);
     const turns = gathered(nodes * own + peerRecords);
     // Cross-node traffic: this gateway with other stores, and this store with other gateways.
@@ -129,6 +129,9 @@ export function workOf(traffic: Traffic, demand: Demand, gatherMs: number): read
 }
 
 /** Returns one node's search work. The shards that the search index follows are divided among the nodes. */
-export function searchWorkOf({ shards, nodes }: Shape, { messagesPerSecond }: Demand): Units {
+export function computeSearchWork(
+  { shards, nodes }: Topology,
+  { messagesPerSecond }: Demand,
+): Units {
   return { seconds: shards / nodes, messages: messagesPerSecond / nodes };
 }

@@ -7,10 +7,10 @@ import type { ServerFrame } from '../../proto/gen/parley/client/v1/session_pb.ts
 export type Json = Readonly<Record<string, unknown>>;
 
 /** A server frame. The response in `result` is still in the transport's encoding. */
-export type Down = Omit<Plain<ServerFrame>, 'result'> & { readonly result?: Encoded };
+export type DownFrame = Omit<Plain<ServerFrame>, 'result'> & { readonly result?: Encoded };
 export type Encoded = { readonly json: unknown } | { readonly bytes: Uint8Array };
 
-export interface Refusal {
+export interface Rejection {
   readonly reason: string;
   readonly code: string;
   readonly message: string;
@@ -20,7 +20,7 @@ export interface Refusal {
 }
 
 /** The response uses the generated types, except that 64-bit integers are numbers. */
-export type Answer = { readonly done: unknown } | { readonly refusal: Refusal };
+export type CallResult = { readonly done: unknown } | { readonly refusal: Rejection };
 
 export interface Call {
   readonly method: DescMethodUnary;
@@ -29,26 +29,26 @@ export interface Call {
   readonly token: string;
 }
 
-export interface Ended {
+export interface CloseInfo {
   /** 0 if the transport reports only the reason. */
   readonly code: number;
   readonly reason: string;
 }
 
 export interface Listener {
-  frame(frame: Down): void;
+  onFrame(frame: DownFrame): void;
   /** Called once, after all other callbacks. */
-  ended(how: Ended): void;
+  onClose(how: CloseInfo): void;
 }
 
 /** The client side of one live connection. */
 export interface Line {
   send(frame: Json): void;
   /** Drops the connection without closing it, like a phone that loses its network. */
-  cut(): void;
+  drop(): void;
 }
 
-export interface Opening {
+export interface OpenOptions {
   /** The first frame. If undefined, the client does not send anything. */
   readonly first: Json | undefined;
   readonly token: string;
@@ -58,9 +58,9 @@ export interface Opening {
 export interface Carrier {
   readonly name: string;
   /** Absent if calls are sent as frames on a live connection. */
-  readonly call?: (call: Call) => Promise<Answer>;
+  readonly call?: (call: Call) => Promise<CallResult>;
   /** Absent if the transport has no live connection. */
-  readonly open?: (opening: Opening) => Line;
+  readonly open?: (opening: OpenOptions) => Line;
   /**
    * True if the connection is established before `hello` is sent. The server must then reject a connection whose first
    * frame is missing or is not `hello`.
@@ -72,6 +72,9 @@ export interface Carrier {
 }
 
 /** Returns a method's name as used in `call` frames and in the docs, such as `Messages.List`. */
-export function nameOf(method: { readonly name: string; readonly parent: DescService }): string {
+export function getMethodName(method: {
+  readonly name: string;
+  readonly parent: DescService;
+}): string {
   return `${method.parent.name.replace(/Service$/, '')}.${method.name}`;
 }

@@ -40,10 +40,10 @@ import {
   ReportsService,
   UsersService,
 } from '../../proto/gen/parley/client/v1/users_pb.ts';
-import { nameOf, type Down, type Encoded, type Json } from './carrier.ts';
+import { getMethodName, type DownFrame, type Encoded, type Json } from './carrier.ts';
 
 /** A request field that does not exist in any version. In protobuf, it is encoded with an unused field number. */
-export const UNHEARD_OF = 'unheardOf';
+export const UNKNOWN_FIELD = 'unheardOf';
 const UNHEARD_OF_NUMBER = 4000;
 
 const SERVICES = [
@@ -64,61 +64,66 @@ const SERVICES = [
 ];
 const METHODS: ReadonlyMap<string, DescMethodUnary> = new Map(
   SERVICES.flatMap(({ methods }) =>
-    (methods as readonly DescMethodUnary[]).map((method) => [nameOf(method), method] as const),
+    (methods as readonly DescMethodUnary[]).map(
+      (method) => [getMethodName(method), method] as const,
+    ),
   ),
 );
 
 /** Clients ignore unknown fields, because a newer server may send more. */
 const LENIENT = { ignoreUnknownFields: true };
 
-export function messageOf<D extends DescMessage>(type: D, value: Json): MessageShape<D> {
-  const { [UNHEARD_OF]: unheardOf, ...known } = value;
+export function toMessage<D extends DescMessage>(type: D, value: Json): MessageShape<D> {
+  const { [UNKNOWN_FIELD]: unheardOf, ...known } = value;
   const message = fromJson(type, known as JsonValue);
   if (unheardOf !== undefined)
     message.$unknown = [{ no: UNHEARD_OF_NUMBER, wireType: 0, data: Uint8Array.of(1) }];
   return message;
 }
 
-export function clientFrame({ call, send, ...frame }: Json): ClientFrame {
-  const message = messageOf(ClientFrameSchema, frame);
-  if (send !== undefined) message.send = messageOf(SendRequestSchema, send as Json);
+export function toClientFrame({ call, send, ...frame }: Json): ClientFrame {
+  const message = toMessage(ClientFrameSchema, frame);
+  if (send !== undefined) message.send = toMessage(SendRequestSchema, send as Json);
   if (call === undefined) return message;
   const { method: name, request } = call as { method: string; request: Json };
   const method = METHODS.get(name);
   if (method === undefined) throw new TypeError(`unknown method ${name}`);
-  const bytes = toBinary(method.input, messageOf(method.input, request));
+  const bytes = toBinary(method.input, toMessage(method.input, request));
   message.call = create(CallSchema, { method: name, request: bytes });
   return message;
 }
 
-export function frameOf({ result, ...frame }: ServerFrame): Down {
-  return { ...plain(frame), ...(result && { result: { bytes: result.response } }) };
+export function toPlainFrame({ result, ...frame }: ServerFrame): DownFrame {
+  return { ...toPlain(frame), ...(result && { result: { bytes: result.response } }) };
 }
 
-export function frameOfJson(value: unknown): Down {
+export function parseJsonFrame(value: unknown): DownFrame {
   const { result, ...frame } = value as Json;
   const message = fromJson(ServerFrameSchema, frame as JsonValue, LENIENT);
-  const { result: _, ...rest } = plain(message);
+  const { result: _, ...rest } = toPlain(message);
   return { ...rest, ...(result !== undefined && { result: { json: result } }) };
 }
 
-export function responseOf<D extends DescMessage>(type: D, given: Encoded): Plain<MessageShape<D>> {
+export function decodeResponse<D extends DescMessage>(
+  type: D,
+  given: Encoded,
+): Plain<MessageShape<D>> {
   const message =
     'bytes' in given
       ? fromBinary(type, given.bytes)
       : fromJson(type, given.json as JsonValue, LENIENT);
-  return plain(message) as Plain<MessageShape<D>>;
+  return toPlain(message) as Plain<MessageShape<D>>;
 }
 
 /** Returns a copy in which 64-bit integers are numbers. */
-export function plain<T extends object>(message: T): Plain<T> {
-  return plainValue(message) as Plain<T>;
+export function toPlain<T extends object>(message: T): Plain<T> {
+  return toPlainValue(message) as Plain<T>;
 }
 
-function plainValue(value: unknown): unknown {
+function toPlainValue(value: unknown): unknown {
   if (typeof value === 'bigint') return Number(value);
-  if (Array.isArray(value)) return value.map(plainValue);
+  if (Array.isArray(value)) return value.map(toPlainValue);
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
   const fields = Object.entries(value).filter(([key]) => !key.startsWith('$'));
-  return Object.fromEntries(fields.map(([key, one]) => [key, plainValue(one)]));
+  return Object.fromEntries(fields.map(([key, one]) => [key, toPlainValue(one)]));
 }

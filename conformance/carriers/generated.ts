@@ -22,70 +22,70 @@ import {
   type ServerFrame,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { ErrorInfoSchema } from '../../proto/gen/parley/v1/errors_pb.ts';
-import type { Answer, Call, Carrier, Json, Line, Opening, Refusal } from './carrier.ts';
-import { clientFrame, frameOf, messageOf, plain } from './encoding.ts';
+import type { CallResult, Call, Carrier, Json, Line, OpenOptions, Rejection } from './carrier.ts';
+import { toClientFrame, toPlainFrame, toMessage, toPlain } from './encoding.ts';
 import { Uplink } from './uplink.ts';
 
 const ANSWER_MS_MAX = 30_000;
 
-type TransportFor = (token: string) => Transport;
+type TransportFactory = (token: string) => Transport;
 
-export function connectRpc(baseUrl: string): Carrier {
+export function createConnectRpc(baseUrl: string): Carrier {
   const options = { baseUrl, httpVersion: '1.1', useBinaryFormat: true } as const;
-  return upAndDown('Connect', (token) =>
-    createConnectTransport({ ...options, interceptors: [signed(token)] }),
+  return createHalfDuplex('Connect', (token) =>
+    createConnectTransport({ ...options, interceptors: [createAuthInterceptor(token)] }),
   );
 }
 
-export function grpcWeb(baseUrl: string): Carrier {
+export function createGrpcWeb(baseUrl: string): Carrier {
   const options = { baseUrl, httpVersion: '1.1' } as const;
-  return upAndDown('gRPC-Web', (token) =>
-    createGrpcWebTransport({ ...options, interceptors: [signed(token)] }),
+  return createHalfDuplex('gRPC-Web', (token) =>
+    createGrpcWebTransport({ ...options, interceptors: [createAuthInterceptor(token)] }),
   );
 }
 
-export function grpc(baseUrl: string): Carrier {
+export function createGrpc(baseUrl: string): Carrier {
   const sessionManager = new Http2SessionManager(baseUrl);
-  const transportFor: TransportFor = (token) =>
-    createGrpcTransport({ baseUrl, sessionManager, interceptors: [signed(token)] });
+  const transportFor: TransportFactory = (token) =>
+    createGrpcTransport({ baseUrl, sessionManager, interceptors: [createAuthInterceptor(token)] });
   return {
     name: 'gRPC',
     hasFreeStart: true,
     isJson: false,
-    call: (call) => answer(transportFor(call.token), call),
-    open: (opening) => bothWays(transportFor(opening.token), opening),
+    call: (call) => callUnary(transportFor(call.token), call),
+    open: (opening) => openBidiStream(transportFor(opening.token), opening),
     close: () => sessionManager.abort(),
   };
 }
 
-function upAndDown(name: string, transportFor: TransportFor): Carrier {
+function createHalfDuplex(name: string, transportFor: TransportFactory): Carrier {
   return {
     name,
     hasFreeStart: false,
     isJson: false,
-    call: (call) => answer(transportFor(call.token), call),
-    open: (opening) => streamAndSubmit(transportFor(opening.token), opening),
+    call: (call) => callUnary(transportFor(call.token), call),
+    open: (opening) => openServerStream(transportFor(opening.token), opening),
   };
 }
 
-function signed(token: string): Interceptor {
+function createAuthInterceptor(token: string): Interceptor {
   return (next) => (request) => {
     if (token !== '') request.header.set('authorization', `Bearer ${token}`);
     return next(request);
   };
 }
 
-async function answer(transport: Transport, { method, request }: Call): Promise<Answer> {
-  const message = messageOf(method.input, request);
+async function callUnary(transport: Transport, { method, request }: Call): Promise<CallResult> {
+  const message = toMessage(method.input, request);
   try {
     const response = await transport.unary(method, undefined, ANSWER_MS_MAX, undefined, message);
-    return { done: plain(response.message) };
+    return { done: toPlain(response.message) };
   } catch (error) {
-    return { refusal: refusalOf(ConnectError.from(error)) };
+    return { refusal: toRejection(ConnectError.from(error)) };
   }
 }
 
-function refusalOf(error: ConnectError): Refusal {
+function toRejection(error: ConnectError): Rejection {
   const [info] = error.findDetails(ErrorInfoSchema);
   return {
     reason: info?.reason ?? `none: ${error.message}`,
@@ -96,104 +96,106 @@ function refusalOf(error: ConnectError): Refusal {
   };
 }
 
-function streamAndSubmit(transport: Transport, { first, listener }: Opening): Line {
+function openServerStream(transport: Transport, { first, listener }: OpenOptions): Line {
   const client = createClient(SessionService, transport);
   const gone = new AbortController();
   const { signal } = gone;
   let connectionId = '';
-  const following = new Following(listener, gone);
+  const following = new StreamReader(listener, gone);
   const uplink = new Uplink({
     submit: async (frames) => {
-      const request = { connectionId, frames: frames.map(clientFrame) };
-      return (await client.submit(request, { signal })).frames.map(frameOf);
+      const request = { connectionId, frames: frames.map(toClientFrame) };
+      return (await client.submit(request, { signal })).frames.map(toPlainFrame);
     },
-    replied: (reply) => listener.frame(reply),
-    failed: (error) => following.failed(error),
+    onReply: (reply) => listener.onFrame(reply),
+    onError: (error) => following.fail(error),
   });
-  const stream = client.stream(messageOf(OpenRequestSchema, first ?? {}), { signal });
-  void following.all(stream, ({ ready }) => {
+  const stream = client.stream(toMessage(OpenRequestSchema, first ?? {}), { signal });
+  void following.readAll(stream, ({ ready }) => {
     if (ready === undefined) return;
     ({ connectionId } = ready);
-    uplink.ready();
+    uplink.start();
   });
-  return { send: (frame) => uplink.send(frame), cut: () => following.cut() };
+  return { send: (frame) => uplink.send(frame), drop: () => following.abort() };
 }
 
-function bothWays(transport: Transport, { first, listener }: Opening): Line {
+function openBidiStream(transport: Transport, { first, listener }: OpenOptions): Line {
   const gone = new AbortController();
-  const up = new FramesUp();
-  if (first !== undefined) up.send(clientFrame(first));
-  const stream = createClient(SessionService, transport).connect(up.all(), { signal: gone.signal });
-  const following = new Following(listener, gone);
-  void following.all(stream).finally(() => up.end());
-  return { send: (frame: Json) => up.send(clientFrame(frame)), cut: () => following.cut() };
+  const up = new FrameQueue();
+  if (first !== undefined) up.send(toClientFrame(first));
+  const stream = createClient(SessionService, transport).connect(up.readAll(), {
+    signal: gone.signal,
+  });
+  const following = new StreamReader(listener, gone);
+  void following.readAll(stream).finally(() => up.end());
+  return { send: (frame: Json) => up.send(toClientFrame(frame)), drop: () => following.abort() };
 }
 
 /** Reads a stream until it ends, then notifies the listener exactly once. */
-class Following {
-  readonly #listener: Opening['listener'];
-  readonly #gone: AbortController;
-  #isOver = false;
+class StreamReader {
+  readonly #listener: OpenOptions['listener'];
+  readonly #abortController: AbortController;
+  #isEnded = false;
 
-  constructor(listener: Opening['listener'], gone: AbortController) {
+  constructor(listener: OpenOptions['listener'], gone: AbortController) {
     this.#listener = listener;
-    this.#gone = gone;
+    this.#abortController = gone;
   }
 
-  async all(
+  async readAll(
     stream: AsyncIterable<ServerFrame>,
     seen: (frame: ServerFrame) => void = () => undefined,
   ): Promise<void> {
     try {
       for await (const frame of stream) {
-        if (this.#isOver) return;
-        this.#listener.frame(frameOf(frame));
+        if (this.#isEnded) return;
+        this.#listener.onFrame(toPlainFrame(frame));
         seen(frame);
         if (frame.close !== undefined) this.#end(frame.close.code, frame.close.reason);
       }
       this.#end(1000, '');
     } catch (error) {
-      this.failed(error);
+      this.fail(error);
     }
   }
 
-  failed(error: unknown): void {
-    this.#end(0, refusalOf(ConnectError.from(error)).reason);
+  fail(error: unknown): void {
+    this.#end(0, toRejection(ConnectError.from(error)).reason);
   }
 
-  cut(): void {
+  abort(): void {
     this.#end(1006, 'the client disconnected');
   }
 
   #end(code: number, reason: string): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
-    this.#gone.abort();
-    this.#listener.ended({ code, reason });
+    if (this.#isEnded) return;
+    this.#isEnded = true;
+    this.#abortController.abort();
+    this.#listener.onClose({ code, reason });
   }
 }
 
 /** Queues the client's frames for the stream to consume. */
-class FramesUp {
-  readonly #waiting: ClientFrame[] = [];
-  #isOver = false;
+class FrameQueue {
+  readonly #queue: ClientFrame[] = [];
+  #isEnded = false;
   #wake: () => void = () => undefined;
 
   send(frame: ClientFrame): void {
-    this.#waiting.push(frame);
+    this.#queue.push(frame);
     this.#wake();
   }
 
   end(): void {
-    this.#isOver = true;
+    this.#isEnded = true;
     this.#wake();
   }
 
-  async *all(): AsyncIterable<ClientFrame> {
+  async *readAll(): AsyncIterable<ClientFrame> {
     for (;;) {
-      const frame = this.#waiting.shift();
+      const frame = this.#queue.shift();
       if (frame !== undefined) yield frame;
-      else if (this.#isOver) return;
+      else if (this.#isEnded) return;
       else
         await new Promise<void>((wake) => {
           this.#wake = wake;

@@ -1,5 +1,5 @@
 /** JSON over HTTP, including error responses. */
-import type { Json, Refusal } from './carrier.ts';
+import type { Json, Rejection } from './carrier.ts';
 
 export interface HttpReply {
   readonly status: number;
@@ -18,7 +18,7 @@ export interface HttpRequest {
 
 const ANSWER_MS_MAX = 40_000;
 
-export async function ask(base: string, request: HttpRequest): Promise<HttpReply> {
+export async function fetchJson(base: string, request: HttpRequest): Promise<HttpReply> {
   const [method = 'GET', target = '/'] = request.line.split(' ');
   const headers = new Headers(request.headers);
   if (request.token) headers.set('authorization', `Bearer ${request.token}`);
@@ -35,13 +35,13 @@ export async function ask(base: string, request: HttpRequest): Promise<HttpReply
   return { status: response.status, headers: response.headers, body };
 }
 
-export function refusalIn({ body }: HttpReply): Refusal {
+export function parseRejection({ body }: HttpReply): Rejection {
   const { reason, code, message, metadata = {}, retryAfterMs = 0 } = body;
   return {
     reason: String(reason),
     code: String(code),
     message: String(message),
-    metadata: metadata as Refusal['metadata'],
+    metadata: metadata as Rejection['metadata'],
     retryAfterMs: Number(retryAfterMs),
   };
 }

@@ -1,12 +1,12 @@
 /** The live protocol over plain requests: frames are sent with `submit` and fetched with `poll`. */
-import type { Carrier, Json, Line, Opening } from './carrier.ts';
-import { frameOfJson } from './encoding.ts';
-import { ask, refusalIn } from './http-json.ts';
+import type { Carrier, Json, Line, OpenOptions } from './carrier.ts';
+import { parseJsonFrame } from './encoding.ts';
+import { fetchJson, parseRejection } from './http-json.ts';
 import { Uplink } from './uplink.ts';
 
 const WAIT_MS = 20_000;
 
-export function longPoll(url: string): Carrier {
+export function createLongPoll(url: string): Carrier {
   return {
     name: 'long-poll',
     hasFreeStart: false,
@@ -15,12 +15,12 @@ export function longPoll(url: string): Carrier {
   };
 }
 
-function open(url: string, { first, token, listener }: Opening): Line {
+function open(url: string, { first, token, listener }: OpenOptions): Line {
   const gone = new AbortController();
   const { signal } = gone;
   const post = async (path: string, body: Json): Promise<Json> => {
-    const reply = await ask(url, { line: `POST /v1/session:${path}`, token, body, signal });
-    if (reply.status >= 400) throw new Refused(refusalIn(reply).reason);
+    const reply = await fetchJson(url, { line: `POST /v1/session:${path}`, token, body, signal });
+    if (reply.status >= 400) throw new RejectedError(parseRejection(reply).reason);
     return reply.body;
   };
   let isOver = false;
@@ -28,35 +28,35 @@ function open(url: string, { first, token, listener }: Opening): Line {
     if (isOver) return;
     isOver = true;
     gone.abort();
-    listener.ended({ code, reason });
+    listener.onClose({ code, reason });
   };
-  const failed = (error: unknown): void =>
-    end(0, error instanceof Refused ? error.reason : String(error));
+  const onError = (error: unknown): void =>
+    end(0, error instanceof RejectedError ? error.reason : String(error));
   let connectionId = '';
-  const submit = async (frames: readonly Json[]): Promise<ReturnType<typeof frameOfJson>[]> => {
+  const submit = async (frames: readonly Json[]): Promise<ReturnType<typeof parseJsonFrame>[]> => {
     const { frames: replies = [] } = await post('submit', { connectionId, frames });
-    return (replies as unknown[]).map(frameOfJson);
+    return (replies as unknown[]).map(parseJsonFrame);
   };
-  const uplink = new Uplink({ submit, failed, replied: (reply) => listener.frame(reply) });
+  const uplink = new Uplink({ submit, onError, onReply: (reply) => listener.onFrame(reply) });
   const follow = async (): Promise<void> => {
-    const ready = frameOfJson(await post('open', first ?? {}));
+    const ready = parseJsonFrame(await post('open', first ?? {}));
     connectionId = ready.ready?.connectionId ?? '';
-    listener.frame(ready);
-    uplink.ready();
+    listener.onFrame(ready);
+    uplink.start();
     for (let after = 0; !isOver; ) {
       const { frames = [], last } = await post('poll', { connectionId, after, waitMs: WAIT_MS });
       after = Number(last ?? after);
-      for (const frame of (frames as unknown[]).map(frameOfJson)) {
-        listener.frame(frame);
+      for (const frame of (frames as unknown[]).map(parseJsonFrame)) {
+        listener.onFrame(frame);
         if (frame.close !== undefined) end(frame.close.code, frame.close.reason);
       }
     }
   };
-  follow().catch(failed);
-  return { send: (frame) => uplink.send(frame), cut: () => end(1006, 'the client disconnected') };
+  follow().catch(onError);
+  return { send: (frame) => uplink.send(frame), drop: () => end(1006, 'the client disconnected') };
 }
 
-class Refused extends Error {
+class RejectedError extends Error {
   readonly reason: string;
 
   constructor(reason: string) {

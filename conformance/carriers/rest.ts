@@ -1,33 +1,33 @@
 /** Calls unary methods through their HTTP routes. */
 import { getOption, type DescMethodUnary } from '@bufbuild/protobuf';
 import { http } from '../../proto/gen/parley/v1/options_pb.ts';
-import type { Answer, Call, Carrier, Json } from './carrier.ts';
-import { responseOf } from './encoding.ts';
-import { ask, refusalIn } from './http-json.ts';
+import type { CallResult, Call, Carrier, Json } from './carrier.ts';
+import { decodeResponse } from './encoding.ts';
+import { fetchJson, parseRejection } from './http-json.ts';
 
 /** The body of a PATCH is the resource itself, not the enclosing request. */
 const RESOURCES = ['conversation', 'me', 'user', 'device'] as const;
 
-export function rest(url: string): Carrier {
-  return { name: 'REST', hasFreeStart: false, isJson: true, call: (call) => answer(url, call) };
+export function createRest(url: string): Carrier {
+  return { name: 'REST', hasFreeStart: false, isJson: true, call: (call) => callUnary(url, call) };
 }
 
-async function answer(url: string, { method, request, token }: Call): Promise<Answer> {
-  const { line, body, ifMatch } = formOf(method, request);
+async function callUnary(url: string, { method, request, token }: Call): Promise<CallResult> {
+  const { line, body, ifMatch } = buildRequest(method, request);
   const headers: Record<string, string> = ifMatch === undefined ? {} : { 'if-match': ifMatch };
-  const reply = await ask(url, { line, token, headers, ...(body && { body }) });
-  if (reply.status >= 400) return { refusal: refusalIn(reply) };
-  return { done: responseOf(method.output, { json: reply.body }) };
+  const reply = await fetchJson(url, { line, token, headers, ...(body && { body }) });
+  if (reply.status >= 400) return { refusal: parseRejection(reply) };
+  return { done: decodeResponse(method.output, { json: reply.body }) };
 }
 
-interface Form {
+interface RestRequest {
   readonly line: string;
   readonly body?: Json;
   readonly ifMatch: string | undefined;
 }
 
 /** Fields that appear in the route are substituted into the path. Other fields go in the query or the body. */
-export function formOf(method: DescMethodUnary, request: Json): Form {
+export function buildRequest(method: DescMethodUnary, request: Json): RestRequest {
   const rule = getOption(method, http);
   const { ifMatch, ...rest }: Record<string, unknown> = request;
   const path = rule.path.replaceAll(/\{(\w+)\}/g, (_, name: string) => {
@@ -38,7 +38,7 @@ export function formOf(method: DescMethodUnary, request: Json): Form {
   });
   const condition = ifMatch === undefined ? undefined : `"${ifMatch as string}"`;
   if (rule.method === 'GET') {
-    const query = new URLSearchParams(queryOf(rest)).toString();
+    const query = new URLSearchParams(toQueryParams(rest)).toString();
     return { line: `GET ${path}${query && `?${query}`}`, ifMatch: condition };
   }
   const line = `${rule.method} ${path}`;
@@ -49,11 +49,11 @@ export function formOf(method: DescMethodUnary, request: Json): Form {
   return { line, body: { ...(fields as Json), ...others }, ifMatch: condition };
 }
 
-function queryOf(fields: Json, prefix = ''): [string, string][] {
+function toQueryParams(fields: Json, prefix = ''): [string, string][] {
   return Object.entries(fields).flatMap(([name, value]): [string, string][] => {
     if (Array.isArray(value)) return value.map((one) => [prefix + name, String(one)]);
     if (typeof value === 'object' && value !== null)
-      return queryOf(value as Json, `${prefix}${name}.`);
+      return toQueryParams(value as Json, `${prefix}${name}.`);
     return [[prefix + name, String(value)]];
   });
 }

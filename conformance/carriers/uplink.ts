@@ -2,18 +2,18 @@
  * Batches outgoing frames for transports that send many frames per request. Only one request is in flight at a time, so
  * frames arrive in the order they were created.
  */
-import type { Down, Json } from './carrier.ts';
+import type { DownFrame, Json } from './carrier.ts';
 
 export interface UplinkOptions {
   /** Resolves with the replies. */
-  readonly submit: (frames: readonly Json[]) => Promise<readonly Down[]>;
-  readonly replied: (reply: Down) => void;
-  readonly failed: (error: unknown) => void;
+  readonly submit: (frames: readonly Json[]) => Promise<readonly DownFrame[]>;
+  readonly onReply: (reply: DownFrame) => void;
+  readonly onError: (error: unknown) => void;
 }
 
 export class Uplink {
   readonly #options: UplinkOptions;
-  #waiting: Json[] = [];
+  #queue: Json[] = [];
   #isReady = false;
   #isBusy = false;
 
@@ -22,28 +22,28 @@ export class Uplink {
   }
 
   /** Frames are queued until this is called. */
-  ready(): void {
+  start(): void {
     this.#isReady = true;
-    this.#next();
+    this.#flush();
   }
 
   send(frame: Json): void {
-    this.#waiting.push(frame);
+    this.#queue.push(frame);
     // Frames queued in the same event loop iteration are sent together.
-    if (this.#waiting.length === 1) setImmediate(() => this.#next());
+    if (this.#queue.length === 1) setImmediate(() => this.#flush());
   }
 
-  #next(): void {
-    if (!this.#isReady || this.#isBusy || this.#waiting.length === 0) return;
+  #flush(): void {
+    if (!this.#isReady || this.#isBusy || this.#queue.length === 0) return;
     this.#isBusy = true;
-    const frames = this.#waiting;
-    this.#waiting = [];
+    const frames = this.#queue;
+    this.#queue = [];
     this.#options
       .submit(frames)
-      .then((replies) => replies.forEach(this.#options.replied), this.#options.failed)
+      .then((replies) => replies.forEach(this.#options.onReply), this.#options.onError)
       .finally(() => {
         this.#isBusy = false;
-        this.#next();
+        this.#flush();
       });
   }
 }

@@ -6,12 +6,12 @@ import {
   ClientFrameSchema,
   ServerFrameSchema,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
-import type { Carrier, Down, Json, Line, Opening } from './carrier.ts';
-import { clientFrame, frameOf, frameOfJson } from './encoding.ts';
+import type { Carrier, DownFrame, Json, Line, OpenOptions } from './carrier.ts';
+import { toClientFrame, toPlainFrame, parseJsonFrame } from './encoding.ts';
 
 type Format = 'json' | 'proto';
 
-export function webSocket(url: string, format: Format): Carrier {
+export function createWebSocket(url: string, format: Format): Carrier {
   return {
     name: format === 'json' ? 'WebSocket, JSON' : 'WebSocket, protobuf',
     hasFreeStart: true,
@@ -20,40 +20,40 @@ export function webSocket(url: string, format: Format): Carrier {
   };
 }
 
-function open(url: string, format: Format, { first, listener }: Opening): Line {
+function open(url: string, format: Format, { first, listener }: OpenOptions): Line {
   const socket = new WebSocket(url, [`parley.v1.${format}`]);
   const waiting = first === undefined ? [] : [first];
   const send = (frame: Json): void => {
     if (socket.readyState === WebSocket.CONNECTING) waiting.push(frame);
-    else if (socket.readyState === WebSocket.OPEN) socket.send(encoded(frame, format));
+    else if (socket.readyState === WebSocket.OPEN) socket.send(encodeFrame(frame, format));
   };
   socket.on('open', () => waiting.splice(0).forEach(send));
   socket.on('message', (data: RawData) => {
-    for (const frame of framesIn(data as Buffer, format)) listener.frame(frame);
+    for (const frame of decodeFrames(data as Buffer, format)) listener.onFrame(frame);
   });
-  let trouble = '';
+  let lastError = '';
   socket.on('error', ({ message }) => {
-    trouble = message;
+    lastError = message;
   });
   socket.on('close', (code, reason) =>
-    listener.ended({ code, reason: trouble || reason.toString() }),
+    listener.onClose({ code, reason: lastError || reason.toString() }),
   );
-  return { send, cut: () => socket.terminate() };
+  return { send, drop: () => socket.terminate() };
 }
 
-function encoded(frame: Json, format: Format): string | Uint8Array {
+function encodeFrame(frame: Json, format: Format): string | Uint8Array {
   if (format === 'json') return JSON.stringify(frame);
-  return new BinaryWriter().bytes(toBinary(ClientFrameSchema, clientFrame(frame))).finish();
+  return new BinaryWriter().bytes(toBinary(ClientFrameSchema, toClientFrame(frame))).finish();
 }
 
-function framesIn(data: Buffer, format: Format): Down[] {
+function decodeFrames(data: Buffer, format: Format): DownFrame[] {
   if (format === 'json') {
     const value: unknown = JSON.parse(data.toString());
-    return (Array.isArray(value) ? value : [value]).map(frameOfJson);
+    return (Array.isArray(value) ? value : [value]).map(parseJsonFrame);
   }
-  const frames: Down[] = [];
+  const frames: DownFrame[] = [];
   const reader = new BinaryReader(data);
   while (reader.pos < reader.len)
-    frames.push(frameOf(fromBinary(ServerFrameSchema, reader.bytes())));
+    frames.push(toPlainFrame(fromBinary(ServerFrameSchema, reader.bytes())));
   return frames;
 }

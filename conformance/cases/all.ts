@@ -1,19 +1,19 @@
 /** Every case in docs/design/conformance.md, in document order. */
-import type { AnyCase, LaterCase, OutsideCase } from '../case.ts';
+import type { AnyCase, FutureCase, ExternalCase } from '../case.ts';
 import { CONTENT } from './content.ts';
 import { ENCRYPTED } from './encrypted.ts';
 import { GROUPS } from './groups.ts';
-import { LIVING } from './living.ts';
+import { LIFECYCLE } from './living.ts';
 import { MEDIA } from './media.ts';
 import { MEMBERS } from './members.ts';
 import { ORDER } from './order.ts';
-import { PEOPLE } from './people.ts';
+import { USERS } from './people.ts';
 import { PRESENCE } from './presence.ts';
 import { REQUESTS } from './requests.ts';
 import { SENDING } from './sending.ts';
 
 /** When a server starts advertising a feature, its cases move from this list to the ones that are run. */
-const LATER: readonly LaterCase[] = [
+const LATER: readonly FutureCase[] = [
   {
     number: 60,
     title: 'consumer dies before commit -> same events redelivered, ordered per key',
@@ -21,7 +21,7 @@ const LATER: readonly LaterCase[] = [
   },
 ];
 
-const OUTSIDE: readonly OutsideCase[] = [
+const OUTSIDE: readonly ExternalCase[] = [
   {
     number: 5,
     title: 'commit, then kill -9 on all nodes -> the row survives',
@@ -47,8 +47,8 @@ const OUTSIDE: readonly OutsideCase[] = [
 ];
 
 export const ALL_CASES: readonly AnyCase[] = [
-  ...[SENDING, CONTENT, ENCRYPTED, ORDER, LIVING, MEMBERS, GROUPS, MEDIA, PRESENCE].flat(),
-  ...[PEOPLE, REQUESTS].flat(),
+  ...[SENDING, CONTENT, ENCRYPTED, ORDER, LIFECYCLE, MEMBERS, GROUPS, MEDIA, PRESENCE].flat(),
+  ...[USERS, REQUESTS].flat(),
   ...LATER,
   ...OUTSIDE,
 ].toSorted((a, b) => a.number - b.number);

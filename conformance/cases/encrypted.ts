@@ -8,7 +8,7 @@ import { ConversationsService } from '../../proto/gen/parley/client/v1/conversat
 import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import type { Json } from '../carriers/carrier.ts';
 import type { Case } from '../case.ts';
-import { textOf, type Speaker } from '../speaker.ts';
+import { textBody, type TestClient } from '../speaker.ts';
 import { two } from './reading.ts';
 
 const { send } = MessagesService.method;
@@ -18,18 +18,18 @@ const { get } = ConversationsService.method;
 const WELCOME = Buffer.from('0001000300010000', 'hex').toString('base64');
 const SCHEME = { scheme: 'parley.mls', version: 1 };
 
-const commit = (mlsEpoch: number): Json => ({
+const commitBody = (mlsEpoch: number): Json => ({
   sealed: { ...SCHEME, kind: 'commit', mlsEpoch, ciphertext: WELCOME },
 });
-const sealed = (mlsEpoch: number): Json => ({
+const encryptedBody = (mlsEpoch: number): Json => ({
   sealed: { ...SCHEME, kind: 'app', mlsEpoch, ciphertext: WELCOME, countable: true },
 });
 
 /** Creates Ann's conversation with Bob, with her commit at sequence 1. */
-async function founded(ann: Speaker, bob: Speaker): Promise<string> {
-  const { conversationId, sequence } = await ann.write(`direct:${bob.userId}`, commit(0));
+async function createEncryptedDirect(ann: TestClient, bob: TestClient): Promise<string> {
+  const { conversationId, sequence } = await ann.sendBody(`direct:${bob.userId}`, commitBody(0));
   assert.equal(sequence, 1);
-  const { encryption, mlsEpoch, mlsCommit } = await bob.do(get, { conversationId });
+  const { encryption, mlsEpoch, mlsCommit } = await bob.call(get, { conversationId });
   assert.deepEqual([encryption, mlsEpoch, mlsCommit], ['mls', 1, 1]);
   return conversationId;
 }
@@ -38,18 +38,20 @@ export const ENCRYPTED: readonly Case[] = [
   {
     number: 53,
     title: 'two MLS commits in one epoch -> MLS_EPOCH_CONFLICT for one',
-    async judge(stage) {
-      stage.needsFeatures('encryption');
-      const [ann, bob] = await two(stage.people(2));
-      const to = await founded(ann, bob);
-      const racing = await Promise.allSettled([ann, bob].map((each) => each.write(to, commit(1))));
+    async run(stage) {
+      stage.requireFeatures('encryption');
+      const [ann, bob] = await two(stage.getUsers(2));
+      const to = await createEncryptedDirect(ann, bob);
+      const racing = await Promise.allSettled(
+        [ann, bob].map((each) => each.sendBody(to, commitBody(1))),
+      );
       const lost = racing.flatMap((one) => (one.status === 'rejected' ? [String(one.reason)] : []));
       assert.equal(lost.length, 1);
       assert.match(lost[0] ?? '', /MLS_EPOCH_CONFLICT/);
-      const again = { to, clientMessageId: randomUUID(), body: commit(1) };
+      const again = { to, clientMessageId: randomUUID(), body: commitBody(1) };
       const { reason, metadata } = await bob.refusal(send, again);
       assert.deepEqual([reason, metadata['mlsEpoch']], ['MLS_EPOCH_CONFLICT', '2']);
-      const late = { to, clientMessageId: randomUUID(), body: sealed(1) };
+      const late = { to, clientMessageId: randomUUID(), body: encryptedBody(1) };
       const stale = await ann.refusal(send, late);
       assert.deepEqual(
         [stale.reason, stale.metadata['mlsEpoch'], stale.metadata['mlsCommit']],
@@ -62,14 +64,14 @@ export const ENCRYPTED: readonly Case[] = [
     title:
       'plaintext in an MLS conversation -> ENCRYPTION_MISMATCH; notifications contain no text or name',
     untried: 'notification content, which goes to the push providers and not to clients',
-    async judge(stage) {
-      stage.needsFeatures('encryption');
-      const [ann, bob] = await two(stage.people(2));
-      const to = await founded(ann, bob);
-      const plain = { to, clientMessageId: randomUUID(), body: textOf('read me') };
-      assert.equal(await bob.refused(send, plain), 'ENCRYPTION_MISMATCH');
-      const { sequence } = await bob.write(to, sealed(1));
-      const { lastMessage, me } = await ann.do(get, { conversationId: to });
+    async run(stage) {
+      stage.requireFeatures('encryption');
+      const [ann, bob] = await two(stage.getUsers(2));
+      const to = await createEncryptedDirect(ann, bob);
+      const plain = { to, clientMessageId: randomUUID(), body: textBody('read me') };
+      assert.equal(await bob.expectRejection(send, plain), 'ENCRYPTION_MISMATCH');
+      const { sequence } = await bob.sendBody(to, encryptedBody(1));
+      const { lastMessage, me } = await ann.call(get, { conversationId: to });
       assert.deepEqual([sequence, lastMessage?.sequence, me?.unreadCount], [2, 2, 1]);
     },
   },

@@ -4,14 +4,14 @@ import { createHash } from 'node:crypto';
 const ALPHABET = '0123456789abcdefghjkmnpqrstvwxyz';
 
 /** Returns the 16 bytes of an ID. */
-export function bytesOf(id: string): Buffer {
+export function decodeId(id: string): Buffer {
   let number = 0n;
   for (const letter of id.slice(4)) number = (number << 5n) | BigInt(ALPHABET.indexOf(letter));
   return Buffer.from(number.toString(16).padStart(32, '0'), 'hex');
 }
 
 /** Derives a conversation ID from its parts. */
-export function idOf(prefix: string, ...parts: readonly (string | Buffer)[]): string {
+export function deriveId(prefix: string, ...parts: readonly (string | Buffer)[]): string {
   const hash = createHash('sha256');
   for (const part of parts) hash.update(part);
   const bytes = hash.digest().subarray(0, 16);

@@ -12,11 +12,11 @@ export const MEDIA: readonly Case[] = [
   {
     number: 59,
     title: 'invalid or expired media URL -> 403; uploads resume per part',
-    async judge(stage) {
-      stage.needsFeatures('media');
-      const ann = await one(stage.people(1));
+    async run(stage) {
+      stage.requireFeatures('media');
+      const ann = await one(stage.getUsers(1));
       const mimeType = 'application/octet-stream';
-      const { partBytes } = await ann.do(create, { mimeType, sizeBytes: 1 });
+      const { partBytes } = await ann.call(create, { mimeType, sizeBytes: 1 });
       const content = [randomBytes(partBytes), randomBytes(10)];
       const parts = content.map((bytes, i) => ({
         number: i + 1,
@@ -31,17 +31,17 @@ export const MEDIA: readonly Case[] = [
         const answer = await fetch(urlOf(link.url), { method: 'PUT', headers, body });
         assert.ok(answer.ok, `part ${number}: ${answer.status} ${await answer.text()}`);
       };
-      const upload = await ann.do(create, { mimeType, sizeBytes: partBytes + 10, parts });
+      const upload = await ann.call(create, { mimeType, sizeBytes: partBytes + 10, parts });
       const mediaId = upload.media?.mediaId ?? '';
       await put(upload, 2);
-      const rest = await ann.do(openParts, { mediaId, parts });
+      const rest = await ann.call(openParts, { mediaId, parts });
       assert.deepEqual(
         rest.parts.map(({ number }) => number),
         [1],
         'parts that were received must not be requested again',
       );
       await put(rest, 1);
-      const { url } = await ann.do(complete, { mediaId });
+      const { url } = await ann.call(complete, { mediaId });
       const whole = await fetch(urlOf(url));
       assert.deepEqual(Buffer.from(await whole.arrayBuffer()), Buffer.concat(content));
       const [unsigned = ''] = url.split('?');

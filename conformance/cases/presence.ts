@@ -10,30 +10,30 @@ export const PRESENCE: readonly Case[] = [
   {
     number: 52,
     title: 'client killed -> offline within 62 s; connected -> online within 2 s',
-    async judge(stage) {
-      stage.needsLive();
-      stage.needsFeatures('presence');
-      const [ann, bob] = await two(stage.people(2));
+    async run(stage) {
+      stage.requireLive();
+      stage.requireFeatures('presence');
+      const [ann, bob] = await two(stage.getUsers(2));
       const watcher = await bob.online();
-      await watcher.say(`direct:${ann.userId}`, 'are you there?');
-      await watcher.ask({ focus: { users: [ann.userId] } });
+      await watcher.sendText(`direct:${ann.userId}`, 'are you there?');
+      await watcher.request({ focus: { users: [ann.userId] } });
       const killed = await ann.online();
-      await heard(watcher, ann.userId, 'online', ONLINE_MS);
-      killed.cut();
-      await heard(watcher, ann.userId, 'offline', OFFLINE_MS);
+      await waitForStatus(watcher, ann.userId, 'online', ONLINE_MS);
+      killed.abort();
+      await waitForStatus(watcher, ann.userId, 'offline', OFFLINE_MS);
     },
   },
 ];
 
 /** Fails unless the user's presence changes to this status before the timeout. */
-async function heard(
+async function waitForStatus(
   watcher: Connection,
   userId: string,
   status: string,
   withinMs: number,
 ): Promise<void> {
   const before = status === 'online' ? 0 : watcher.frames.length;
-  await watcher.until(
+  await watcher.waitFor(
     (frame) =>
       watcher.frames.indexOf(frame) >= before &&
       frame.presence?.users.some((user) => user.userId === userId && user.status === status) ===

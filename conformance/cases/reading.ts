@@ -3,19 +3,19 @@ import assert from 'node:assert/strict';
 import type { Plain } from '../../proto/codec.ts';
 import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import type { Row } from '../../proto/gen/parley/v1/types_pb.ts';
-import type { Speaker } from '../speaker.ts';
+import type { TestClient } from '../speaker.ts';
 
 const { list, listRows } = MessagesService.method;
 const PAGE = 200;
 
 /** Returns the text of every message, with `undefined` for deleted messages. */
-export async function bodies(
-  reader: Speaker,
+export async function readBodies(
+  reader: TestClient,
   conversationId: string,
 ): Promise<(string | undefined)[]> {
   const all: (string | undefined)[] = [];
   for (let after = 0; ; ) {
-    const page = await reader.do(list, { conversationId, after, limit: PAGE });
+    const page = await reader.call(list, { conversationId, after, limit: PAGE });
     for (const { content, deleted } of page.messages)
       if (deleted || content?.message !== undefined) all.push(content?.message?.text?.body);
     if (page.messages.length < PAGE && !page.cut) return all;
@@ -24,32 +24,34 @@ export async function bodies(
 }
 
 /** Every row, in order. */
-export async function rowsOf(reader: Speaker, conversationId: string): Promise<Plain<Row>[]> {
+export async function readRows(reader: TestClient, conversationId: string): Promise<Plain<Row>[]> {
   const all: Plain<Row>[] = [];
-  let page = await reader.do(listRows, { conversationId, limit: PAGE });
+  let page = await reader.call(listRows, { conversationId, limit: PAGE });
   while (page.rows.length > 0) {
     all.push(...page.rows);
-    page = await reader.do(listRows, { conversationId, cursor: page.cursor, limit: PAGE });
+    page = await reader.call(listRows, { conversationId, cursor: page.cursor, limit: PAGE });
   }
   return all;
 }
 
 /** Returns a fixed number of speakers, asserting that each exists. */
-export async function two(coming: Promise<readonly Speaker[]>): Promise<[Speaker, Speaker]> {
+export async function two(
+  coming: Promise<readonly TestClient[]>,
+): Promise<[TestClient, TestClient]> {
   const [first, second] = await coming;
   assert.ok(first !== undefined && second !== undefined);
   return [first, second];
 }
 
-export async function one(coming: Promise<readonly Speaker[]>): Promise<Speaker> {
+export async function one(coming: Promise<readonly TestClient[]>): Promise<TestClient> {
   const [first] = await coming;
   assert.ok(first !== undefined);
   return first;
 }
 
 export async function three(
-  coming: Promise<readonly Speaker[]>,
-): Promise<[Speaker, Speaker, Speaker]> {
+  coming: Promise<readonly TestClient[]>,
+): Promise<[TestClient, TestClient, TestClient]> {
   const [first, second, third] = await coming;
   assert.ok(first !== undefined && second !== undefined && third !== undefined);
   return [first, second, third];

@@ -7,8 +7,8 @@ import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts
 import { AuthService, UsersService } from '../../proto/gen/parley/client/v1/users_pb.ts';
 import type { Json } from '../carriers/carrier.ts';
 import type { Case } from '../case.ts';
-import { Needs } from '../not-judged.ts';
-import { textOf } from '../speaker.ts';
+import { PrerequisiteError } from '../not-judged.ts';
+import { textBody } from '../speaker.ts';
 import { one, two } from './reading.ts';
 
 const { send, list, listRows } = MessagesService.method;
@@ -25,59 +25,59 @@ export const REQUESTS: readonly Case[] = [
     number: 55,
     title: 'each alias -> documented body that matches the resource',
     untried: 'the notification aliases, which are only for services',
-    async judge(stage) {
-      stage.needsHttp('the plain API is only available over HTTP');
-      const [ann, bob] = await two(stage.people(2));
-      const ask = async (line: string, body?: Json): Promise<Json> => {
+    async run(stage) {
+      stage.requireHttp('the plain API is only available over HTTP');
+      const [ann, bob] = await two(stage.getUsers(2));
+      const request = async (line: string, body?: Json): Promise<Json> => {
         const reply = await stage.http({ line, token: ann.token, ...(body && { body }) });
         assert.ok(reply.status < 300, `${line}: ${reply.status} ${JSON.stringify(reply.body)}`);
         return reply.body;
       };
-      const made = await ask('POST /create-group', { group_name: 'plain', member_ids: [] });
+      const made = await request('POST /create-group', { group_name: 'plain', member_ids: [] });
       const id = String(made['group_id']);
-      assert.equal((await ann.do(get, { conversationId: id })).name, 'plain');
-      await ask('POST /add-member', { group_id: id, user_id: bob.userId });
+      assert.equal((await ann.call(get, { conversationId: id })).name, 'plain');
+      await request('POST /add-member', { group_id: id, user_id: bob.userId });
       const commits = [
-        await ask('POST /messages', { group_id: id, content: 'one' }),
-        await ask('POST /send-message', { group_id: id, content: 'two' }),
+        await request('POST /messages', { group_id: id, content: 'one' }),
+        await request('POST /send-message', { group_id: id, content: 'two' }),
       ];
-      const { messages } = await bob.do(list, { conversationId: id });
-      const said = messages.filter(({ content }) => content?.message !== undefined);
+      const { messages } = await bob.call(list, { conversationId: id });
+      const textMessages = messages.filter(({ content }) => content?.message !== undefined);
       assert.deepEqual(
-        said.map(({ messageId, sequence }) => [messageId, sequence]),
+        textMessages.map(({ messageId, sequence }) => [messageId, sequence]),
         commits.map(({ message_id, sequence }) => [message_id, sequence]),
       );
       for (const line of ['GET /messages', 'GET /get-chat-history']) {
-        const page = await ask(`${line}?conversation_id=${id}`);
+        const page = await request(`${line}?conversation_id=${id}`);
         assert.deepEqual(
           (page['messages'] as Json[]).map(({ content, message_id }) => [content, message_id]),
-          said.map(({ content, messageId }) => [content?.message?.text?.body, messageId]),
+          textMessages.map(({ content, messageId }) => [content?.message?.text?.body, messageId]),
         );
       }
-      await ask('POST /remove-member', { group_id: id, user_id: bob.userId });
-      assert.equal(await bob.refused(get, { conversationId: id }), 'NOT_A_MEMBER');
-      assert.ok(Array.isArray((await ask('GET /conversations'))['conversations']));
-      assert.ok(Array.isArray((await ask('GET /get-messages'))['messages']));
-      if (!stage.offers('profiles')) return;
-      await ask('POST /update-status', { status_text: 'plain' });
-      assert.equal((await ask('GET /get-status'))['status_text'], 'plain');
+      await request('POST /remove-member', { group_id: id, user_id: bob.userId });
+      assert.equal(await bob.expectRejection(get, { conversationId: id }), 'NOT_A_MEMBER');
+      assert.ok(Array.isArray((await request('GET /conversations'))['conversations']));
+      assert.ok(Array.isArray((await request('GET /get-messages'))['messages']));
+      if (!stage.hasFeature('profiles')) return;
+      await request('POST /update-status', { status_text: 'plain' });
+      assert.equal((await request('GET /get-status'))['status_text'], 'plain');
     },
   },
   {
     number: 57,
     title: '601st call in 60 s -> 429 with Retry-After; later calls succeed',
-    async judge(stage) {
-      stage.needsHttp('the rate limit and its headers are specific to HTTP');
-      const ann = await one(stage.strangers(1));
+    async run(stage) {
+      stage.requireHttp('the rate limit and its headers are specific to HTTP');
+      const ann = await one(stage.createUsers(1));
       const request = { line: 'GET /v1/users/me', token: ann.token };
       const policy = (await stage.http(request)).headers.get('ratelimit-policy') ?? '';
       const limit = Number(/q=(\d+)/.exec(policy)?.[1]);
       assert.ok(limit > 0, `RateLimit-Policy is ${policy}`);
       if (limit > REQUESTS_MAX)
-        throw new Needs(
+        throw new PrerequisiteError(
           `a limit of at most ${REQUESTS_MAX} requests per minute; the server's is ${limit}`,
         );
-      for (let asked = 1; asked < 2 * limit; asked += AT_ONCE) {
+      for (let attempts = 1; attempts < 2 * limit; attempts += AT_ONCE) {
         const replies = await Promise.all(
           Array.from({ length: AT_ONCE }, () => stage.http(request)),
         );
@@ -91,7 +91,7 @@ export const REQUESTS: readonly Case[] = [
         assert.ok(seconds > 0 && seconds <= 60);
         await sleep(seconds * 1000);
         // The token may have expired by now. The rate limit applies per user.
-        const { token } = await stage.device(ann);
+        const { token } = await stage.addDevice(ann);
         assert.equal((await stage.http({ ...request, token })).status, 200);
         return;
       }
@@ -102,15 +102,15 @@ export const REQUESTS: readonly Case[] = [
     number: 58,
     title:
       'refresh response lost -> old token works until its successor is used; reuse after that -> family revoked',
-    async judge(stage) {
-      const ann = await one(stage.people(1));
-      const { account } = await stage.device(ann);
+    async run(stage) {
+      const ann = await one(stage.getUsers(1));
+      const { account } = await stage.addDevice(ann);
       const { refreshToken } = account;
-      const renew = (token: string) => ann.do(refresh, { refreshToken: token });
+      const renew = (token: string) => ann.call(refresh, { refreshToken: token });
       const [first, again] = [await renew(refreshToken), await renew(refreshToken)];
       assert.equal(again.tokens?.refreshToken, first.tokens?.refreshToken);
       const next = await renew(again.tokens?.refreshToken ?? '');
-      assert.equal(await ann.refused(refresh, { refreshToken }), 'REFRESH_REUSED');
+      assert.equal(await ann.expectRejection(refresh, { refreshToken }), 'REFRESH_REUSED');
       const line = 'GET /v1/users/me';
       const token = next.tokens?.accessToken ?? '';
       // Other nodes learn of the revocation within two seconds.
@@ -127,13 +127,13 @@ export const REQUESTS: readonly Case[] = [
     number: 61,
     title: 'each error reason -> same on all transports',
     untried: 'reasons that other cases cover, and reasons for server failures',
-    async judge(stage) {
-      const [ann, bob] = await two(stage.people(2));
-      const { conversationId: to, epoch } = await ann.group([bob]);
+    async run(stage) {
+      const [ann, bob] = await two(stage.getUsers(2));
+      const { conversationId: to, epoch } = await ann.createGroup([bob]);
       const { userId } = ann;
       const clientMessageId = randomUUID();
-      const body = textOf('x');
-      const asked = [
+      const body = textBody('x');
+      const attempts = [
         await ann.refusal(send, { to: 'cnv_short', clientMessageId, body }),
         await ann.refusal(send, { to, clientMessageId: 'no uuid', body }),
         await ann.refusal(send, { to, clientMessageId }),
@@ -146,7 +146,7 @@ export const REQUESTS: readonly Case[] = [
         await ann.refusal(refresh, { refreshToken: 'none' }),
       ];
       assert.deepEqual(
-        asked.map(({ reason, code }) => `${code} ${reason}`),
+        attempts.map(({ reason, code }) => `${code} ${reason}`),
         [
           'invalid_argument BAD_ID',
           'invalid_argument BAD_ID',

@@ -6,15 +6,15 @@ import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts
 import { SyncService } from '../../proto/gen/parley/client/v1/sync_pb.ts';
 import type { Json } from '../carriers/carrier.ts';
 import type { Case } from '../case.ts';
-import { textOf, type Speaker } from '../speaker.ts';
-import { bytesOf, idOf } from './ids.ts';
-import { bodies, one, rowsOf, two } from './reading.ts';
+import { textBody, type TestClient } from '../speaker.ts';
+import { decodeId, deriveId } from './ids.ts';
+import { readBodies, one, readRows, two } from './reading.ts';
 
 const { send, list, listRows, listReceipts } = MessagesService.method;
 const conversations = ConversationsService.method;
 const { syncConversation } = SyncService.method;
 
-interface Numbered extends Json {
+interface OutboxSend extends Json {
   readonly to: string;
   readonly outboxId: string;
   readonly clientSeq: number;
@@ -24,14 +24,14 @@ interface Numbered extends Json {
 }
 
 /** Builds the nth send of an outbox, following the previous send. */
-function nth(to: string, outboxId: string, n: number, after: number = n - 1): Numbered {
+function buildNthSend(to: string, outboxId: string, n: number, after: number = n - 1): OutboxSend {
   const clientMessageId = randomUUID();
-  return { to, outboxId, clientSeq: n, after, clientMessageId, body: textOf(`text ${n}`) };
+  return { to, outboxId, clientSeq: n, after, clientMessageId, body: textBody(`text ${n}`) };
 }
 
-function directId(a: Speaker, b: Speaker): string {
-  const users = [a, b].map(({ userId }) => bytesOf(userId)).toSorted((x, y) => x.compare(y));
-  return idOf('cnv', 'parley.direct.v1\0', ...users);
+function computeDirectId(a: TestClient, b: TestClient): string {
+  const users = [a, b].map(({ userId }) => decodeId(userId)).toSorted((x, y) => x.compare(y));
+  return deriveId('cnv', 'parley.direct.v1\0', ...users);
 }
 
 export const SENDING: readonly Case[] = [
@@ -39,58 +39,61 @@ export const SENDING: readonly Case[] = [
     number: 1,
     title:
       'both users send the first message at once -> computed conversation ID, both rows, one order',
-    async judge(stage) {
-      const [ann, bob] = await two(stage.strangers(2));
+    async run(stage) {
+      const [ann, bob] = await two(stage.createUsers(2));
       const [a, b] = await Promise.all([
-        ann.say(`direct:${bob.userId}`, 'from ann'),
-        bob.say(`direct:${ann.userId}`, 'from bob'),
+        ann.sendText(`direct:${bob.userId}`, 'from ann'),
+        bob.sendText(`direct:${ann.userId}`, 'from bob'),
       ]);
-      const id = directId(ann, bob);
+      const id = computeDirectId(ann, bob);
       assert.deepEqual([a.conversationId, b.conversationId], [id, id]);
       assert.deepEqual(
         [a.sequence, b.sequence].toSorted((x, y) => x - y),
         [1, 2],
       );
       const order = a.sequence === 1 ? ['from ann', 'from bob'] : ['from bob', 'from ann'];
-      for (const one of [ann, bob]) assert.deepEqual(await bodies(one, id), order);
+      for (const one of [ann, bob]) assert.deepEqual(await readBodies(one, id), order);
     },
   },
   {
     number: 2,
     title: 'group created twice with one requestId -> one conversation',
-    async judge(stage) {
-      const [ann, bob] = await two(stage.people(2));
+    async run(stage) {
+      const [ann, bob] = await two(stage.getUsers(2));
       const requestId = randomUUID();
-      const groups = await Promise.all([0, 1].map(() => ann.group([bob], { requestId })));
-      const id = groupId(ann, requestId);
+      const groups = await Promise.all([0, 1].map(() => ann.createGroup([bob], { requestId })));
+      const id = computeGroupId(ann, requestId);
       assert.deepEqual(
         groups.map(({ conversationId }) => conversationId),
         [id, id],
       );
-      assert.equal((await rowsOf(ann, id)).length, 1);
+      assert.equal((await readRows(ann, id)).length, 1);
     },
   },
   {
     number: 3,
     title: 'messages queued for a group created offline -> sent in order after creation',
-    async judge(stage) {
-      const [ann, bob] = await two(stage.people(2));
+    async run(stage) {
+      const [ann, bob] = await two(stage.getUsers(2));
       const [requestId, outboxId] = [randomUUID(), randomUUID()];
-      const id = groupId(ann, requestId);
-      assert.equal(await ann.refused(send, nth(id, outboxId, 1)), 'CONVERSATION_UNKNOWN');
-      await ann.group([bob], { requestId });
-      for (const n of [1, 2, 3]) await ann.do(send, nth(id, outboxId, n));
-      assert.deepEqual(await bodies(bob, id), ['text 1', 'text 2', 'text 3']);
+      const id = computeGroupId(ann, requestId);
+      assert.equal(
+        await ann.expectRejection(send, buildNthSend(id, outboxId, 1)),
+        'CONVERSATION_UNKNOWN',
+      );
+      await ann.createGroup([bob], { requestId });
+      for (const n of [1, 2, 3]) await ann.call(send, buildNthSend(id, outboxId, n));
+      assert.deepEqual(await readBodies(bob, id), ['text 1', 'text 2', 'text 3']);
     },
   },
   {
     number: 4,
     title: 'non-member requests a real and a random conversation -> same response',
-    async judge(stage) {
-      const [ann, eve] = await two(stage.people(2));
-      const { conversationId } = await ann.group([]);
-      const random = groupId(ann, randomUUID());
-      const asked = async (id: string): Promise<unknown[]> => {
+    async run(stage) {
+      const [ann, eve] = await two(stage.getUsers(2));
+      const { conversationId } = await ann.createGroup([]);
+      const random = computeGroupId(ann, randomUUID());
+      const probe = async (id: string): Promise<unknown[]> => {
         const calls = [
           eve.refusal(conversations.get, { conversationId: id }),
           eve.refusal(conversations.listMembers, { conversationId: id }),
@@ -100,7 +103,7 @@ export const SENDING: readonly Case[] = [
           eve.refusal(listRows, { conversationId: id }),
           eve.refusal(listReceipts, { conversationId: id, sequence: 1 }),
           eve.refusal(syncConversation, { conversationId: id }),
-          eve.refusal(send, { to: id, clientMessageId: randomUUID(), body: textOf('x') }),
+          eve.refusal(send, { to: id, clientMessageId: randomUUID(), body: textBody('x') }),
         ];
         return (await Promise.all(calls)).map(({ reason, code, message, metadata }) => [
           reason,
@@ -109,103 +112,109 @@ export const SENDING: readonly Case[] = [
           JSON.stringify(metadata).replaceAll(id, ''),
         ]);
       };
-      const real = await asked(conversationId);
-      assert.deepEqual(real, await asked(random));
+      const real = await probe(conversationId);
+      assert.deepEqual(real, await probe(random));
       for (const [reason] of real as string[][]) assert.equal(reason, 'CONVERSATION_UNKNOWN');
     },
   },
   {
     number: 6,
     title: 'clientSeq repeated on another connection -> same sequence, replayed',
-    async judge(stage) {
-      const [ann, bob] = await two(stage.people(2));
-      const { conversationId } = await ann.group([bob]);
-      const sent = nth(conversationId, randomUUID(), 1);
-      const first = await ann.do(send, sent);
+    async run(stage) {
+      const [ann, bob] = await two(stage.getUsers(2));
+      const { conversationId } = await ann.createGroup([bob]);
+      const sent = buildNthSend(conversationId, randomUUID(), 1);
+      const first = await ann.call(send, sent);
       if (stage.carrier.open !== undefined) await ann.online();
-      const again = await ann.do(send, sent);
+      const again = await ann.call(send, sent);
       assert.deepEqual({ ...again, queued: 0 }, { ...first, queued: 0, replayed: true });
-      assert.deepEqual(await bodies(bob, conversationId), ['text 1']);
+      assert.deepEqual(await readBodies(bob, conversationId), ['text 1']);
     },
   },
   {
     number: 7,
     title: 'Idempotency-Key repeated -> one row, Idempotent-Replayed',
-    async judge(stage) {
-      stage.needsHttp('Idempotency-Key is an HTTP header');
-      const ann = await one(stage.people(1));
-      const { conversationId } = await ann.group([]);
+    async run(stage) {
+      stage.requireHttp('Idempotency-Key is an HTTP header');
+      const ann = await one(stage.getUsers(1));
+      const { conversationId } = await ann.createGroup([]);
       const request = {
         line: `POST /v1/conversations/${conversationId}/messages`,
         token: ann.token,
-        body: { body: textOf('once') },
+        body: { body: textBody('once') },
         headers: { 'idempotency-key': randomUUID() },
       };
       const [first, again] = [await stage.http(request), await stage.http(request)];
       assert.deepEqual([first.status, first.headers.get('idempotent-replayed')], [201, null]);
       assert.equal(again.headers.get('idempotent-replayed'), 'true');
       assert.equal(again.body['sequence'], first.body['sequence']);
-      assert.deepEqual(await bodies(ann, conversationId), ['once']);
+      assert.deepEqual(await readBodies(ann, conversationId), ['once']);
     },
   },
   {
     number: 8,
     title: 'same clientSeq with different content -> IDEMPOTENCY_CONFLICT',
-    async judge(stage) {
-      const ann = await one(stage.people(1));
-      const { conversationId } = await ann.group([]);
-      const sent = nth(conversationId, randomUUID(), 1);
-      await ann.do(send, sent);
-      const other = { ...sent, body: textOf('other') };
-      assert.equal(await ann.refused(send, other), 'IDEMPOTENCY_CONFLICT');
-      assert.deepEqual(await bodies(ann, conversationId), ['text 1']);
+    async run(stage) {
+      const ann = await one(stage.getUsers(1));
+      const { conversationId } = await ann.createGroup([]);
+      const sent = buildNthSend(conversationId, randomUUID(), 1);
+      await ann.call(send, sent);
+      const other = { ...sent, body: textBody('other') };
+      assert.equal(await ann.expectRejection(send, other), 'IDEMPOTENCY_CONFLICT');
+      assert.deepEqual(await readBodies(ann, conversationId), ['text 1']);
     },
   },
   {
     number: 9,
     title: '`after` 2 while 2 is missing -> OUT_OF_ORDER; 2 then 3 -> accepted in order',
-    async judge(stage) {
-      const ann = await one(stage.people(1));
-      const { conversationId } = await ann.group([]);
+    async run(stage) {
+      const ann = await one(stage.getUsers(1));
+      const { conversationId } = await ann.createGroup([]);
       const outboxId = randomUUID();
-      await ann.do(send, nth(conversationId, outboxId, 1));
-      const { reason, metadata } = await ann.refusal(send, nth(conversationId, outboxId, 3));
+      await ann.call(send, buildNthSend(conversationId, outboxId, 1));
+      const { reason, metadata } = await ann.refusal(
+        send,
+        buildNthSend(conversationId, outboxId, 3),
+      );
       assert.deepEqual([reason, metadata['lastAccepted']], ['OUT_OF_ORDER', '1']);
-      for (const n of [2, 3]) await ann.do(send, nth(conversationId, outboxId, n));
-      assert.deepEqual(await bodies(ann, conversationId), ['text 1', 'text 2', 'text 3']);
+      for (const n of [2, 3]) await ann.call(send, buildNthSend(conversationId, outboxId, n));
+      assert.deepEqual(await readBodies(ann, conversationId), ['text 1', 'text 2', 'text 3']);
     },
   },
   {
     number: 10,
     title: 'first send of a pipeline rejected -> the rest OUT_OF_ORDER, accepted when resent',
-    async judge(stage) {
-      stage.needsLive();
-      const ann = await one(stage.people(1));
-      const { conversationId } = await ann.group([]);
+    async run(stage) {
+      stage.requireLive();
+      const ann = await one(stage.getUsers(1));
+      const { conversationId } = await ann.createGroup([]);
       const outboxId = randomUUID();
       const live = await ann.online();
-      const bad = { ...nth(conversationId, outboxId, 1), body: textOf('') };
-      const rest = [2, 3].map((n) => nth(conversationId, outboxId, n));
-      const replies = await Promise.all([bad, ...rest].map((sent) => live.ask({ send: sent })));
+      const bad = { ...buildNthSend(conversationId, outboxId, 1), body: textBody('') };
+      const rest = [2, 3].map((n) => buildNthSend(conversationId, outboxId, n));
+      const replies = await Promise.all([bad, ...rest].map((sent) => live.request({ send: sent })));
       assert.deepEqual(
         replies.map(({ error }) => error?.reason),
         ['BAD_TEXT', 'OUT_OF_ORDER', 'OUT_OF_ORDER'],
       );
-      await ann.do(send, { ...rest[0], after: 0 });
-      await ann.do(send, rest[1]);
-      assert.deepEqual(await bodies(ann, conversationId), ['text 2', 'text 3']);
+      await ann.call(send, { ...rest[0], after: 0 });
+      await ann.call(send, rest[1]);
+      assert.deepEqual(await readBodies(ann, conversationId), ['text 2', 'text 3']);
     },
   },
   {
     number: 11,
     title: 'restored phone reuses a clientSeq -> IDEMPOTENCY_CONFLICT or TOO_OLD',
-    async judge(stage) {
-      const ann = await one(stage.people(1));
-      const { conversationId } = await ann.group([]);
+    async run(stage) {
+      const ann = await one(stage.getUsers(1));
+      const { conversationId } = await ann.createGroup([]);
       const outboxId = randomUUID();
-      for (let n = 1; n <= 40; n++) await ann.do(send, nth(conversationId, outboxId, n));
-      const remembered = await ann.refused(send, nth(conversationId, outboxId, 39));
-      const forgotten = await ann.refused(send, nth(conversationId, outboxId, 2));
+      for (let n = 1; n <= 40; n++) await ann.call(send, buildNthSend(conversationId, outboxId, n));
+      const remembered = await ann.expectRejection(
+        send,
+        buildNthSend(conversationId, outboxId, 39),
+      );
+      const forgotten = await ann.expectRejection(send, buildNthSend(conversationId, outboxId, 2));
       assert.deepEqual([remembered, forgotten], ['IDEMPOTENCY_CONFLICT', 'TOO_OLD']);
     },
   },
@@ -213,41 +222,41 @@ export const SENDING: readonly Case[] = [
     number: 12,
     title:
       'disconnect before the commit arrives, then retry (even after removal) -> original commit',
-    async judge(stage) {
-      const [ann, bob] = await two(stage.people(2));
-      const { conversationId } = await ann.group([bob]);
-      const sent = nth(conversationId, randomUUID(), 1);
-      if (stage.carrier.open === undefined) await bob.do(send, sent);
+    async run(stage) {
+      const [ann, bob] = await two(stage.getUsers(2));
+      const { conversationId } = await ann.createGroup([bob]);
+      const sent = buildNthSend(conversationId, randomUUID(), 1);
+      if (stage.carrier.open === undefined) await bob.call(send, sent);
       else {
         // Do not wait for the commit. The connection is dropped once the other members have the row.
         const [live, reader] = [await bob.online(), await ann.online()];
-        live.tell({ id: 99, send: sent });
-        await reader.row(conversationId, 2);
-        live.cut();
+        live.send({ id: 99, send: sent });
+        await reader.waitForRow(conversationId, 2);
+        live.abort();
         await bob.online();
       }
-      await ann.do(conversations.removeMember, { conversationId, userId: bob.userId });
-      const { sequence, replayed } = await bob.do(send, sent);
+      await ann.call(conversations.removeMember, { conversationId, userId: bob.userId });
+      const { sequence, replayed } = await bob.call(send, sent);
       assert.deepEqual([sequence, replayed], [2, true]);
-      const next = nth(conversationId, sent.outboxId, 2);
-      assert.equal(await bob.refused(send, next), 'NOT_A_MEMBER');
+      const next = buildNthSend(conversationId, sent.outboxId, 2);
+      assert.equal(await bob.expectRejection(send, next), 'NOT_A_MEMBER');
     },
   },
   {
     number: 13,
     title: "another user's sender_id -> SENDER_MISMATCH",
-    async judge(stage) {
-      stage.needsHttp('sender_id is a field of the plain API');
-      const [ann, bob] = await two(stage.people(2));
-      const { conversationId } = await ann.group([bob]);
+    async run(stage) {
+      stage.requireHttp('sender_id is a field of the plain API');
+      const [ann, bob] = await two(stage.getUsers(2));
+      const { conversationId } = await ann.createGroup([bob]);
       const post = async (sender_id: string): Promise<unknown> => {
         const body = { sender_id, group_id: conversationId, content: 'x' };
-        const { status, body: said } = await stage.http({
+        const { status, body: response } = await stage.http({
           line: 'POST /messages',
           token: ann.token,
           body,
         });
-        return status === 201 ? 'sent' : said['reason'];
+        return status === 201 ? 'sent' : response['reason'];
       };
       assert.equal(await post(bob.userId), 'SENDER_MISMATCH');
       assert.equal(await post(ann.userId), 'sent');
@@ -255,7 +264,7 @@ export const SENDING: readonly Case[] = [
   },
 ];
 
-function groupId(creator: Speaker, requestId: string): string {
+function computeGroupId(creator: TestClient, requestId: string): string {
   const request = Buffer.from(requestId.replaceAll('-', ''), 'hex');
-  return idOf('cnv', 'parley.group.v1\0', bytesOf(creator.userId), request);
+  return deriveId('cnv', 'parley.group.v1\0', decodeId(creator.userId), request);
 }

@@ -2,8 +2,8 @@
  * Converts Slack's attachments and Block Kit blocks to text, with each part on its own line. Buttons without a URL
  * and other interactive elements are omitted, because only the app that posted them can handle them.
  */
-import { withLineFeeds } from '../texts.ts';
-import { dateText, DialectWriter, type KnownNames } from './dialects.ts';
+import { normalizeLineEnds } from '../texts.ts';
+import { formatDate, DialectWriter, type NameResolver } from './dialects.ts';
 import { TextWriter, type FormattedText } from './text-writer.ts';
 
 type Json = Readonly<Record<string, unknown>>;
@@ -21,26 +21,26 @@ const BLOCK_PARTS = [
 ];
 
 /** Converts one entry of `attachments`. `fieldSeparator` goes between the title and the value of a field. */
-export function attachmentText(
+export function convertAttachment(
   attachment: Json,
-  names: KnownNames,
+  names: NameResolver,
   syntax: TextSyntax,
   fieldSeparator = ': ',
 ): FormattedText {
   const out = new TextWriter();
-  new BlockWriter(out, names).attachment(attachment, syntax, fieldSeparator);
-  return out.result();
+  new BlockWriter(out, names).writeAttachment(attachment, syntax, fieldSeparator);
+  return out.build();
 }
 
 /** Converts the `blocks` of a message or an attachment. */
-export function blocksText(holder: Json, names: KnownNames): FormattedText {
+export function convertBlocks(holder: Json, names: NameResolver): FormattedText {
   const out = new TextWriter();
   new BlockWriter(out, names).blocks(holder['blocks'], 0);
-  return out.result();
+  return out.build();
 }
 
 /** Scripts also send numbers, booleans and lists where Slack expects a string. */
-export function stringOf(value: unknown): string {
+export function asString(value: unknown): string {
   if (typeof value === 'string') return value;
   try {
     return value === undefined || value === null ? '' : JSON.stringify(value);
@@ -51,146 +51,151 @@ export function stringOf(value: unknown): string {
 }
 
 /** A single object counts as a list of one. */
-export function objectsOf(value: unknown): readonly Json[] {
+export function asObjects(value: unknown): readonly Json[] {
   return (Array.isArray(value) ? value : [value]).filter(isObject);
 }
 
 class BlockWriter {
   readonly #out: TextWriter;
-  readonly #names: KnownNames;
+  readonly #names: NameResolver;
   readonly #text: DialectWriter;
 
-  constructor(out: TextWriter, names: KnownNames) {
+  constructor(out: TextWriter, names: NameResolver) {
     this.#out = out;
     this.#names = names;
     this.#text = new DialectWriter(out, names);
   }
 
-  attachment(attachment: Json, syntax: TextSyntax, fieldSeparator: string): void {
+  writeAttachment(attachment: Json, syntax: TextSyntax, fieldSeparator: string): void {
     const out = this.#out;
-    const field = (name: string): string => stringOf(attachment[name]);
+    const field = (name: string): string => asString(attachment[name]);
     const writeLine = (text: string): void => {
       out.separate();
       this.#text[syntax](text);
     };
     writeLine(field('pretext'));
-    this.#linkLine(field('author_name'), field('author_link'));
+    this.#writeLinkLine(field('author_name'), field('author_link'));
     const contentStart = out.length;
-    this.#heading(field('title'), field('title_link'));
+    this.#writeHeading(field('title'), field('title_link'));
     writeLine(field('text'));
-    for (const { title, value } of objectsOf(attachment['fields'])) {
-      this.#heading(stringOf(title), '');
+    for (const { title, value } of asObjects(attachment['fields'])) {
+      this.#writeHeading(asString(title), '');
       out.separate(fieldSeparator);
-      this.#text[syntax](stringOf(value));
+      this.#text[syntax](asString(value));
     }
     this.blocks(attachment['blocks'], 0);
     // The fallback summarizes the attachment, so it is needed only if there is no other content.
     if (out.length === contentStart && field('fallback') !== field('pretext'))
-      this.#linkLine(field('fallback'), '');
-    for (const { text, url } of objectsOf(attachment['actions']))
-      if (stringOf(url) !== '') this.#linkLine(labelOf(text), stringOf(url));
-    this.#linkLine('', field('image_url'));
+      this.#writeLinkLine(field('fallback'), '');
+    for (const { text, url } of asObjects(attachment['actions']))
+      if (asString(url) !== '') this.#writeLinkLine(getLabel(text), asString(url));
+    this.#writeLinkLine('', field('image_url'));
     writeLine(field('footer'));
   }
 
   blocks(blocks: unknown, depth: number): void {
     if (depth > DEPTH_MAX) return;
-    for (const block of objectsOf(blocks)) {
+    for (const block of asObjects(blocks)) {
       this.#out.separate();
-      this.#block(block, depth + 1);
+      this.#writeBlock(block, depth + 1);
     }
   }
 
-  #block(block: Json, depth: number): void {
+  #writeBlock(block: Json, depth: number): void {
     if (depth > DEPTH_MAX) return;
     const out = this.#out;
-    const text = labelOf(block['text']);
-    const elements = objectsOf(block['elements']);
+    const text = getLabel(block['text']);
+    const elements = asObjects(block['elements']);
     switch (block['type']) {
       case 'mrkdwn':
         return this.#text.mrkdwn(text);
       case 'markdown':
         return this.#text.markdown(text);
       case 'plain_text':
-        return block['emoji'] === false ? out.write(withLineFeeds(text)) : this.#text.plain(text);
+        return block['emoji'] === false
+          ? out.write(normalizeLineEnds(text))
+          : this.#text.plain(text);
       case 'raw_text':
       case 'raw_number':
-        return out.write(withLineFeeds(text || stringOf(block['value'])));
+        return out.write(normalizeLineEnds(text || asString(block['value'])));
       case 'header':
-        return out.within({ type: 'bold' }, () => this.#part(block['text'], depth));
+        return out.within({ type: 'bold' }, () => this.#writePart(block['text'], depth));
       case 'button':
-        if (stringOf(block['url']) !== '') this.#link(text, stringOf(block['url']));
+        if (asString(block['url']) !== '') this.#writeLink(text, asString(block['url']));
         return;
       case 'image':
-        return this.#link(
-          labelOf(block['title'] ?? block['alt_text']),
-          stringOf(block['image_url']),
+        return this.#writeLink(
+          getLabel(block['title'] ?? block['alt_text']),
+          asString(block['image_url']),
         );
       case 'video':
-        this.#link(labelOf(block['title']), stringOf(block['title_url'] ?? block['video_url']));
+        this.#writeLink(
+          getLabel(block['title']),
+          asString(block['title_url'] ?? block['video_url']),
+        );
         return this.blocks(block['description'], depth);
       case 'context':
-        return this.#context(elements, depth);
+        return this.#writeContext(elements, depth);
       case 'rich_text_section':
-        return this.#richText(elements);
+        return this.#writeRichText(elements);
       case 'rich_text_preformatted':
-        return out.within({ type: 'pre' }, () => this.#richText(elements));
+        return out.within({ type: 'pre' }, () => this.#writeRichText(elements));
       case 'rich_text_quote':
         return out.within({ type: 'quote' }, () => {
           out.write('> ');
-          this.#richText(elements, '\n> ');
+          this.#writeRichText(elements, '\n> ');
         });
       case 'rich_text_list':
-        return this.#list(block);
+        return this.#writeList(block);
       default:
-        return this.#container(block, depth);
+        return this.#writeContainer(block, depth);
     }
   }
 
-  #container(block: Json, depth: number): void {
+  #writeContainer(block: Json, depth: number): void {
     for (const name of BLOCK_PARTS) {
       if (block[name] === undefined) continue;
       this.#out.separate();
-      this.#part(block[name], depth);
+      this.#writePart(block[name], depth);
     }
     const rows: unknown = block['rows'];
-    if (Array.isArray(rows)) for (const row of rows) this.#row(objectsOf(row), depth);
+    if (Array.isArray(rows)) for (const row of rows) this.#writeRow(asObjects(row), depth);
   }
 
-  #part(part: unknown, depth: number): void {
+  #writePart(part: unknown, depth: number): void {
     if (typeof part === 'string' || typeof part === 'number') this.#text.mrkdwn(String(part));
     else this.blocks(part, depth);
   }
 
   /** Images in a context block are icons, so only their descriptions are kept. */
-  #context(elements: readonly Json[], depth: number): void {
+  #writeContext(elements: readonly Json[], depth: number): void {
     for (const element of elements) {
       this.#out.separate(' ');
-      if (element['type'] === 'image') this.#text.plain(stringOf(element['alt_text']));
-      else this.#block(element, depth + 1);
+      if (element['type'] === 'image') this.#text.plain(asString(element['alt_text']));
+      else this.#writeBlock(element, depth + 1);
     }
   }
 
-  #row(cells: readonly Json[], depth: number): void {
+  #writeRow(cells: readonly Json[], depth: number): void {
     this.#out.separate();
     for (const [i, cell] of cells.entries()) {
       if (i > 0) this.#out.write(' | ');
-      const parts = cell['type'] === 'rich_text' ? objectsOf(cell['elements']) : [cell];
+      const parts = cell['type'] === 'rich_text' ? asObjects(cell['elements']) : [cell];
       for (const [j, part] of parts.entries()) {
         if (j > 0) this.#out.separate(' ');
-        this.#block(part, depth + 1);
+        this.#writeBlock(part, depth + 1);
       }
     }
   }
 
-  #list({ elements, style, indent, offset }: Json): void {
+  #writeList({ elements, style, indent, offset }: Json): void {
     const out = this.#out;
-    const level = Math.max(0, Math.min(INDENT_MAX, numberOf(indent)));
+    const level = Math.max(0, Math.min(INDENT_MAX, asNumber(indent)));
     const isOrdered = style === 'ordered';
-    for (const [i, item] of objectsOf(elements).entries()) {
+    for (const [i, item] of asObjects(elements).entries()) {
       const write = (): void => {
-        out.write('  '.repeat(level) + (isOrdered ? `${numberOf(offset) + i + 1}. ` : '• '));
-        this.#richText(objectsOf(item['elements']));
+        out.write('  '.repeat(level) + (isOrdered ? `${asNumber(offset) + i + 1}. ` : '• '));
+        this.#writeRichText(asObjects(item['elements']));
       };
       out.separate();
       // List entities do not support nesting, so a nested item is written as indented plain text.
@@ -199,22 +204,22 @@ class BlockWriter {
     }
   }
 
-  #richText(elements: readonly Json[], lineBreak = '\n'): void {
+  #writeRichText(elements: readonly Json[], lineBreak = '\n'): void {
     for (const element of elements) {
-      const [style = {}] = objectsOf(element['style']);
+      const [style = {}] = asObjects(element['style']);
       const write = STYLES.filter((type) => style[type] === true).reduceRight(
         (inner, type) => (): void => this.#out.within({ type }, inner),
-        (): void => this.#richElement(element, lineBreak),
+        (): void => this.#writeRichElement(element, lineBreak),
       );
       write();
     }
   }
 
   /** The text of a rich text element is literal: it has no markup and no HTML entities. */
-  #richElement(element: Json, lineBreak: string): void {
+  #writeRichElement(element: Json, lineBreak: string): void {
     const out = this.#out;
-    const field = (name: string): string => stringOf(element[name]);
-    const text = withLineFeeds(field('text')).replaceAll('\n', lineBreak);
+    const field = (name: string): string => asString(element[name]);
+    const text = normalizeLineEnds(field('text')).replaceAll('\n', lineBreak);
     switch (element['type']) {
       case 'user':
         return this.#text.user(field('user_id'));
@@ -225,12 +230,12 @@ class BlockWriter {
       case 'broadcast':
         return this.#text.broadcast(field('range'));
       case 'date':
-        return out.write(field('fallback') || dateText(numberOf(element['timestamp'])));
+        return out.write(field('fallback') || formatDate(asNumber(element['timestamp'])));
       case 'emoji': {
         const { emoji } = this.#names;
         const name = field('name');
-        const toned = emoji.of(`${name}::skin-tone-${field('skin_tone')}`);
-        return out.write(toned ?? emoji.of(name) ?? `:${name}:`);
+        const toned = emoji.resolve(`${name}::skin-tone-${field('skin_tone')}`);
+        return out.write(toned ?? emoji.resolve(name) ?? `:${name}:`);
       }
       default:
         if (field('url') === '') return out.write(text || field('value'));
@@ -238,31 +243,31 @@ class BlockWriter {
     }
   }
 
-  #heading(title: string, url: string): void {
+  #writeHeading(title: string, url: string): void {
     this.#out.separate();
     const bold = (write: () => void): void => this.#out.within({ type: 'bold' }, write);
     if (url === '') bold(() => this.#text.title(title));
     else this.#text.link(url, () => bold(() => this.#text.plain(title || url)));
   }
 
-  #linkLine(label: string, url: string): void {
+  #writeLinkLine(label: string, url: string): void {
     this.#out.separate();
-    this.#link(label, url);
+    this.#writeLink(label, url);
   }
 
-  #link(label: string, url: string): void {
+  #writeLink(label: string, url: string): void {
     if (url === '') this.#text.title(label);
     else this.#text.link(url, label.trim() === '' ? undefined : () => this.#text.plain(label));
   }
 }
 
 /** The text of a text object, or the value itself. */
-function labelOf(value: unknown): string {
-  return stringOf(isObject(value) ? value['text'] : value);
+function getLabel(value: unknown): string {
+  return asString(isObject(value) ? value['text'] : value);
 }
 
-function numberOf(value: unknown): number {
-  return Number(stringOf(value)) || 0;
+function asNumber(value: unknown): number {
+  return Number(asString(value)) || 0;
 }
 
 function isObject(value: unknown): value is Json {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { markdownText, slackText, type KnownNames } from './dialects.ts';
+import { convertMarkdown, convertMrkdwn, type NameResolver } from './dialects.ts';
 import { EmojiNames } from './emoji-names.ts';
 import { splitText, type FormattedText } from './text-writer.ts';
 
@@ -9,10 +9,10 @@ const PEOPLE = new Map([
   ['U1', 'Ana Maria'],
   ['bob.k', 'Bob'],
 ]);
-const NAMES: KnownNames = { personNamed: (key) => PEOPLE.get(key), emoji: new EmojiNames() };
+const NAMES: NameResolver = { getUserName: (key) => PEOPLE.get(key), emoji: new EmojiNames() };
 
 /** Returns the body and the format of each span. */
-function told({ body, entities }: FormattedText): readonly string[] {
+function summarize({ body, entities }: FormattedText): readonly string[] {
   const formats = entities.map(({ type, offset, length, person, url }) =>
     [type, body.slice(offset, offset + length), person ?? url ?? ''].join('|'),
   );
@@ -52,7 +52,7 @@ describe('text from other chat apps', () => {
       ['well done :tada: :+1::skin-tone-3: :our-own:', 'well done 🎉 👍🏼 :our-own:'],
     ];
     for (const [source, ...wanted] of cases)
-      assert.deepEqual(told(slackText(source, NAMES)), wanted, source);
+      assert.deepEqual(summarize(convertMrkdwn(source, NAMES)), wanted, source);
   });
 
   it('converts Mattermost Markdown, usernames and bare links', () => {
@@ -76,7 +76,7 @@ describe('text from other chat apps', () => {
       ['2 \\* 3', '2 * 3'],
     ];
     for (const [source, ...wanted] of cases)
-      assert.deepEqual(told(markdownText(source, NAMES)), wanted, source);
+      assert.deepEqual(summarize(convertMarkdown(source, NAMES)), wanted, source);
   });
 
   it('keeps formatting ranges within the text and on character boundaries for any input', () => {
@@ -104,7 +104,7 @@ describe('text from other chat apps', () => {
     const source = fc.array(piece, { maxLength: 40 }).map((pieces) => pieces.join(''));
     fc.assert(
       fc.property(source, fc.integer({ min: 2, max: 30 }), (text, max) => {
-        for (const read of [slackText, markdownText]) {
+        for (const read of [convertMrkdwn, convertMarkdown]) {
           const whole = read(text, NAMES);
           const parts = splitText(whole, max);
           assert.equal(parts.map(({ body }) => body).join(''), whole.body);
@@ -124,9 +124,9 @@ describe('text from other chat apps', () => {
 
 type Case = readonly [source: string, ...expected: string[]];
 
-function check(convert: typeof slackText, cases: readonly Case[]): void {
+function check(convert: typeof convertMrkdwn, cases: readonly Case[]): void {
   for (const [source, ...expected] of cases)
-    assert.deepEqual(told(convert(source, NAMES)), expected, source);
+    assert.deepEqual(summarize(convert(source, NAMES)), expected, source);
 }
 
 /** Text that looks like markup in at least one syntax but is not. */
@@ -156,7 +156,7 @@ const LITERALS = [
 
 describe('mrkdwn', () => {
   it('keeps angle brackets and bars that are not part of a link or mention', () => {
-    check(slackText, [
+    check(convertMrkdwn, [
       ['`List<String>` <a|b>', 'List<String> <a|b>', 'code|List<String>|'],
       [
         '```if (a < b && c > d) x |= 1```',
@@ -179,14 +179,14 @@ describe('mrkdwn', () => {
 
   it('shows the URL after its label if the URL cannot be a link', () => {
     const long = `https://a.example/${'x'.repeat(3000)}`;
-    check(slackText, [
+    check(convertMrkdwn, [
       ['<ssh://db-1|shell>', 'shell (ssh://db-1)'],
       [`<${long}|graph>`, `graph (${long})`],
     ]);
   });
 
   it('restores the URLs and mentions that Slack rewrites inside code', () => {
-    check(slackText, [
+    check(convertMrkdwn, [
       [
         '`curl <https://a.example/x>`',
         'curl https://a.example/x',
@@ -202,7 +202,7 @@ describe('mrkdwn', () => {
   });
 
   it('converts emoji names in labels, formats and sequences', () => {
-    check(slackText, [
+    check(convertMrkdwn, [
       [
         '<https://a.example|:robot_face: run *7*>',
         '🤖 run *7*',
@@ -214,7 +214,7 @@ describe('mrkdwn', () => {
   });
 
   it('joins quoted lines, and shows dates', () => {
-    check(slackText, [
+    check(convertMrkdwn, [
       ['&gt; one\r\n>two\nthree', '> one\n>two\nthree', 'quote|> one\n>two|'],
       ['<!date^1^{date}|May 1> <!date^0^{date}>', 'May 1 Thu, 01 Jan 1970 00:00:00 GMT'],
     ]);
@@ -223,7 +223,7 @@ describe('mrkdwn', () => {
 
 describe('Mattermost Markdown', () => {
   it('leaves code unchanged', () => {
-    check(markdownText, [
+    check(convertMarkdown, [
       ['```sh\n# install it\nmake\n```', '# install it\nmake', 'pre|# install it\nmake|'],
       ['~~~\n@bob.k :tada: \\*\n~~~', '@bob.k :tada: \\*', 'pre|@bob.k :tada: \\*|'],
       ['``a ` *b*``', 'a ` *b*', 'code|a ` *b*|'],
@@ -237,7 +237,7 @@ describe('Mattermost Markdown', () => {
   });
 
   it('finds mentions next to CJK text, and none in addresses', () => {
-    check(markdownText, [
+    check(convertMarkdown, [
       ['请@bob.k看', '请@Bob看', 'mention|@Bob|bob.k'],
       ['npm i @bob.k/cli, @bob.k@social.example', 'npm i @bob.k/cli, @bob.k@social.example'],
     ]);
@@ -245,7 +245,7 @@ describe('Mattermost Markdown', () => {
 
   it('keeps the whole URL of a link', () => {
     const url = 'https://a.example/Bar_(unit)';
-    check(markdownText, [
+    check(convertMarkdown, [
       [`[**the** bar](${url})`, 'the bar', `link|the bar|${url}`, 'bold|the|'],
       [`(${url}).`, `(${url}).`, `link|${url}|${url}`],
       [`<${url}>`, url, `link|${url}|${url}`],
@@ -254,15 +254,18 @@ describe('Mattermost Markdown', () => {
   });
 
   it('converts skin tones and /shrug', () => {
-    check(markdownText, [['ok :+1_medium_skin_tone: ¯\\\\\\_(ツ)\\_/¯', 'ok 👍🏽 ¯\\_(ツ)_/¯']]);
+    check(convertMarkdown, [['ok :+1_medium_skin_tone: ¯\\\\\\_(ツ)\\_/¯', 'ok 👍🏽 ¯\\_(ツ)_/¯']]);
   });
 });
 
 describe('both converters', () => {
   const formats = [
-    { convert: slackText, marks: { '': '', '*': 'bold', _: 'italic', '~': 'strike', '`': 'code' } },
     {
-      convert: markdownText,
+      convert: convertMrkdwn,
+      marks: { '': '', '*': 'bold', _: 'italic', '~': 'strike', '`': 'code' },
+    },
+    {
+      convert: convertMarkdown,
       marks: { '': '', '**': 'bold', _: 'italic', '~~': 'strike', '`': 'code' },
     },
   ];
@@ -283,7 +286,7 @@ describe('both converters', () => {
             const entities = parts.flatMap(([[, type], text]) =>
               type ? [`${type}|a ${text} z|`] : [],
             );
-            assert.deepEqual(told(convert(source, NAMES)), [body, ...entities]);
+            assert.deepEqual(summarize(convert(source, NAMES)), [body, ...entities]);
           },
         ),
         { seed: 31, numRuns: 300 },
@@ -308,7 +311,7 @@ describe('both converters', () => {
         for (const { convert } of formats) {
           const { body, entities } = convert(source, NAMES);
           const marks = entities.map(({ type }) =>
-            convert === slackText || type === 'italic' ? 2 : 4,
+            convert === convertMrkdwn || type === 'italic' ? 2 : 4,
           );
           assert.equal(withoutMarks(body), withoutMarks(source));
           assert.equal(
@@ -329,14 +332,14 @@ describe('both converters', () => {
   });
 
   it('stop searching for closing fences after 16 searches that read the whole text', () => {
-    const { body, entities } = markdownText('```js\nx\n'.repeat(1000), NAMES);
+    const { body, entities } = convertMarkdown('```js\nx\n'.repeat(1000), NAMES);
     assert.ok(entities.length <= 16, `${entities.length} blocks`);
     assert.ok(body.endsWith('```js\nx\n'.repeat(900)));
-    assert.equal(markdownText('```js\nx\n```\n'.repeat(100), NAMES).entities.length, 100);
+    assert.equal(convertMarkdown('```js\nx\n```\n'.repeat(100), NAMES).entities.length, 100);
   });
 
   it('keep a date that cannot be read', () => {
-    assert.equal(slackText('<!date^soon^{date}>', NAMES).body, '<!date^soon^{date}>');
+    assert.equal(convertMrkdwn('<!date^soon^{date}>', NAMES).body, '<!date^soon^{date}>');
   });
 
   it('keep any number of unmatched marks', () => {

@@ -1,14 +1,14 @@
 /** Converts Slack's mrkdwn and Mattermost's Markdown: their links, mentions and emoji names. */
-import { withLineFeeds } from '../texts.ts';
+import { normalizeLineEnds } from '../texts.ts';
 import type { EmojiNames } from './emoji-names.ts';
 import { matchAt, writeInline, writeMarkup, type Syntax, type Token } from './parser.ts';
 import { TextWriter, type FormattedText } from './text-writer.ts';
 
-export interface KnownNames {
+export interface NameResolver {
   /** Returns a user's display name, undefined if no user has this key, or '' if the user exists but the name is unknown. */
-  readonly personNamed: (key: string) => string | undefined;
+  readonly getUserName: (key: string) => string | undefined;
   /** Slack refers to channels by id. */
-  readonly channelNamed?: (key: string) => string | undefined;
+  readonly getChannelName?: (key: string) => string | undefined;
   readonly emoji: EmojiNames;
   /** True if `<!here>`, `<!channel>` and `<!everyone>` mention all members. Otherwise they are plain text. */
   readonly mentionsAll?: boolean;
@@ -29,29 +29,29 @@ const AT_NAME = /(?<![\p{sc=Latn}\d_@])@([a-z\d._-]{1,100})(?![\p{sc=Latn}\d._@-
 /** Mattermost's /shrug command writes this. */
 const SHRUG = '¯\\\\\\_(ツ)\\_/¯';
 
-export function slackText(source: string, names: KnownNames): FormattedText {
+export function convertMrkdwn(source: string, names: NameResolver): FormattedText {
   const out = new TextWriter();
   new DialectWriter(out, names).mrkdwn(source);
-  return out.result();
+  return out.build();
 }
 
-export function markdownText(source: string, names: KnownNames): FormattedText {
+export function convertMarkdown(source: string, names: NameResolver): FormattedText {
   const out = new TextWriter();
   new DialectWriter(out, names).markdown(source);
-  return out.result();
+  return out.build();
 }
 
 export class DialectWriter {
   readonly #out: TextWriter;
-  readonly #names: KnownNames;
+  readonly #names: NameResolver;
 
-  constructor(out: TextWriter, names: KnownNames) {
+  constructor(out: TextWriter, names: NameResolver) {
     this.#out = out;
     this.#names = names;
   }
 
   mrkdwn(source: string): void {
-    writeMarkup(withLineFeeds(source).replace(/^&gt;/gm, '>'), {
+    writeMarkup(normalizeLineEnds(source).replace(/^&gt;/gm, '>'), {
       out: this.#out,
       isMarkdown: false,
       tokenAt: (line, at) => this.#referenceAt(line, at) ?? this.#emojiAt(line, at),
@@ -67,7 +67,7 @@ export class DialectWriter {
       out,
       isMarkdown: true,
       tokenAt: (line, at) => this.#markdownTokenAt(line, at),
-      writeUrl: (text) => this.#bareUrl(text),
+      writeUrl: (text) => this.#writeBareUrl(text),
       writeLine: (line, previous) => {
         const heading = /^#{1,6} +(\S.*)$/.exec(line)?.[1];
         const mayBeCode = previous.trim() === '' || codeEnd === out.length - 1;
@@ -79,18 +79,18 @@ export class DialectWriter {
         return true;
       },
     };
-    writeMarkup(withLineFeeds(source), syntax);
+    writeMarkup(normalizeLineEnds(source), syntax);
   }
 
   /** Writes unformatted text, but converts emoji names and Slack's three HTML entities. */
   plain(source: string): void {
-    const text = withLineFeeds(source);
+    const text = normalizeLineEnds(source);
     this.#scan(text, (at) => this.#emojiAt(text, at));
   }
 
   /** Like `plain`, but also converts links and mentions. */
   title(source: string): void {
-    const text = withLineFeeds(source);
+    const text = normalizeLineEnds(source);
     this.#scan(text, (at) => this.#referenceAt(text, at) ?? this.#emojiAt(text, at));
   }
 
@@ -107,14 +107,14 @@ export class DialectWriter {
   }
 
   user(person: string, label = ''): void {
-    const name = this.#names.personNamed(person);
-    const write = (): void => this.#out.write(this.#userText(person, label));
+    const name = this.#names.getUserName(person);
+    const write = (): void => this.#out.write(this.#formatMention(person, label));
     if (name === undefined) write();
     else this.#out.within({ type: 'mention', person }, write);
   }
 
   channel(key: string, label = ''): void {
-    this.#out.write(`#${label.replace(/^#/, '') || (this.#names.channelNamed?.(key) ?? key)}`);
+    this.#out.write(`#${label.replace(/^#/, '') || (this.#names.getChannelName?.(key) ?? key)}`);
   }
 
   broadcast(range: string): void {
@@ -122,8 +122,8 @@ export class DialectWriter {
     else this.#out.within({ type: 'mention_all' }, () => this.#out.write('@all'));
   }
 
-  #userText(person: string, label: string): string {
-    const name = this.#names.personNamed(person) ?? '';
+  #formatMention(person: string, label: string): string {
+    const name = this.#names.getUserName(person) ?? '';
     return `@${name || label.replace(/^@/, '') || person}`;
   }
 
@@ -150,11 +150,11 @@ export class DialectWriter {
     const write = (): void => {
       if (target.startsWith('#')) this.channel(key, label);
       else if (target.startsWith('@'))
-        if (isCode) out.write(this.#userText(key, label));
+        if (isCode) out.write(this.#formatMention(key, label));
         else this.user(key, label);
       else if (target.startsWith('!'))
         if (id !== '')
-          out.write(label || (key === 'date' ? dateText(Number(id)) || source : `@${id}`));
+          out.write(label || (key === 'date' ? formatDate(Number(id)) || source : `@${id}`));
         else if (isCode) out.write(`@${key}`);
         else this.broadcast(key);
       else if (!isCode)
@@ -176,7 +176,7 @@ export class DialectWriter {
     // The limit prevents a rejected run from being rescanned at each of its names.
     for (let count = 0; count < 64; count++) {
       const [source = '', name = ''] = matchAt(EMOJI, text, end) ?? [];
-      const found = this.#names.emoji.of(name);
+      const found = this.#names.emoji.resolve(name);
       if (found === undefined) break;
       emoji += found;
       end += source.length;
@@ -233,7 +233,7 @@ export class DialectWriter {
     const written = matchAt(AT_NAME, line, at)?.[1]?.toLowerCase();
     if (written === undefined) return undefined;
     const person = [written, written.replace(/[._-]+$/, '')].find(
-      (name) => this.#names.personNamed(name) !== undefined,
+      (name) => this.#names.getUserName(name) !== undefined,
     );
     return person === undefined
       ? undefined
@@ -241,7 +241,7 @@ export class DialectWriter {
   }
 
   /** Trailing punctuation is not part of the URL, except for a closing parenthesis that matches an opening one in the URL. */
-  #bareUrl(text: string): void {
+  #writeBareUrl(text: string): void {
     let end = /^https?:/i.test(text) ? text.length : 0;
     while (/[.,;:!?'")\]]/.test(text.charAt(end - 1))) end -= 1;
     if (text.charAt(end) === ')' && text.lastIndexOf('(', end) > text.lastIndexOf(')', end - 1))
@@ -252,7 +252,7 @@ export class DialectWriter {
 }
 
 /** Slack's dates are Unix timestamps in seconds. */
-export function dateText(seconds: number): string {
+export function formatDate(seconds: number): string {
   const date = new Date(seconds * 1000);
   return Number.isNaN(date.getTime()) ? '' : date.toUTCString();
 }

@@ -5,7 +5,8 @@ import { EmojiNames } from './emoji-names.ts';
 describe('emoji names', () => {
   const names = new EmojiNames();
   const check = (expected: Readonly<Record<string, string | undefined>>): void => {
-    for (const [name, emoji] of Object.entries(expected)) assert.equal(names.of(name), emoji, name);
+    for (const [name, emoji] of Object.entries(expected))
+      assert.equal(names.resolve(name), emoji, name);
   };
 
   it('cover Slack and GitHub, and yield the canonical form', () => {

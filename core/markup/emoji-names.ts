@@ -26,17 +26,19 @@ export class EmojiNames {
   readonly #byName = loadNames();
 
   /** Returns the emoji in its canonical form, or undefined for a custom or unknown name. */
-  of(name: string): string | undefined {
+  resolve(name: string): string | undefined {
     const lower = name.toLowerCase();
-    const emoji = this.#byName.get(lower) ?? this.#withTones(lower);
+    const emoji = this.#byName.get(lower) ?? this.#resolveWithTones(lower);
     return emoji === undefined ? undefined : canonicalEmoji(emoji);
   }
 
-  #withTones(name: string): string | undefined {
+  #resolveWithTones(name: string): string | undefined {
     const [, base = '', first = '', second = first] =
       SLACK_TONES.exec(name) ?? MATTERMOST_TONES.exec(name) ?? [];
     const emoji = this.#byName.get(base);
-    return emoji === undefined ? undefined : applyTones(emoji, [toneOf(first), toneOf(second)]);
+    return emoji === undefined
+      ? undefined
+      : applyTones(emoji, [parseTone(first), parseTone(second)]);
   }
 }
 
@@ -48,7 +50,7 @@ function loadNames(): ReadonlyMap<string, string> {
   return names;
 }
 
-function toneOf(name: string): string {
+function parseTone(name: string): string {
   return TONES[TONE_NAMES.indexOf(name)] ?? TONES[Number(name) - 2] ?? '';
 }
 

@@ -1,5 +1,5 @@
 /** Builds, joins and splits text with entities. Offsets are UTF-16 units. */
-import { graphemeStart } from '../texts.ts';
+import { findGraphemeStart } from '../texts.ts';
 
 /** Like a message entity, except that a mention identifies the user by their key in the source system. */
 export interface TextEntity {
@@ -54,7 +54,7 @@ export class TextWriter {
   }
 
   /** Entities are in text order, outermost first. */
-  result(): FormattedText {
+  build(): FormattedText {
     return { body: this.#body, entities: this.#entities };
   }
 }
@@ -75,7 +75,7 @@ export function joinLines(texts: readonly FormattedText[]): FormattedText {
  * Converts to plain text, for fields that do not support entities. A link's URL is appended after its label, unless the
  * label is the URL.
  */
-export function plainText({ body, entities }: FormattedText): string {
+export function toPlainText({ body, entities }: FormattedText): string {
   return entities.reduceRight((text, { offset, length, url }) => {
     const end = offset + length;
     if (url === undefined || url.endsWith(body.slice(offset, end))) return text;
@@ -92,16 +92,17 @@ export function splitText(
   const { body } = text;
   const parts: FormattedText[] = [];
   for (let from = 0; from < body.length || parts.length === 0; ) {
-    const limit = from + fittingLength(entitiesIn(text, from, from + max), max);
-    const to = limit >= body.length ? body.length : from + breakIn(body.slice(from), limit - from);
-    parts.push({ body: body.slice(from, to), entities: entitiesIn(text, from, to) });
+    const limit = from + computeFittingLength(sliceEntities(text, from, from + max), max);
+    const to =
+      limit >= body.length ? body.length : from + findBreak(body.slice(from), limit - from);
+    parts.push({ body: body.slice(from, to), entities: sliceEntities(text, from, to) });
     if (parts.length === partsMax) break;
     from = to;
   }
   return parts;
 }
 
-function entitiesIn({ entities }: FormattedText, from: number, to: number): TextEntity[] {
+function sliceEntities({ entities }: FormattedText, from: number, to: number): TextEntity[] {
   return entities
     .filter(({ offset, length }) => offset < to && offset + length > from)
     .map((entity) => {
@@ -112,7 +113,7 @@ function entitiesIn({ entities }: FormattedText, from: number, to: number): Text
 }
 
 /** A large number of links can exceed the message size limit even if their labels are short. */
-function fittingLength(entities: readonly TextEntity[], max: number): number {
+function computeFittingLength(entities: readonly TextEntity[], max: number): number {
   let bytes = 0;
   for (const { offset, url = '', person } of entities) {
     bytes += ENTITY_OVERHEAD_BYTES + Buffer.byteLength(url);
@@ -122,11 +123,11 @@ function fittingLength(entities: readonly TextEntity[], max: number): number {
   return max;
 }
 
-function breakIn(text: string, max: number): number {
+function findBreak(text: string, max: number): number {
   const head = text.slice(0, max);
   for (const sign of ['\n', ' ']) {
     const near = head.lastIndexOf(sign);
-    if (near > 0 && near >= max - BREAK_DISTANCE_MAX) return graphemeStart(text, near + 1);
+    if (near > 0 && near >= max - BREAK_DISTANCE_MAX) return findGraphemeStart(text, near + 1);
   }
-  return graphemeStart(text, max);
+  return findGraphemeStart(text, max);
 }

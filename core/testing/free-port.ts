@@ -14,7 +14,7 @@ let block: Promise<number> | undefined;
 let turn = 0;
 
 /** Returns a port on 127.0.0.1 that is currently unused. */
-export async function freePort(): Promise<number> {
+export async function findFreePort(): Promise<number> {
   block ??= takeBlock();
   const first = await block;
   for (let tries = 1; tries < BLOCK; tries++) {

@@ -18,7 +18,7 @@ export class MemoryLink implements Link {
     this.#timers = timers;
   }
 
-  static pair(timers: Pick<Timers, 'soon'>): readonly [MemoryLink, MemoryLink] {
+  static createPair(timers: Pick<Timers, 'soon'>): readonly [MemoryLink, MemoryLink] {
     const [a, b] = [new MemoryLink(timers), new MemoryLink(timers)];
     [a.#other, b.#other] = [b, a];
     return [a, b];
@@ -30,23 +30,23 @@ export class MemoryLink implements Link {
 
   listen(events: LinkEvents): void {
     this.#events = events;
-    for (const slab of this.#waiting.splice(0)) events.slab(slab);
+    for (const slab of this.#waiting.splice(0)) events.onSlab(slab);
   }
 
   send(slab: Slab): void {
     if (!this.#isClosed) this.#timers.soon(() => this.#other?.arrive(slab));
   }
 
-  giveBack(slab: Slab): void {
+  recycle(slab: Slab): void {
     if (slab.isEmpty) return;
-    slab.empty();
+    slab.clear();
     this.send(new Slab(structuredClone(slab.buffer, { transfer: [slab.buffer] })));
   }
 
   /** Simulates the peer catching up. */
-  writable(): void {
+  resume(): void {
     this.isStalled = false;
-    this.#events?.writable();
+    this.#events?.onWritable();
   }
 
   close(reason?: ParleyError): void {
@@ -61,6 +61,6 @@ export class MemoryLink implements Link {
   arrive(slab: Slab): void {
     if (this.#isClosed) return;
     if (this.#events === undefined) this.#waiting.push(slab);
-    else this.#events.slab(slab);
+    else this.#events.onSlab(slab);
   }
 }

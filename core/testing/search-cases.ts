@@ -1,9 +1,9 @@
 /** Test cases for the matcher and the index: queries, each with texts that it must and must not match. */
-import type { Searched } from '../message-words.ts';
+import type { SearchableMessage } from '../message-words.ts';
 
 type SearchCase = readonly [query: string, matches: readonly string[], others?: readonly string[]];
 
-export function textMessage(body: string): Searched {
+export function textMessage(body: string): SearchableMessage {
   return {
     senderUserId: 'usr_a',
     content: { message: { text: { body }, attachments: [], fallback: '' } },

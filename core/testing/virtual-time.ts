@@ -40,13 +40,13 @@ export class VirtualTime implements Clock, Timers {
   async settle(): Promise<void> {
     for (let idle = 0; idle < 3; ) {
       const wasIdle = this.#soon.length === 0;
-      await this.turns(1);
+      await this.runIterations(1);
       idle = wasIdle && this.#soon.length === 0 ? idle + 1 : 0;
     }
   }
 
   /** Runs exactly `count` event loop iterations, without waiting for in-flight work to finish. */
-  async turns(count: number): Promise<void> {
+  async runIterations(count: number): Promise<void> {
     for (let turn = 0; turn < count; turn++) {
       for (const fire of this.#soon.splice(0)) fire();
       await new Promise<void>((resolve) => setImmediate(resolve));
@@ -65,7 +65,7 @@ export class VirtualTime implements Clock, Timers {
   }
 
   /** A synchronous version of `advance`, for code without promises. */
-  pass(ms: number): void {
+  advanceSync(ms: number): void {
     const untilMs = this.#nowMs + ms;
     this.#runSoon();
     for (let next = this.#nextMs(); next <= untilMs; next = this.#nextMs()) {
@@ -86,7 +86,7 @@ export class VirtualTime implements Clock, Timers {
   }
 
   /** Simulates process exit by discarding all pending callbacks and timers. */
-  drop(): void {
+  clear(): void {
     this.#soon.length = 0;
     this.#timers.clear();
   }

@@ -16,8 +16,8 @@ new AuthService(address, channel).SignUp(account, (error, signedUp) => {
   const metadata = Metadata.fromHttp2Headers({ authorization: `Bearer ${accessToken}` });
   const live = new SessionService(address, channel).Connect(metadata);
   const body = { message: { text: { body: `Hello from ${username}` } } };
-  live.on('data', ({ ready, commit, rows, ping, error: refusal }) => {
-    if (refusal) throw new Error(refusal.message);
+  live.on('data', ({ ready, commit, rows, ping, error: rejection }) => {
+    if (rejection) throw new Error(rejection.message);
     if (ready) console.log(`${username} is ${userId}`);
     if (ready && to) live.write({ id: 2, send: { to, body } });
     if (commit) console.log(`sent with sequence ${commit.sequence}`);

@@ -4,17 +4,17 @@
  */
 import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { decodeId, directConversationRaw, encodeId, parseId, slotOf } from '../../core/ids.ts';
+import { decodeId, directConversationRaw, encodeId, parseId, getSlot } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { ChangedAnswer, MembersAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Caller } from './caller.ts';
-import { idsOf, joinIds } from './changes.ts';
-import type { Surroundings } from './contract.ts';
+import { splitIds, joinIds } from './changes.ts';
+import type { GatewayContext } from './contract.ts';
 import { FOCUS_USERS_MAX } from './limits.ts';
 import { badField } from './refusals.ts';
 import { query, type Routine } from './routine.ts';
 
-interface Among {
+interface PresenceScope {
   readonly users: readonly Uint8Array[];
   /** Conversation IDs. */
   readonly conversations: readonly string[];
@@ -29,24 +29,24 @@ export function parseUsers(ids: readonly string[], field: string): readonly Uint
 }
 
 /** Returns the given users whose presence the caller may see. */
-export function* acquainted(
-  { users, conversations }: Among,
+export function* findVisibleUsers(
+  { users, conversations }: PresenceScope,
   caller: Caller,
-  surroundings: Surroundings,
+  context: GatewayContext,
 ): Routine<readonly Uint8Array[]> {
   if (users.length === 0) return [];
-  const known = yield* peers(users, caller, surroundings.shardCount);
-  for (const friend of yield* friendsAmong(users, known, caller)) known.add(friend);
+  const known = yield* findDirectPeers(users, caller, context.shardCount);
+  for (const friend of yield* findFriends(users, known, caller)) known.add(friend);
   for (const conversationId of conversations) {
     const strangers = users.filter((user) => !known.has(hex(user)));
     if (strangers.length === 0) break;
-    for (const member of yield* membersAmong(strangers, conversationId, caller)) known.add(member);
+    for (const member of yield* findMembers(strangers, conversationId, caller)) known.add(member);
   }
   return users.filter((user) => known.has(hex(user)));
 }
 
 /** Returns the users, other than those in `known`, who list the caller as a friend. */
-function* friendsAmong(
+function* findFriends(
   users: readonly Uint8Array[],
   known: ReadonlySet<string>,
   caller: Caller,
@@ -58,7 +58,7 @@ function* friendsAmong(
 }
 
 /** Returns the caller and the users with whom the caller has a direct conversation. */
-function* peers(
+function* findDirectPeers(
   users: readonly Uint8Array[],
   caller: Caller,
   shardCount: number,
@@ -68,7 +68,7 @@ function* peers(
   for (const user of users) {
     const direct = directConversationRaw(caller.user, user);
     directs.set(hex(direct), hex(user));
-    const shard = slotOf(direct) % shardCount;
+    const shard = getSlot(direct) % shardCount;
     byShard.set(shard, [...(byShard.get(shard) ?? []), direct]);
   }
   const shards = [...byShard].map(([shard, ids]) => ({
@@ -86,12 +86,12 @@ function* peers(
   const known = new Set([hex(caller.user)]);
   // A conversation that does not exist has no change time.
   for (const { changed, changeTimeMs } of answer.shards)
-    for (const [i, direct] of idsOf(changed).entries())
+    for (const [i, direct] of splitIds(changed).entries())
       if ((changeTimeMs[i] ?? 0) > 0) known.add(directs.get(hex(direct)) ?? '');
   return known;
 }
 
-function* membersAmong(
+function* findMembers(
   users: readonly Uint8Array[],
   conversationId: string,
   caller: Caller,

@@ -13,18 +13,18 @@ import type { User } from '../../proto/gen/parley/v1/types_pb.ts';
 import { parseAddress, type Address } from './address.ts';
 import { EVENTS } from './bots.ts';
 import type { Caller } from './caller.ts';
-import type { Content, Surroundings } from './contract.ts';
+import type { Content, GatewayContext } from './contract.ts';
 import { isEncrypted } from './encryption-rules.ts';
-import type { Changed } from './conversation-calls.ts';
+import type { WriteResult } from './conversation-calls.ts';
 import { FEATURES } from './offered.ts';
 import { badField } from './refusals.ts';
-import { command, passOn, query, type Routine } from './routine.ts';
+import { runCommand, rawQuery, query, type Routine } from './routine.ts';
 import { prepareSend } from './send.ts';
 import { checkText } from './text-rules.ts';
 
 type Event = NonNullable<NonNullable<Content['message']>['event']>;
 
-interface Told {
+interface BotNotification {
   readonly bot: string;
   readonly event: Event;
   /** The text for clients that do not support events. */
@@ -37,11 +37,11 @@ const EVENT_LIFE_MS = 7 * 24 * 3_600_000;
 const COMMAND_CODE_POINTS_MAX = 4_000;
 const COMMAND = /^\/([a-z0-9_-]{1,32})(\s|$)/;
 
-export function* press(
+export function* pressButton(
   request: Plain<PressRequest>,
   caller: Caller,
-  surroundings: Surroundings,
-): Routine<Changed> {
+  context: GatewayContext,
+): Routine<WriteResult> {
   const { sequence, buttonId, requestId } = request;
   const address = parseAddress(request.conversationId, caller.user, 'conversationId');
   const { conversation: key, conversationId } = address;
@@ -58,16 +58,16 @@ export function* press(
   if (button === undefined)
     throw badField('buttonId', 'does not match a current button of this message');
   const event: Event = { kind: 'press', userId: caller.userId, conversationId, sequence, buttonId };
-  const told = { bot: message.senderUserId, event, words: button.label, requestId };
-  yield* tell(told, { address, caller, surroundings });
+  const notification = { bot: message.senderUserId, event, words: button.label, requestId };
+  yield* notifyBot(notification, { address, caller, surroundings: context });
   return { response: {}, replayed: false };
 }
 
-export function* run(
+export function* runBotCommand(
   request: Plain<RunRequest>,
   caller: Caller,
-  surroundings: Surroundings,
-): Routine<Changed> {
+  context: GatewayContext,
+): Routine<WriteResult> {
   const { userId, text, requestId } = request;
   const address = parseAddress(request.conversationId, caller.user, 'conversationId');
   checkText(text, { field: 'text', max: COMMAND_CODE_POINTS_MAX });
@@ -84,37 +84,46 @@ export function* run(
     ...{ kind: 'command', userId: caller.userId, conversationId },
     ...{ sequence: 0, buttonId: '' },
   };
-  yield* tell({ bot: userId, event, words: text, requestId }, { address, caller, surroundings });
+  yield* notifyBot(
+    { bot: userId, event, words: text, requestId },
+    { address, caller, surroundings: context },
+  );
   return { response: {}, replayed: false };
 }
 
-interface Place {
+interface CallContext {
   readonly address: Address;
   readonly caller: Caller;
-  readonly surroundings: Surroundings;
+  readonly surroundings: GatewayContext;
 }
 
-function* tell(told: Told, { address, caller, surroundings }: Place): Routine<void> {
-  const bot = botNamed(told.bot);
-  yield* mustBeHere(bot, address);
+function* notifyBot(
+  notification: BotNotification,
+  { address, caller, surroundings }: CallContext,
+): Routine<void> {
+  const bot = createBotCaller(notification.bot);
+  yield* requireBotMember(bot, address);
   const [blocked] = yield [{ ask: 'blocked', users: [bot.user], caller }];
   if ((blocked as readonly Uint8Array[]).length > 0)
     throw new ParleyError('BLOCKED', 'one of you has blocked the other');
   const request = {
-    ...{ to: `direct:${told.bot}`, outboxId: '', clientSeq: 0, after: 0 },
-    clientMessageId: told.requestId,
-    body: eventContent(told),
+    ...{ to: `direct:${notification.bot}`, outboxId: '', clientSeq: 0, after: 0 },
+    clientMessageId: notification.requestId,
+    body: buildEventContent(notification),
   };
   // The features offered to users do not restrict what the server itself may write.
   const send = prepareSend(request, bot, { ...surroundings, features: FEATURES });
-  yield* command(send.command());
+  yield* runCommand(send.command());
 }
 
 /** A bot must not learn anything about a conversation unless it is a current member. */
-function* mustBeHere(bot: Caller, { conversation: key, conversationId }: Address): Routine<void> {
+function* requireBotMember(
+  bot: Caller,
+  { conversation: key, conversationId }: Address,
+): Routine<void> {
   try {
     const request = { conversationId };
-    yield* passOn({ method: 'Conversations.Get', key, caller: bot, request });
+    yield* rawQuery({ method: 'Conversations.Get', key, caller: bot, request });
   } catch (error) {
     const isGone =
       error instanceof ParleyError &&
@@ -125,13 +134,13 @@ function* mustBeHere(bot: Caller, { conversation: key, conversationId }: Address
   }
 }
 
-function botNamed(userId: string): Caller {
+function createBotCaller(userId: string): Caller {
   const none = { deviceId: '', device: NO_ID, sessionId: '', session: NO_ID };
   const user = parseId('usr', userId, 'userId');
   return { userId, user, ...none, scopes: [EVENTS], expiresAtMs: Infinity };
 }
 
-function eventContent({ event, words: body }: Told): Content {
+function buildEventContent({ event, words: body }: BotNotification): Content {
   const none = undefined;
   return {
     message: {

@@ -25,21 +25,21 @@ export function isBot({ scopes }: Pick<Caller, 'scopes'>): boolean {
 }
 
 /** Bots belong to the operator, while webhooks are created by users. */
-export function isOfPeople(caller: Pick<Caller, 'scopes'>): boolean {
+export function isUserTraffic(caller: Pick<Caller, 'scopes'>): boolean {
   return !isBot(caller) || caller.scopes.includes(HOOK);
 }
 
 /** Throws SCOPE_REQUIRED if the bot may not call the method. */
-export function mayCallAsBot(caller: Caller, method: MethodName): void {
-  if (!WRITES.has(method)) mayRead(caller, method);
+export function authorizeBotCall(caller: Caller, method: MethodName): void {
+  if (!WRITES.has(method)) authorizeRead(caller, method);
 }
 
 /**
  * Throws SCOPE_REQUIRED for a write-only bot. Call it on paths that do not go through a method. `what` names the
  * request in the error.
  */
-export function mayRead(caller: Caller, what: string): void {
-  if (readsNothing(caller))
+export function authorizeRead(caller: Caller, what: string): void {
+  if (isWriteOnlyBot(caller))
     throw new ParleyError('SCOPE_REQUIRED', 'this token can only send messages', {
       method: what,
     });
@@ -49,20 +49,20 @@ export function mayRead(caller: Caller, what: string): void {
  * A live connection delivers other users' messages, so a write-only bot is rejected with TOKEN_INVALID, which closes
  * the connection permanently.
  */
-export function mayListen(caller: Caller): void {
-  if (readsNothing(caller)) throw new ParleyError('TOKEN_INVALID', 'this token is write-only');
+export function authorizeConnect(caller: Caller): void {
+  if (isWriteOnlyBot(caller)) throw new ParleyError('TOKEN_INVALID', 'this token is write-only');
 }
 
-function readsNothing(caller: Caller): boolean {
+function isWriteOnlyBot(caller: Caller): boolean {
   return isBot(caller) && !caller.scopes.includes(CHAT);
 }
 
 /** Only bots may send buttons, and only the server may send events. */
-export function maySay({ message, edit }: Content, caller: Caller): void {
-  const said = message ?? edit?.message;
-  if (said === undefined) return;
-  if (said.event !== undefined && !caller.scopes.includes(EVENTS))
+export function authorizeContent({ message, edit }: Content, caller: Caller): void {
+  const textMessage = message ?? edit?.message;
+  if (textMessage === undefined) return;
+  if (textMessage.event !== undefined && !caller.scopes.includes(EVENTS))
     throw new ParleyError('BAD_FIELD', 'event can only be set by the server', { field: 'event' });
-  if (said.buttons.length > 0 && !isBot(caller))
+  if (textMessage.buttons.length > 0 && !isBot(caller))
     throw new ParleyError('SCOPE_REQUIRED', 'only bots can send buttons');
 }

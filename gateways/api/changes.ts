@@ -4,17 +4,17 @@
  * either included in the result or pushed.
  */
 import { compareBytes } from '../../core/bytes.ts';
-import { encodeId, slotOf } from '../../core/ids.ts';
-import type { Opened, Plain } from '../../proto/codec.ts';
+import { encodeId, getSlot } from '../../core/ids.ts';
+import type { Shallow, Plain } from '../../proto/codec.ts';
 import type {
   ChangedAnswer,
   DirectoryAnswer,
   ViewsAnswer,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import { openedQuery, query, type Question, type Routine } from './routine.ts';
+import { shallowQuery, query, type Query, type Routine } from './routine.ts';
 import type { Caller } from './caller.ts';
-import type { Surroundings } from './contract.ts';
-import { NOWHERE, type Position } from './sync-token.ts';
+import type { GatewayContext } from './contract.ts';
+import { EMPTY_POSITION, type SyncPosition } from './sync-token.ts';
 
 export interface ChangedConversation {
   readonly conversation: Uint8Array;
@@ -29,10 +29,10 @@ export interface ChangedConversation {
 interface Changes {
   /** Most recently changed first. */
   readonly changed: readonly ChangedConversation[];
-  /** The raw IDs of conversations removed from the directory. Call `stillLeft` before reporting them to a client. */
+  /** The raw IDs of conversations removed from the directory. Call `filterStillLeft` before reporting them to a client. */
   readonly left: readonly Uint8Array[];
   /** Every change at or below this position is listed above. */
-  readonly position: Position;
+  readonly position: SyncPosition;
 }
 
 type Views = Plain<ViewsAnswer>;
@@ -40,10 +40,10 @@ type Views = Plain<ViewsAnswer>;
 /** The maximum number of conversations in one Link.Views response. */
 const VIEWS_MAX = 200;
 
-export function* changesSince(
+export function* getChangesSince(
   caller: Caller,
-  surroundings: Surroundings,
-  since: Position = NOWHERE,
+  context: GatewayContext,
+  since: SyncPosition = EMPTY_POSITION,
 ): Routine<Changes> {
   const directory = yield* query<Plain<DirectoryAnswer>>({
     method: 'Link.Directory',
@@ -52,10 +52,12 @@ export function* changesSince(
     request: { sinceAccountSequence: since.accountSequence },
   });
   const joined = new Set(
-    since.accountSequence === 0 ? [] : idsOf(directory.joined).map((raw) => encodeId('cnv', raw)),
+    since.accountSequence === 0
+      ? []
+      : splitIds(directory.joined).map((raw) => encodeId('cnv', raw)),
   );
-  const questions = shardQuestions(directory, { since, joined }, surroundings.shardCount);
-  const left = since === NOWHERE ? [] : idsOf(directory.left);
+  const questions = buildShardQueries(directory, { since, joined }, context.shardCount);
+  const left = since === EMPTY_POSITION ? [] : splitIds(directory.left);
   const indexes: number[] = [];
   const changed: ChangedConversation[] = [];
   if (questions.length > 0) {
@@ -69,9 +71,9 @@ export function* changesSince(
       // If there are two responses for one shard, use the lower index, because the combined result is only complete up
       // to that index.
       const before = indexes[shard.shard];
-      const asked = shard.askedAtIndex;
-      indexes[shard.shard] = before === undefined ? asked : Math.min(before, asked);
-      for (const [i, conversation] of idsOf(shard.changed).entries())
+      const queriedIndex = shard.askedAtIndex;
+      indexes[shard.shard] = before === undefined ? queriedIndex : Math.min(before, queriedIndex);
+      for (const [i, conversation] of splitIds(shard.changed).entries())
         changed.push({
           conversation,
           timeMs: shard.changeTimeMs[i] ?? 0,
@@ -94,22 +96,22 @@ export function* changesSince(
  * Returns the caller's view of the first `answered` conversations. Conversations that the caller can no longer see are
  * omitted.
  */
-export function* viewsOf(
+export function* fetchViews(
   caller: Caller,
   conversations: readonly Pick<ChangedConversation, 'conversation'>[],
   messages: { readonly each: number; readonly of: number },
-): Routine<Opened<ViewsAnswer>> {
+): Routine<Shallow<ViewsAnswer>> {
   if (conversations.length === 0)
     return { conversations: [], recent: [], answered: 0, places: [], recentPlaces: [] };
-  const views = yield* openedQuery<ViewsAnswer>(viewsQuestion(caller, conversations, messages));
-  return { ...views, answered: answeredOf(views, conversations) };
+  const views = yield* shallowQuery<ViewsAnswer>(buildViewsQuery(caller, conversations, messages));
+  return { ...views, answered: countReturned(views, conversations) };
 }
 
-function viewsQuestion(
+function buildViewsQuery(
   caller: Caller,
   conversations: readonly Pick<ChangedConversation, 'conversation'>[],
   messages: { readonly each: number; readonly of: number },
-): Question {
+): Query {
   return {
     method: 'Link.Views',
     key: caller.user,
@@ -123,23 +125,23 @@ function viewsQuestion(
 }
 
 /** A store running an earlier version responds for all conversations and leaves `answered` at 0. */
-function answeredOf(
+function countReturned(
   { answered }: { readonly answered: number },
-  asked: readonly unknown[],
+  queriedIndex: readonly unknown[],
 ): number {
-  return answered > 0 ? answered : asked.length;
+  return answered > 0 ? answered : queriedIndex.length;
 }
 
 /**
  * Returns the given conversations that the caller is still not a member of. The caller may have been re-added and
  * notified since the directory was read, and a stale removal sent afterwards would never be corrected.
  */
-export function* stillLeft(caller: Caller, left: readonly Uint8Array[]): Routine<string[]> {
+export function* filterStillLeft(caller: Caller, left: readonly Uint8Array[]): Routine<string[]> {
   const gone: string[] = [];
   for (let at = 0; at < left.length; ) {
     const entries = left.slice(at, at + VIEWS_MAX).map((conversation) => ({ conversation }));
-    const views = yield* query<Views>(viewsQuestion(caller, entries, { each: 0, of: 0 }));
-    const answered = answeredOf(views, entries);
+    const views = yield* query<Views>(buildViewsQuery(caller, entries, { each: 0, of: 0 }));
+    const answered = countReturned(views, entries);
     const open = new Set(views.conversations.map(({ conversationId }) => conversationId));
     for (const { conversation } of entries.slice(0, answered)) {
       const id = encodeId('cnv', conversation);
@@ -158,28 +160,28 @@ export function newestFirst(
   return a.timeMs === b.timeMs ? compareBytes(a.conversation, b.conversation) : b.timeMs - a.timeMs;
 }
 
-interface ShardQuestion {
+interface ShardQuery {
   readonly shard: number;
   readonly sinceIndex: number;
   readonly conversations: Uint8Array;
 }
 
 /** Builds one query per shard. Newly joined conversations count as changed, regardless of the shard's index. */
-function shardQuestions(
+function buildShardQueries(
   directory: Plain<DirectoryAnswer>,
-  { since, joined }: { readonly since: Position; readonly joined: ReadonlySet<string> },
+  { since, joined }: { readonly since: SyncPosition; readonly joined: ReadonlySet<string> },
   shardCount: number,
-): ShardQuestion[] {
+): ShardQuery[] {
   const known = new Map<number, Uint8Array[]>();
   const fresh = new Map<number, Uint8Array[]>();
-  for (const raw of idsOf(directory.open)) {
-    const shard = slotOf(raw) % shardCount;
+  for (const raw of splitIds(directory.open)) {
+    const shard = getSlot(raw) % shardCount;
     const into = joined.size > 0 && joined.has(encodeId('cnv', raw)) ? fresh : known;
     const list = into.get(shard);
     if (list === undefined) into.set(shard, [raw]);
     else list.push(raw);
   }
-  const questions: ShardQuestion[] = [];
+  const questions: ShardQuery[] = [];
   for (const [shard, raws] of known)
     questions.push({
       shard,
@@ -191,7 +193,7 @@ function shardQuestions(
   return questions;
 }
 
-export function idsOf(bytes: Uint8Array): Uint8Array[] {
+export function splitIds(bytes: Uint8Array): Uint8Array[] {
   const ids: Uint8Array[] = [];
   for (let at = 0; at + 16 <= bytes.length; at += 16) ids.push(bytes.subarray(at, at + 16));
   return ids;

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import { contentAsKept } from './content-as-kept.ts';
+import { normalizeContent } from './content-as-kept.ts';
 import { checkContent } from './content.ts';
 
-const contents = codecOf(ContentSchema);
-const kept = (json: object): object => contents.toJson(contentAsKept(contents.fromJson(json)));
+const contents = getCodec(ContentSchema);
+const kept = (json: object): object => contents.toJson(normalizeContent(contents.fromJson(json)));
 
 describe('pasted text', () => {
   it('is sent with its line breaks when it comes from Windows or an old Mac', () => {
@@ -25,7 +25,7 @@ describe('pasted text', () => {
 
   it('is returned as the same content object when it has no such line endings', () => {
     const content = contents.fromJson({ message: { text: { body: 'a\n\u2028b' } } });
-    assert.equal(contentAsKept(content), content);
+    assert.equal(normalizeContent(content), content);
   });
 
   it('keeps its entities on the same words', () => {
@@ -35,7 +35,9 @@ describe('pasted text', () => {
       ...['one', 'two', 'three', '\r\n\r\n', '\r', '\n', body].map(word),
       { offset: 40, length: 3 },
     ];
-    const { message } = contentAsKept(contents.fromJson({ message: { text: { body, entities } } }));
+    const { message } = normalizeContent(
+      contents.fromJson({ message: { text: { body, entities } } }),
+    );
     const text = message?.text ?? assert.fail();
     const found = text.entities.map((e) => text.body.slice(e.offset, e.offset + e.length));
     const whole = 'one\ntwo\n\nthree';

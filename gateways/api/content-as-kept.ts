@@ -1,26 +1,26 @@
 /** Converts Windows and classic Mac line endings to line feeds, and shifts the entities that follow them. */
 import { normalizeFileName } from '../../core/file-name.ts';
-import { movedWithLineFeeds, withLineFeeds } from '../../core/texts.ts';
+import { remapRanges, normalizeLineEnds } from '../../core/texts.ts';
 import type { Content } from './contract.ts';
 
 type TextMessage = NonNullable<Content['message']>;
 
 /** Returns the same object if nothing changes, which is almost always the case. */
-export function contentAsKept(content: Content): Content {
+export function normalizeContent(content: Content): Content {
   const { message, edit } = content;
   if (message !== undefined) {
-    const kept = messageAsKept(message);
+    const kept = normalizeMessage(message);
     return kept === message ? content : { ...content, message: kept };
   }
   if (edit?.message === undefined) return content;
-  const kept = messageAsKept(edit.message);
+  const kept = normalizeMessage(edit.message);
   return kept === edit.message ? content : { ...content, edit: { ...edit, message: kept } };
 }
 
-function messageAsKept(message: TextMessage): TextMessage {
+function normalizeMessage(message: TextMessage): TextMessage {
   const { text, fallback, attachments } = message;
-  const body = withLineFeeds(text?.body ?? '');
-  const keptFallback = withLineFeeds(fallback);
+  const body = normalizeLineEnds(text?.body ?? '');
+  const keptFallback = normalizeLineEnds(fallback);
   const names = attachments.map(({ name }) => normalizeFileName(name));
   // Imported messages are not new, so they are silent.
   const silent = message.silent || message.origin !== undefined;
@@ -33,12 +33,12 @@ function messageAsKept(message: TextMessage): TextMessage {
   return {
     ...message,
     silent,
-    ...(text === undefined ? {} : { text: { body, entities: entitiesOf(text) } }),
+    ...(text === undefined ? {} : { text: { body, entities: normalizeEntities(text) } }),
     fallback: keptFallback,
     attachments: attachments.map((attachment, i) => ({ ...attachment, name: names[i] ?? '' })),
   };
 }
 
-function entitiesOf({ body, entities }: NonNullable<TextMessage['text']>): typeof entities {
-  return entities.length === 0 ? entities : movedWithLineFeeds(body, entities);
+function normalizeEntities({ body, entities }: NonNullable<TextMessage['text']>): typeof entities {
+  return entities.length === 0 ? entities : remapRanges(body, entities);
 }

@@ -4,12 +4,12 @@ import { SEND_FLAG } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { BODY_KIND } from '../../core/row.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { checkContent } from './content.ts';
 import type { ContentFacts } from './content-facts.ts';
 
-const contents = codecOf(ContentSchema);
+const contents = getCodec(ContentSchema);
 const USER = encodeId('usr', newRawId(1));
 const OTHER = encodeId('usr', newRawId(2));
 const MEDIA = encodeId('med', newRawId(3));

@@ -6,12 +6,12 @@ import { EMPTY, utf8 } from '../../core/bytes.ts';
 import { SEND_FLAG } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, ID_BYTES, parseId } from '../../core/ids.ts';
-import { mediaIdsIn } from '../../core/message-media.ts';
+import { getMessageMediaIds } from '../../core/message-media.ts';
 import { BODY_KIND, type BodyKind } from '../../core/row.ts';
 import { isBlank } from '../../core/texts.ts';
 import { checkButtons } from './buttons.ts';
 import * as limits from './limits.ts';
-import { checkAttachment, checkLink, checkLinkCard } from './reference-rules.ts';
+import { checkAttachment, checkLink, checkLinkPreview } from './reference-rules.ts';
 import {
   badField,
   checkCount,
@@ -22,8 +22,8 @@ import {
 } from './refusals.ts';
 import type { ContentFacts } from './content-facts.ts';
 import type { Content } from './contract.ts';
-import { sealedFacts } from './sealed-content.ts';
-import { checkText, splitsPair } from './text-rules.ts';
+import { checkEncryptedContent } from './sealed-content.ts';
+import { checkText, splitsSurrogatePair } from './text-rules.ts';
 
 type TextMessage = NonNullable<Content['message']>;
 type Text = NonNullable<TextMessage['text']>;
@@ -56,19 +56,19 @@ export function checkContent(content: Content | undefined): ContentFacts {
       throw badField(`body.${kind}`, 'can only be set by the server');
   const kinds = KINDS.filter((kind) => content[kind] !== undefined);
   if (kinds.length !== 1) throw badField('body', 'must have exactly one kind of content');
-  if (content.message !== undefined) return messageFacts(content.message);
-  if (content.edit !== undefined) return editFacts(content.edit);
-  if (content.reaction !== undefined) return reactionFacts(content.reaction);
+  if (content.message !== undefined) return getMessageFacts(content.message);
+  if (content.edit !== undefined) return getEditFacts(content.edit);
+  if (content.reaction !== undefined) return getReactionFacts(content.reaction);
   if (content.pin !== undefined) {
     oneOf(content.pin.op, OPS, 'body.pin.op');
-    const facts = aimed(BODY_KIND.pin, content.pin.target, 'body.pin.target');
-    return { ...facts, flags: facts.flags | removing(content.pin.op) };
+    const facts = getTargetFacts(BODY_KIND.pin, content.pin.target, 'body.pin.target');
+    return { ...facts, flags: facts.flags | toRemoveFlag(content.pin.op) };
   }
-  if (content.sealed !== undefined) return sealedFacts(content.sealed);
-  return aimed(BODY_KIND.delete, content.delete?.target, 'body.delete.target');
+  if (content.sealed !== undefined) return checkEncryptedContent(content.sealed);
+  return getTargetFacts(BODY_KIND.delete, content.delete?.target, 'body.delete.target');
 }
 
-function messageFacts(message: TextMessage): ContentFacts {
+function getMessageFacts(message: TextMessage): ContentFacts {
   const mentions = checkMessage(message, 'body.message');
   const flags =
     SEND_FLAG.countable |
@@ -78,52 +78,52 @@ function messageFacts(message: TextMessage): ContentFacts {
   const target = message.replyTo;
   const facts = { bodyKind: BODY_KIND.message, flags, target, mentions: mentions.users };
   const expireAfterS = Math.ceil(message.expireAfterMs / 1000);
-  return { ...facts, expireAfterS, ...forwarded(message), ...mediaOf(message) };
+  return { ...facts, expireAfterS, ...getForwardFacts(message), ...getMediaFacts(message) };
 }
 
-function forwarded({ forwardOf }: TextMessage): { forwardOf?: Uint8Array } {
+function getForwardFacts({ forwardOf }: TextMessage): { forwardOf?: Uint8Array } {
   const raw = decodeId('msg', forwardOf);
   return raw === undefined ? {} : { forwardOf: raw };
 }
 
-function mediaOf(message: TextMessage): { mediaIds?: readonly string[] } {
-  const mediaIds = mediaIdsIn(message);
+function getMediaFacts(message: TextMessage): { mediaIds?: readonly string[] } {
+  const mediaIds = getMessageMediaIds(message);
   return mediaIds.length > 0 ? { mediaIds } : {};
 }
 
-function editFacts(edit: NonNullable<Content['edit']>): ContentFacts {
+function getEditFacts(edit: NonNullable<Content['edit']>): ContentFacts {
   if (edit.message === undefined) throw badField('body.edit.message', 'is required');
   checkMessage(edit.message, 'body.edit.message');
   // An edit cannot change the message's expiry.
   if (edit.message.expireAfterMs !== 0) throw unknownField('body.edit.message.expireAfterMs');
   if (edit.message.origin !== undefined) throw unknownField('body.edit.message.origin');
-  const facts = aimed(BODY_KIND.edit, edit.target, 'body.edit.target');
-  const media = mediaOf(edit.message);
+  const facts = getTargetFacts(BODY_KIND.edit, edit.target, 'body.edit.target');
+  const media = getMediaFacts(edit.message);
   // A message that references files is later looked up by its sequence.
   if (media.mediaIds !== undefined && (edit.target?.clientSeq ?? 0) > 0)
     throw badField('body.edit.target', 'requires a sequence if the edit has attachments');
-  return { ...facts, ...forwarded(edit.message), ...media };
+  return { ...facts, ...getForwardFacts(edit.message), ...media };
 }
 
-function reactionFacts(reaction: NonNullable<Content['reaction']>): ContentFacts {
+function getReactionFacts(reaction: NonNullable<Content['reaction']>): ContentFacts {
   oneOf(reaction.op, OPS, 'body.reaction.op');
   checkText(reaction.emoji, { field: 'body.reaction.emoji', max: limits.EMOJI_CODE_POINTS_MAX });
   if (/\s/u.test(reaction.emoji))
     throw new ParleyError('BAD_TEXT', 'an emoji must not contain whitespace', {
       field: 'body.reaction.emoji',
     });
-  const facts = aimed(BODY_KIND.reaction, reaction.target, 'body.reaction.target');
+  const facts = getTargetFacts(BODY_KIND.reaction, reaction.target, 'body.reaction.target');
   const emoji = utf8(reaction.emoji);
   const mentions = new Uint8Array(Math.ceil(emoji.length / ID_BYTES) * ID_BYTES);
   mentions.set(emoji);
-  return { ...facts, flags: facts.flags | removing(reaction.op), mentions };
+  return { ...facts, flags: facts.flags | toRemoveFlag(reaction.op), mentions };
 }
 
-function removing(op: string): number {
+function toRemoveFlag(op: string): number {
   return op === 'remove' ? SEND_FLAG.remove : 0;
 }
 
-function aimed(bodyKind: BodyKind, target: Target, field: string): ContentFacts {
+function getTargetFacts(bodyKind: BodyKind, target: Target, field: string): ContentFacts {
   if (target === undefined) throw badField(field, 'is required');
   const { sequence, clientSeq } = target;
   if (sequence < 0 || clientSeq < 0 || sequence > 0 === clientSeq > 0)
@@ -152,7 +152,7 @@ function checkMessage(message: TextMessage, field: string): Mentions {
   for (const [i, attachment] of attachments.entries())
     checkAttachment(attachment, `${field}.attachments[${i}]`);
   if (custom !== undefined) checkCustom(custom, `${field}.custom`);
-  if (message.card !== undefined) checkLinkCard(message.card, `${field}.card`);
+  if (message.card !== undefined) checkLinkPreview(message.card, `${field}.card`);
   checkButtons(message.buttons, !isBlank(text?.body ?? ''), `${field}.buttons`);
   checkText(message.fallback, {
     field: `${field}.fallback`,
@@ -206,7 +206,7 @@ function checkEntity(entity: Entity, body: string, field: string): void {
     throw unknownConstant(`${field}.type`, ENTITY_TYPES);
   if (offset < 0 || length < 1 || offset + length > body.length)
     throw badField(field, 'is outside the text');
-  if (splitsPair(body, offset) || splitsPair(body, offset + length))
+  if (splitsSurrogatePair(body, offset) || splitsSurrogatePair(body, offset + length))
     throw badField(field, 'begins or ends inside a surrogate pair');
   if (type === 'mention') parseId('usr', userId, `${field}.userId`);
   else if (userId !== '') throw badField(`${field}.userId`, 'is only allowed for mentions');

@@ -13,7 +13,7 @@ export type ServerFrame = Exclude<Sparse<ServerFrameMessage>, Uint8Array>;
 export type Content = Plain<ContentMessage>;
 
 /** The context shared by all connections of a gateway. It contains only functions and numbers, no services. */
-export interface Surroundings {
+export interface GatewayContext {
   readonly limits: ConnectionLimits;
   readonly featureLevel: number;
   readonly features: readonly string[];
@@ -24,8 +24,8 @@ export interface Surroundings {
   wallMs(): number;
   /** For each shard, the index up to which this gateway has received all data addressed to it. */
   feedPositions(): readonly number[];
-  contentBytes(content: Content): Uint8Array;
-  payloadHash(clientMessageId: Uint8Array, body: Uint8Array): Uint8Array;
+  encodeContent(content: Content): Uint8Array;
+  hashPayload(clientMessageId: Uint8Array, body: Uint8Array): Uint8Array;
   /** Returns 16 unpredictable bytes formatted as a UUID. */
   newUuid(): Uint8Array;
   /** Reads a call's request in the connection's encoding. */
@@ -38,26 +38,26 @@ export interface Surroundings {
   /** Whether a group has 100 or more members, based on the rows seen so far. */
   isLargeGroup(conversation: Uint8Array): boolean;
   /** Called when the user changes their status or its visibility. */
-  statusChanged(user: Uint8Array): void;
+  onStatusChange(user: Uint8Array): void;
   /** Returns the time of the conversation's latest push seen by this gateway, or 0 if none. */
   lastSeenMs(conversation: Uint8Array): number;
-  readonly quality: ServiceSeen;
+  readonly quality: QualityObserver;
 }
 
 /** Service quality events observed by connections. */
-export interface ServiceSeen {
+export interface QualityObserver {
   /** Called when a reconnecting device has caught up. */
-  synced(tookMs: number): void;
+  onSynced(tookMs: number): void;
   /** A check found conversations with changes that had not been pushed. */
-  missedPushes(conversations: number): void;
+  onMissedPushes(conversations: number): void;
   /** A device has messages that are missing from the log. */
-  lostMessages(count: number): void;
+  onLostMessages(count: number): void;
   /** Records how long the client spent trying to connect before this connection was established. */
   outage(ms: number): void;
 }
 
 /** A user's presence as visible to others. */
-export interface ShownPresence {
+export interface VisiblePresence {
   readonly userId: string;
   readonly status: string;
   /** 0 if the user is online, has never been seen, or hides their last-seen time. */
@@ -69,7 +69,7 @@ export interface ShownPresence {
 /** The response of a unary method: protobuf bytes from the store, or a plain object. */
 export type Response = Uint8Array | object;
 
-export interface ReportedMark {
+export interface ReportedMarker {
   readonly conversation: Uint8Array;
   readonly conversationId: string;
   readonly deliveredThrough: number;

@@ -5,9 +5,9 @@ import { decodeCommand } from '../../core/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { ID } from '../testing/one-conversation.ts';
-import { callerOf, ScriptedProtocol } from '../testing/scripted-protocol.ts';
+import { createCaller, ScriptedProtocol } from '../testing/scripted-protocol.ts';
 import { createGroup } from './conversation-calls.ts';
-import { MEMBERS_UNJUDGED_MAX } from './limits.ts';
+import { MEMBERS_UNCHECKED_MAX } from './limits.ts';
 
 function userIds(count: number): string[] {
   return Array.from({ length: count }, () => encodeId('usr', newRawId(30)));
@@ -26,42 +26,42 @@ function calls(count: number): { method: string; request: object }[] {
 }
 
 /** Returns the request that a call is waiting on. */
-function asked(script: ScriptedProtocol): string {
+function getPendingRequest(script: ScriptedProtocol): string {
   const [ask] = script.running[0]?.asks ?? [];
   return ask?.ask === 'query' ? ask.method : (ask?.ask ?? '');
 }
 
 describe('many members in one call', () => {
   it('are looked up after the store confirms that there is room', () => {
-    for (const call of calls(MEMBERS_UNJUDGED_MAX + 1)) {
-      const script = new ScriptedProtocol().live();
-      script.ask({ call });
-      assert.equal(asked(script), 'Link.Fits');
-      script.running[0]?.answer({});
-      assert.equal(asked(script), 'unknown-users');
-      script.running[0]?.answer([]);
-      assert.equal(asked(script), 'blocked');
-      script.running[0]?.answer([]);
+    for (const call of calls(MEMBERS_UNCHECKED_MAX + 1)) {
+      const script = new ScriptedProtocol().connect();
+      script.request({ call });
+      assert.equal(getPendingRequest(script), 'Link.Fits');
+      script.running[0]?.respond({});
+      assert.equal(getPendingRequest(script), 'unknown-users');
+      script.running[0]?.respond([]);
+      assert.equal(getPendingRequest(script), 'blocked');
+      script.running[0]?.respond([]);
       if (call.method === 'Conversations.AddMembers') {
-        assert.equal(asked(script), 'Conversations.Get');
-        script.running[0]?.answer({ encryption: 'none' });
+        assert.equal(getPendingRequest(script), 'Conversations.Get');
+        script.running[0]?.respond({ encryption: 'none' });
       }
       const [ask] = script.running[0]?.asks ?? [];
       assert.ok(ask?.ask === 'command');
       const command = decodeCommand(ask.bytes);
       const users = 'users' in command ? command.users : 'members' in command && command.members;
-      assert.equal(users && users.length, MEMBERS_UNJUDGED_MAX + 1);
+      assert.equal(users && users.length, MEMBERS_UNCHECKED_MAX + 1);
     }
   });
 
   it('are rejected without any lookup if there are too many', () => {
     for (const call of calls(9_999)) {
-      const script = new ScriptedProtocol().live();
-      script.ask({ call });
-      assert.equal(asked(script), 'Link.Fits');
-      script.running[0]?.refuse(new ParleyError('GROUP_FULL', 'full', { membersMax: 500 }));
+      const script = new ScriptedProtocol().connect();
+      script.request({ call });
+      assert.equal(getPendingRequest(script), 'Link.Fits');
+      script.running[0]?.reject(new ParleyError('GROUP_FULL', 'full', { membersMax: 500 }));
       assert.deepEqual(script.running, []);
-      const { error } = script.reply(script.lastId) ?? {};
+      const { error } = script.findReply(script.lastId) ?? {};
       assert.ok(error !== undefined && !(error instanceof Uint8Array));
       assert.equal(error.reason, 'GROUP_FULL');
     }
@@ -69,29 +69,29 @@ describe('many members in one call', () => {
 
   it('cannot be used to bypass a block', () => {
     for (const call of calls(1)) {
-      const script = new ScriptedProtocol().live();
-      script.ask({ call });
-      script.running[0]?.answer([]);
-      assert.equal(asked(script), 'blocked');
-      script.running[0]?.answer([Uint8Array.from({ length: 16 }, () => 1)]);
-      const { error } = script.reply(script.lastId) ?? {};
+      const script = new ScriptedProtocol().connect();
+      script.request({ call });
+      script.running[0]?.respond([]);
+      assert.equal(getPendingRequest(script), 'blocked');
+      script.running[0]?.respond([Uint8Array.from({ length: 16 }, () => 1)]);
+      const { error } = script.findReply(script.lastId) ?? {};
       assert.ok(error !== undefined && !(error instanceof Uint8Array));
       assert.equal(error.reason, 'BLOCKED');
     }
   });
 
   it('are looked up immediately if there are only a few, since the log validates them anyway', () => {
-    for (const call of calls(MEMBERS_UNJUDGED_MAX)) {
-      const script = new ScriptedProtocol().live();
-      script.ask({ call });
-      assert.equal(asked(script), 'unknown-users');
+    for (const call of calls(MEMBERS_UNCHECKED_MAX)) {
+      const script = new ScriptedProtocol().connect();
+      script.request({ call });
+      assert.equal(getPendingRequest(script), 'unknown-users');
     }
   });
 });
 
 describe('an encrypted group', () => {
   const reasonOf = (script: ScriptedProtocol): string | undefined => {
-    const { error } = script.reply(script.lastId) ?? {};
+    const { error } = script.findReply(script.lastId) ?? {};
     return error instanceof Uint8Array ? 'bytes' : error?.reason;
   };
   const usersAsked = (script: ScriptedProtocol): readonly string[] => {
@@ -100,9 +100,9 @@ describe('an encrypted group', () => {
     return (ask.request as { readonly userIds: readonly string[] }).userIds;
   };
   const create = (name = ''): ScriptedProtocol => {
-    const script = new ScriptedProtocol().live();
+    const script = new ScriptedProtocol().connect();
     const request = { requestId: randomUUID(), name, encryption: 'mls', members: userIds(1) };
-    script.ask({ call: { method: 'Conversations.Create', request } });
+    script.request({ call: { method: 'Conversations.Create', request } });
     return script;
   };
 
@@ -110,14 +110,14 @@ describe('an encrypted group', () => {
     assert.equal(reasonOf(create('crew')), 'ENCRYPTION_MISMATCH');
     const script = create();
     for (const expected of ['unknown-users', 'blocked']) {
-      assert.equal(asked(script), expected);
-      script.running[0]?.answer([]);
+      assert.equal(getPendingRequest(script), expected);
+      script.running[0]?.respond([]);
     }
-    assert.equal(asked(script), 'identity');
-    script.running[0]?.answer({ users: [{ kind: 'person' }, { kind: 'person' }] });
-    script.running[0]?.answer({ accounts: usersAsked(script).map((userId) => ({ userId })) });
-    assert.equal(asked(script), 'Link.Level');
-    script.running[0]?.answer({});
+    assert.equal(getPendingRequest(script), 'identity');
+    script.running[0]?.respond({ users: [{ kind: 'person' }, { kind: 'person' }] });
+    script.running[0]?.respond({ accounts: usersAsked(script).map((userId) => ({ userId })) });
+    assert.equal(getPendingRequest(script), 'Link.Level');
+    script.running[0]?.respond({});
     const [ask] = script.running[0]?.asks ?? [];
     const command = ask?.ask === 'command' ? decodeCommand(ask.bytes) : undefined;
     assert.equal(command !== undefined && 'isSealed' in command && command.isSealed, true);
@@ -125,15 +125,15 @@ describe('an encrypted group', () => {
 
   it('is rejected if the server does not offer encryption', () => {
     const request = { requestId: randomUUID(), name: '', encryption: 'mls', members: [] };
-    const call = createGroup({ ...request, settings: undefined }, callerOf(), { features: [] });
+    const call = createGroup({ ...request, settings: undefined }, createCaller(), { features: [] });
     assert.throws(() => call.next(), { reason: 'FEATURE_DISABLED' });
   });
 
   it('rejects users without keys, who would make it impossible to send there', () => {
     const script = create();
-    for (const answer of [[], [], { users: [] }]) script.running[0]?.answer(answer);
+    for (const answer of [[], [], { users: [] }]) script.running[0]?.respond(answer);
     const [own = ''] = usersAsked(script);
-    script.running[0]?.answer({ accounts: [{ userId: own }] });
+    script.running[0]?.respond({ accounts: [{ userId: own }] });
     assert.equal(reasonOf(script), 'KEYS_EXHAUSTED');
   });
 
@@ -141,12 +141,12 @@ describe('an encrypted group', () => {
     const guests = { users: [{ kind: 'person' }, { kind: 'guest', userId: 'usr_x' }] };
     const bots = { users: [{ kind: 'person' }, { kind: 'bot', userId: 'usr_x' }] };
     const script = create();
-    for (const answer of [[], [], guests]) script.running[0]?.answer(answer);
+    for (const answer of [[], [], guests]) script.running[0]?.respond(answer);
     assert.equal(reasonOf(script), 'ENCRYPTION_MISMATCH');
     const request = { conversationId: ID, userIds: userIds(1) };
-    script.ask({ call: { method: 'Conversations.AddMembers', request } });
+    script.request({ call: { method: 'Conversations.AddMembers', request } });
     for (const answer of [[], [], { encryption: 'mls' }, bots, { accounts: [] }])
-      script.running[0]?.answer(answer);
+      script.running[0]?.respond(answer);
     assert.equal(reasonOf(script), 'ENCRYPTION_MISMATCH');
   });
 });

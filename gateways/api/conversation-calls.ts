@@ -17,26 +17,33 @@ import { joinIds } from './changes.ts';
 import {
   DESCRIPTION_CODE_POINTS_MAX,
   HIDE_MAX,
-  KEEP_MS_MAX,
-  KEEP_MS_MIN,
+  RETENTION_MS_MAX,
+  RETENTION_MS_MIN,
   MEMBERS_REQUEST_MAX,
-  MEMBERS_UNJUDGED_MAX,
+  MEMBERS_UNCHECKED_MAX,
   SLOW_MODE_MS_MAX,
 } from './limits.ts';
 import { enableEncryption } from './enable-encryption.ts';
-import { isEncrypted, mustHaveKeys } from './encryption-rules.ts';
-import { endGuests } from './guests.ts';
-import { LEVEL, mustBeKnown } from './known-level.ts';
-import { markCommand } from './mark-command.ts';
-import { namePicture } from './media-calls.ts';
-import { offersEncryption } from './offered.ts';
+import { isEncrypted, requireKeys } from './encryption-rules.ts';
+import { revokeGuests } from './guests.ts';
+import { LEVEL, requireFeatureLevel } from './known-level.ts';
+import { encodeMarkerCommand } from './mark-command.ts';
+import { retainGroupImage } from './media-calls.ts';
+import { isEncryptionEnabled } from './offered.ts';
 import { badField, checkCount, oneOf } from './refusals.ts';
-import { command, passOn, query, unknownUsers, type Ask, type Routine } from './routine.ts';
+import {
+  runCommand,
+  rawQuery,
+  query,
+  findUnknownUsers,
+  type RoutineRequest,
+  type Routine,
+} from './routine.ts';
 import type { Caller } from './caller.ts';
-import type { Surroundings } from './contract.ts';
-import { checkText, nameFrom } from './text-rules.ts';
+import type { GatewayContext } from './contract.ts';
+import { checkText, normalizeName } from './text-rules.ts';
 
-export interface Changed {
+export interface WriteResult {
   readonly response: Uint8Array | object;
   /** True if the change had already been made, so nothing was appended. */
   readonly replayed: boolean;
@@ -63,30 +70,30 @@ const CONVERSATION_FIELDS = [
 export function* createGroup(
   request: Plain<requests.CreateConversationRequest>,
   caller: Caller,
-  surroundings: Pick<Surroundings, 'features'>,
-): Routine<Changed> {
+  surroundings: Pick<GatewayContext, 'features'>,
+): Routine<WriteResult> {
   const requestId = decodeUuid(request.requestId);
   if (requestId === undefined || isZero(requestId))
     throw new ParleyError('BAD_ID', 'requestId must be a UUID', { field: 'requestId' });
   const isSealed = wantsEncryption(request, surroundings);
-  const name = isSealed ? '' : nameFrom(request.name, 'name');
+  const name = isSealed ? '' : normalizeName(request.name, 'name');
   const members = parseUsers(request.members, 'members').filter(
     (user) => compareBytes(user, caller.user) !== 0,
   );
   const settings = parseSettings(request.settings);
   const key = groupConversationRaw(caller.user, requestId);
-  yield* mustFit(key, members, caller, { creates: true, ifVersion: 0 });
-  yield* mustExist(members);
-  yield* mustBeOpenTo(caller, members);
+  yield* requireCapacity(key, members, caller, { creates: true, ifVersion: 0 });
+  yield* requireUsersExist(members);
+  yield* requireNotBlocked(caller, members);
   if (isSealed) {
-    yield* mustHaveKeys([caller.user, ...members], caller);
+    yield* requireKeys([caller.user, ...members], caller);
     // Replicas that do not support encryption would create an unencrypted group.
-    yield* mustBeKnown(key, caller, LEVEL.sealed);
+    yield* requireFeatureLevel(key, caller, LEVEL.sealed);
   }
-  const commit = yield* command(
+  const commit = yield* runCommand(
     encodeCommand({
       kind: COMMAND_KIND.createGroup,
-      ...header(key, caller),
+      ...commandHeader(key, caller),
       requestId,
       name,
       members,
@@ -101,38 +108,40 @@ export function* createGroup(
 export function* updateConversation(
   request: Plain<requests.UpdateConversationRequest>,
   caller: Caller,
-): Routine<Changed> {
+): Routine<WriteResult> {
   const { conversation } = parseAddress(request.conversationId, caller.user, 'conversationId');
   const given = request.conversation;
   // Only an explicit mask turns on encryption, because the change is permanent.
   if (request.updateMask.includes('encryption')) {
-    const ifVersion = versionOf(request.ifMatch);
+    const ifVersion = parseEtag(request.ifMatch);
     const { replayed } = yield* enableEncryption(request, { key: conversation, ifVersion }, caller);
     return { response: yield* getConversation(conversation, caller), replayed };
   }
-  const fields = maskOf(request.updateMask, CONVERSATION_FIELDS, (field) => {
+  const fields = resolveFieldMask(request.updateMask, CONVERSATION_FIELDS, (field) => {
     const value = given?.[field];
     return value !== undefined && value !== '' && value !== 0;
   });
-  const name = fields.has('name') ? nameFrom(given?.name ?? '', 'conversation.name') : undefined;
+  const name = fields.has('name')
+    ? normalizeName(given?.name ?? '', 'conversation.name')
+    : undefined;
   const picture = given?.pictureMediaId ?? '';
   if (picture !== '') {
     parseId('med', picture, 'conversation.pictureMediaId');
-    yield* namePicture(conversation, picture, caller);
+    yield* retainGroupImage(conversation, picture, caller);
   }
-  const description = fields.has('description') ? descriptionFrom(given) : undefined;
-  if (description !== undefined) yield* mustBeKnown(conversation, caller);
-  const keepMs = fields.has('keepMs') ? keepMsFrom(given) : undefined;
-  if (keepMs !== undefined) yield* mustBeKnown(conversation, caller, LEVEL.kept);
-  const commit = yield* command(
+  const description = fields.has('description') ? parseDescription(given) : undefined;
+  if (description !== undefined) yield* requireFeatureLevel(conversation, caller);
+  const keepMs = fields.has('keepMs') ? parseRetentionMs(given) : undefined;
+  if (keepMs !== undefined) yield* requireFeatureLevel(conversation, caller, LEVEL.kept);
+  const commit = yield* runCommand(
     encodeCommand({
       kind: COMMAND_KIND.updateConversation,
-      ...header(conversation, caller),
-      ifVersion: versionOf(request.ifMatch),
+      ...commandHeader(conversation, caller),
+      ifVersion: parseEtag(request.ifMatch),
       ...(name === undefined ? {} : { name }),
       ...(description === undefined ? {} : { description }),
       ...(fields.has('pictureMediaId') ? { pictureMediaId: picture } : {}),
-      ...(fields.has('settings') ? { settings: wholeSettings(given?.settings) } : {}),
+      ...(fields.has('settings') ? { settings: parseFullSettings(given?.settings) } : {}),
       ...(keepMs === undefined ? {} : { keepMs }),
     }),
   );
@@ -145,13 +154,13 @@ export function* updateConversation(
 export function* closeConversation(
   request: Plain<requests.CloseConversationRequest>,
   caller: Caller,
-): Routine<Changed> {
+): Routine<WriteResult> {
   const { conversation } = parseAddress(request.conversationId, caller.user, 'conversationId');
-  const commit = yield* command(
+  const commit = yield* runCommand(
     encodeCommand({
       kind: COMMAND_KIND.closeConversation,
-      ...header(conversation, caller),
-      ifVersion: versionOf(request.ifMatch),
+      ...commandHeader(conversation, caller),
+      ifVersion: parseEtag(request.ifMatch),
     }),
   );
   return { response: yield* getConversation(conversation, caller), replayed: commit.replayed };
@@ -160,31 +169,31 @@ export function* closeConversation(
 export function* addMembers(
   request: Plain<requests.AddMembersRequest>,
   caller: Caller,
-): Routine<Changed> {
+): Routine<WriteResult> {
   const address = parseAddress(request.conversationId, caller.user, 'conversationId');
   const users = parseUsers(request.userIds, 'userIds');
   if (users.length === 0) throw badField('userIds', 'must not be empty');
   const role = ROLE[oneOf(request.role, ROLES, 'role')];
-  const ifVersion = versionOf(request.ifMatch);
-  yield* mustFit(address.conversation, users, caller, { creates: false, ifVersion });
-  yield* mustExist(users);
-  yield* mustBeOpenTo(caller, users);
-  if (yield* isEncrypted(address.conversation, caller)) yield* mustHaveKeys(users, caller);
-  const commit = yield* command(
+  const ifVersion = parseEtag(request.ifMatch);
+  yield* requireCapacity(address.conversation, users, caller, { creates: false, ifVersion });
+  yield* requireUsersExist(users);
+  yield* requireNotBlocked(caller, users);
+  if (yield* isEncrypted(address.conversation, caller)) yield* requireKeys(users, caller);
+  const commit = yield* runCommand(
     encodeCommand({
       kind: COMMAND_KIND.addMembers,
-      ...header(address.conversation, caller),
+      ...commandHeader(address.conversation, caller),
       ifVersion,
       users,
       role,
     }),
   );
-  const response = yield* membersChanged(address, users, caller, commit.sequence);
+  const response = yield* buildMembersResponse(address, users, caller, commit.sequence);
   return { response, replayed: commit.replayed };
 }
 
 /** Rejects with BLOCKED, because a new group could otherwise be used to bypass a block. */
-function* mustBeOpenTo(caller: Caller, users: readonly Uint8Array[]): Routine<void> {
+function* requireNotBlocked(caller: Caller, users: readonly Uint8Array[]): Routine<void> {
   const [blocked] = yield [{ ask: 'blocked', users, caller }];
   const [first] = blocked as readonly Uint8Array[];
   if (first !== undefined)
@@ -196,21 +205,21 @@ function* mustBeOpenTo(caller: Caller, users: readonly Uint8Array[]): Routine<vo
 export function* updateMember(
   request: Plain<requests.UpdateMemberRequest>,
   caller: Caller,
-): Routine<Changed> {
+): Routine<WriteResult> {
   const address = parseAddress(request.conversationId, caller.user, 'conversationId');
   const user = parseUser(request.userId, caller, 'userId');
   if (request.role === '') throw badField('role', 'is required');
   const role = ROLE[oneOf(request.role, ROLES, 'role')];
-  const commit = yield* command(
+  const commit = yield* runCommand(
     encodeCommand({
       kind: COMMAND_KIND.setRole,
-      ...header(address.conversation, caller),
-      ifVersion: versionOf(request.ifMatch),
+      ...commandHeader(address.conversation, caller),
+      ifVersion: parseEtag(request.ifMatch),
       user,
       role,
     }),
   );
-  const response = yield* membersChanged(address, [user], caller, commit.sequence);
+  const response = yield* buildMembersResponse(address, [user], caller, commit.sequence);
   return { response, replayed: commit.replayed };
 }
 
@@ -218,33 +227,35 @@ export function* updateMember(
 export function* removeMember(
   request: Plain<requests.RemoveMemberRequest>,
   caller: Caller,
-): Routine<Changed> {
+): Routine<WriteResult> {
   const { conversation } = parseAddress(request.conversationId, caller.user, 'conversationId');
   const user = parseUser(request.userId, caller, 'userId');
-  const commit = yield* command(
+  const commit = yield* runCommand(
     encodeCommand({
       kind: COMMAND_KIND.removeMember,
-      ...header(conversation, caller),
-      ifVersion: versionOf(request.ifMatch),
+      ...commandHeader(conversation, caller),
+      ifVersion: parseEtag(request.ifMatch),
       user,
     }),
   );
   // Skip this if the user was not a member of this group, because they may be a guest in another group.
-  if (!commit.replayed) yield* endGuests([user]);
+  if (!commit.replayed) yield* revokeGuests([user]);
   return { response: { members: [], sequence: commit.sequence }, replayed: commit.replayed };
 }
 
 export function* setMyState(
   request: Plain<requests.SetMyStateRequest>,
   caller: Caller,
-): Routine<Changed> {
+): Routine<WriteResult> {
   const { conversation } = parseAddress(request.conversationId, caller.user, 'conversationId');
   const me: Partial<Plain<Me>> = request.me ?? {};
   const { hide } = request;
   if (hide.length > HIDE_MAX) throw badField('hide', `has more than ${HIDE_MAX} messages`);
   const isSet = (field: (typeof MY_FIELDS)[number]): boolean => Boolean(me[field]);
   const isHideAlone = hide.length > 0 && request.updateMask.length === 0 && !MY_FIELDS.some(isSet);
-  const fields = isHideAlone ? new Set<string>() : maskOf(request.updateMask, MY_FIELDS, isSet);
+  const fields = isHideAlone
+    ? new Set<string>()
+    : resolveFieldMask(request.updateMask, MY_FIELDS, isSet);
   const notify = oneOf(me.notify ?? '', NOTIFY, 'me.notify');
   checkCount(me.muteUntilMs ?? 0, 'me.muteUntilMs');
   const clearedThrough = me.clearedThrough ?? 0;
@@ -254,11 +265,11 @@ export function* setMyState(
     return { response: yield* getConversation(conversation, caller), replayed: false };
   // Unread counts cover everything above the read marker, so mark the cleared messages as read.
   if (fields.has('clearedThrough') && clearedThrough > 0)
-    yield* command(markCommand(caller.user, conversation, 0, clearedThrough));
-  const commit = yield* command(
+    yield* runCommand(encodeMarkerCommand(caller.user, conversation, 0, clearedThrough));
+  const commit = yield* runCommand(
     encodeCommand({
       kind: COMMAND_KIND.setMyState,
-      ...header(conversation, caller),
+      ...commandHeader(conversation, caller),
       ...(fields.has('notify') ? { notify: NOTIFY.indexOf(notify) } : {}),
       ...(fields.has('muteUntilMs') ? { muteUntilMs: me.muteUntilMs ?? 0 } : {}),
       ...(fields.has('archived') ? { archived: me.archived ?? false } : {}),
@@ -270,7 +281,7 @@ export function* setMyState(
   return { response: yield* getConversation(conversation, caller), replayed: commit.replayed };
 }
 
-export function header(
+export function commandHeader(
   key: Uint8Array,
   caller: Caller,
 ): { timeMs: 0; key: Uint8Array; caller: Uint8Array } {
@@ -279,7 +290,7 @@ export function header(
 
 export function* getConversation(key: Uint8Array, caller: Caller): Routine<Uint8Array> {
   const request = { conversationId: encodeId('cnv', key) };
-  return yield* passOn({ method: 'Conversations.Get', key, caller, request });
+  return yield* rawQuery({ method: 'Conversations.Get', key, caller, request });
 }
 
 /** Sends one command per message. If one is rejected, the earlier messages stay hidden. */
@@ -288,15 +299,18 @@ function* hideMessages(
   sequences: readonly number[],
   caller: Caller,
 ): Routine<void> {
-  yield* mustBeKnown(key, caller);
-  yield [...new Set(sequences)].map((sequence, i): Ask => {
+  yield* requireFeatureLevel(key, caller);
+  yield [...new Set(sequences)].map((sequence, i): RoutineRequest => {
     if (sequence < 1) throw badField(`hide[${i}]`, 'is not a valid sequence');
     const kind = COMMAND_KIND.hideMessage;
-    return { ask: 'command', bytes: encodeCommand({ kind, ...header(key, caller), sequence }) };
+    return {
+      ask: 'command',
+      bytes: encodeCommand({ kind, ...commandHeader(key, caller), sequence }),
+    };
   });
 }
 
-function* membersChanged(
+function* buildMembersResponse(
   address: Address,
   users: readonly Uint8Array[],
   caller: Caller,
@@ -318,20 +332,20 @@ function* membersChanged(
  * First checks with the store that the group has room for the new members. Looking them up in the accounts database is
  * more expensive, and would be wasted if the call were then rejected.
  */
-function* mustFit(
+function* requireCapacity(
   key: Uint8Array,
   users: readonly Uint8Array[],
   caller: Caller,
   call: { readonly creates: boolean; readonly ifVersion: number },
 ): Routine<void> {
-  if (users.length <= MEMBERS_UNJUDGED_MAX) return;
+  if (users.length <= MEMBERS_UNCHECKED_MAX) return;
   const conversationId = encodeId('cnv', key);
   const request = { conversationId, users: joinIds(users), ...call };
   yield* query<Plain<FitsAnswer>>({ method: 'Link.Fits', key, caller, request });
 }
 
-export function* mustExist(users: readonly Uint8Array[]): Routine<void> {
-  const unknown = yield* unknownUsers(users);
+export function* requireUsersExist(users: readonly Uint8Array[]): Routine<void> {
+  const unknown = yield* findUnknownUsers(users);
   const [first] = unknown;
   if (first !== undefined) {
     const userId = encodeId('usr', first);
@@ -343,16 +357,16 @@ function parseUser(text: string, caller: Caller, field: string): Uint8Array {
   return text === 'me' ? caller.user : parseId('usr', text, field);
 }
 
-function descriptionFrom(given: { readonly description: string } | undefined): string {
+function parseDescription(given: { readonly description: string } | undefined): string {
   const description = given?.description ?? '';
   const field = 'conversation.description';
   checkText(description, { field, max: DESCRIPTION_CODE_POINTS_MAX, mayBeEmpty: true });
   return description;
 }
 
-function keepMsFrom(given: { readonly keepMs: number } | undefined): number {
+function parseRetentionMs(given: { readonly keepMs: number } | undefined): number {
   const keepMs = given?.keepMs ?? 0;
-  if (keepMs !== 0 && (keepMs < KEEP_MS_MIN || keepMs > KEEP_MS_MAX))
+  if (keepMs !== 0 && (keepMs < RETENTION_MS_MIN || keepMs > RETENTION_MS_MAX))
     throw badField('conversation.keepMs', 'must be between 1 hour and 100 years');
   return keepMs;
 }
@@ -366,10 +380,10 @@ function parseUsers(texts: readonly string[], field: string): Uint8Array[] {
 
 function wantsEncryption(
   { encryption, name }: Plain<requests.CreateConversationRequest>,
-  { features }: Pick<Surroundings, 'features'>,
+  { features }: Pick<GatewayContext, 'features'>,
 ): boolean {
   if (oneOf(encryption, ['none', 'mls'], 'encryption') === 'none') return false;
-  if (!offersEncryption(features))
+  if (!isEncryptionEnabled(features))
     throw new ParleyError('FEATURE_DISABLED', 'end-to-end encryption is disabled on this server', {
       field: 'encryption',
     });
@@ -398,7 +412,7 @@ function parseSettings(settings: Plain<ConversationSettings> | undefined): Group
  * Settings must be given in full. An omitted setting would fall back to its default, which could open an admin-only
  * group to everyone.
  */
-function wholeSettings(settings: Plain<ConversationSettings> | undefined): GroupSettings {
+function parseFullSettings(settings: Plain<ConversationSettings> | undefined): GroupSettings {
   for (const name of ['history', 'send', 'add'] as const)
     if ((settings?.[name] ?? '') === '')
       throw badField(
@@ -409,7 +423,7 @@ function wholeSettings(settings: Plain<ConversationSettings> | undefined): Group
 }
 
 /** Returns the fields to update: those in the mask or, without a mask, those that are set. */
-function maskOf<F extends string>(
+function resolveFieldMask<F extends string>(
   mask: readonly string[],
   known: readonly F[],
   isSet: (field: F) => boolean,
@@ -430,7 +444,7 @@ function maskOf<F extends string>(
 }
 
 /** Returns 0 if any version is acceptable. A non-numeric etag cannot have come from this server. */
-function versionOf(etag: string): number {
+function parseEtag(etag: string): number {
   if (etag === '' || etag === '*') return 0;
   const [, digits = '0'] = /^"?([0-9]{1,15})"?$/.exec(etag) ?? [];
   const version = Number(digits);

@@ -27,7 +27,7 @@ const FORMER_MEMBER: ReadonlySet<string> = new Set(['NOT_A_MEMBER', 'CONVERSATIO
  * Returns whether the account that created an invitation still authorizes it. The conversation's log checks the
  * creator's membership and role. `invitee` is undefined for a caller without an account.
  */
-export function* isInviteBacked(
+export function* isInviteAuthorized(
   { creator, target }: Plain<InviteAnswer>,
   invitee?: Caller,
 ): Routine<boolean> {
@@ -53,7 +53,7 @@ export function* canCreatorManage({
   conversationId,
   creatorId,
 }: HookCreator): Routine<boolean> {
-  const role = yield* roleOf(creatorId, conversationId, caller);
+  const role = yield* getRole(creatorId, conversationId, caller);
   if (role !== 'owner' && role !== 'admin') return false;
   return !(yield* isDisabled(parseId('usr', creatorId, 'creatorId')));
 }
@@ -63,11 +63,11 @@ export function* isInGroup(
   conversationId: string,
   caller: Caller,
 ): Routine<boolean> {
-  return (yield* roleOf(userId, conversationId, caller)) !== '';
+  return (yield* getRole(userId, conversationId, caller)) !== '';
 }
 
 /** Rejects callers who do not manage the group. */
-export function* managed(named: string, caller: Caller): Routine<Address> {
+export function* requireManager(named: string, caller: Caller): Routine<Address> {
   const address = parseAddress(named, caller.user, 'conversationId');
   const { conversation: key, conversationId } = address;
   const { kind, me } = yield* query<Plain<Conversation>>({
@@ -84,8 +84,8 @@ export function* managed(named: string, caller: Caller): Routine<Address> {
 }
 
 /** Returns '' if the user is not a member. */
-function* roleOf(userId: string, conversationId: string, asking: Caller): Routine<string> {
-  const caller = { ...asking, userId, user: parseId('usr', userId, 'userId') };
+function* getRole(userId: string, conversationId: string, requester: Caller): Routine<string> {
+  const caller = { ...requester, userId, user: parseId('usr', userId, 'userId') };
   const { conversation: key } = parseAddress(conversationId, caller.user, 'conversationId');
   try {
     const request = { conversationId };

@@ -17,18 +17,18 @@ import type {
 } from '../../proto/gen/parley/client/v1/presence_pb.ts';
 import type { CreateReportRequest } from '../../proto/gen/parley/client/v1/users_pb.ts';
 import { parseAddress } from './address.ts';
-import { press, run } from './bot-calls.ts';
-import { isBot, mayCallAsBot } from './bots.ts';
+import { pressButton, runBotCommand } from './bot-calls.ts';
+import { isBot, authorizeBotCall } from './bots.ts';
 import * as calls from './conversation-calls.ts';
-import { mayCall } from './guests.ts';
-import { hookCall, isOfHooks } from './hook-calls.ts';
+import { authorizeGuestCall } from './guests.ts';
+import { handleHookCall, isHookMethod } from './hook-calls.ts';
 import * as invites from './invite-calls.ts';
-import { inWordsOf, judgementOf, type Judgement } from './judged-send.ts';
-import { isOfKeys, keyCall } from './key-calls.ts';
-import { MARKS_PER_REPORT_MAX } from './limits.ts';
+import { toSenderError, checkSend, type SendDecision } from './judged-send.ts';
+import { isKeyMethod, handleKeyCall } from './key-calls.ts';
+import { MARKERS_PER_REPORT_MAX } from './limits.ts';
 import { listConversations, type ListRequest } from './listing.ts';
-import { markCommand } from './mark-command.ts';
-import { mediaCall, mediaChanged } from './media-calls.ts';
+import { encodeMarkerCommand } from './mark-command.ts';
+import { handleMediaCall, reportMediaChange } from './media-calls.ts';
 import {
   isIdentityMethod,
   isMediaMethod,
@@ -38,23 +38,29 @@ import {
   type ReadMethod,
   type WriteMethod,
 } from './method-names.ts';
-import { mustBeOffered } from './offered.ts';
+import { assertFeatureEnabled } from './offered.ts';
 import { getPresence, setPresence } from './presence-calls.ts';
 import { badField } from './refusals.ts';
 import { createReport } from './report-calls.ts';
-import { command, passOn, waitForSpace, type Ask, type Routine } from './routine.ts';
+import {
+  runCommand,
+  rawQuery,
+  waitForSpace,
+  type RoutineRequest,
+  type Routine,
+} from './routine.ts';
 import { searchMessages, type SearchRequest } from './search-calls.ts';
 import { prepareSend, type PreparedSend, type SendRequest } from './send.ts';
 import type { Caller, Commit } from './caller.ts';
-import type { Response, Surroundings, ReportedMark } from './contract.ts';
-import type { Position } from './sync-token.ts';
+import type { Response, GatewayContext, ReportedMarker } from './contract.ts';
+import type { SyncPosition } from './sync-token.ts';
 
 export interface CallOutcome {
   readonly response: Response;
   /** True if the write had already been performed. */
   readonly replayed: boolean;
   /** The device's sync position once it has stored the response. Set only on the last page of ListConversations. */
-  readonly position?: Position;
+  readonly position?: SyncPosition;
 }
 
 /** Returns the routine for a call. The request has been decoded with the method's own type. */
@@ -62,43 +68,39 @@ export function dispatch(
   method: MethodName,
   request: unknown,
   caller: Caller,
-  surroundings: Surroundings,
+  context: GatewayContext,
 ): Routine<CallOutcome> {
-  mustBeOffered(method, request, surroundings);
-  mayCall(caller, method, request);
-  mayCallAsBot(caller, method);
-  if (isOfHooks(method)) return hookCall(method, request, caller);
-  if (isOfKeys(method)) return keyCall(method, request as object, caller);
-  if (isIdentityMethod(method)) return identityCall(method, request as object, caller);
-  if (isMediaMethod(method)) return mediaCall(method, request as object, caller);
-  if (isRead(method)) return read(method, request as ReadRequest, caller, surroundings);
+  assertFeatureEnabled(method, request, context);
+  authorizeGuestCall(caller, method, request);
+  authorizeBotCall(caller, method);
+  if (isHookMethod(method)) return handleHookCall(method, request, caller);
+  if (isKeyMethod(method)) return handleKeyCall(method, request as object, caller);
+  if (isIdentityMethod(method)) return callIdentity(method, request as object, caller);
+  if (isMediaMethod(method)) return handleMediaCall(method, request as object, caller);
+  if (isRead(method)) return dispatchRead(method, request as ReadRequest, caller, context);
   if (method === 'Conversations.GetInvite')
-    return dispatchPublic(method, request as object, surroundings);
-  return write(method, request, caller, surroundings);
+    return dispatchPublic(method, request as object, context);
+  return dispatchWrite(method, request, caller, context);
 }
 
-function write(
+function dispatchWrite(
   method: WriteMethod,
   request: unknown,
   caller: Caller,
-  surroundings: Surroundings,
+  context: GatewayContext,
 ): Routine<CallOutcome> {
   // Requests were decoded with the method's descriptor, so these casts are safe.
   switch (method) {
     case 'Messages.Send':
-      return sendCall(request as SendRequest, caller, surroundings);
+      return handleSend(request as SendRequest, caller, context);
     case 'Messages.Report':
-      return report(request as Plain<ReportRequest>, caller, surroundings);
+      return handleReport(request as Plain<ReportRequest>, caller, context);
     case 'Messages.Search':
       return searchMessages(request as SearchRequest, caller);
     case 'Sync.ListConversations':
-      return list(request as ListRequest, caller, surroundings);
+      return handleList(request as ListRequest, caller, context);
     case 'Conversations.Create':
-      return calls.createGroup(
-        request as Parameters<typeof calls.createGroup>[0],
-        caller,
-        surroundings,
-      );
+      return calls.createGroup(request as Parameters<typeof calls.createGroup>[0], caller, context);
     case 'Conversations.Update':
       return calls.updateConversation(
         request as Parameters<typeof calls.updateConversation>[0],
@@ -121,22 +123,22 @@ function write(
       return invites.createInvite(
         request as Parameters<typeof invites.createInvite>[0],
         caller,
-        surroundings,
+        context,
       );
     case 'Conversations.RevokeInvite':
       return invites.revokeInvite(request as Parameters<typeof invites.revokeInvite>[0], caller);
     case 'Conversations.AcceptInvite':
       return invites.acceptInvite(request as Parameters<typeof invites.acceptInvite>[0], caller);
     case 'Presence.Get':
-      return getPresence(request as Plain<GetPresenceRequest>, caller, surroundings);
+      return getPresence(request as Plain<GetPresenceRequest>, caller, context);
     case 'Presence.Set':
       return setPresence(request as Plain<SetPresenceRequest>, caller);
     case 'Reports.Create':
       return createReport(request as Plain<CreateReportRequest>, caller);
     case 'Bots.Press':
-      return press(request as Parameters<typeof press>[0], caller, surroundings);
+      return pressButton(request as Parameters<typeof pressButton>[0], caller, context);
     case 'Bots.Run':
-      return run(request as Parameters<typeof run>[0], caller, surroundings);
+      return runBotCommand(request as Parameters<typeof runBotCommand>[0], caller, context);
   }
 }
 
@@ -145,12 +147,12 @@ function write(
  * page is sent once the client has read most of the earlier ones. Other responses are not delayed, because newer pushes
  * could overtake them. Messages include their own version, so they are safe to delay.
  */
-export function isPage(method: MethodName): boolean {
+export function isPagedMethod(method: MethodName): boolean {
   return method === 'Messages.List' || method === 'Messages.ListRows' || method === 'Keys.GetVault';
 }
 
 /** Converts a commit to the form that clients receive. */
-function commitResponse(
+function toCommitResponse(
   commit: Commit,
   conversation: Uint8Array,
   conversationId: string,
@@ -171,7 +173,7 @@ const PLACES: readonly string[] = ['before', 'after', 'around', 'atTimeMs', 'seq
  * In the first release, 0 meant "not set", and some clients send every field. A 0 is therefore ignored when another
  * position is set. `before: 0` is ignored even on its own, because nothing precedes the first message.
  */
-function withoutIdleZeros(request: ReadRequest): ReadRequest {
+function withoutUnsetZeros(request: ReadRequest): ReadRequest {
   const fields = Object.entries(request);
   const places = fields.filter(([name, value]) => PLACES.includes(name) && value !== undefined);
   const idle = places.filter(
@@ -183,19 +185,19 @@ function withoutIdleZeros(request: ReadRequest): ReadRequest {
 }
 
 /** Reads from one conversation. A direct conversation without messages is treated as empty rather than unknown. */
-function* read(
+function* dispatchRead(
   method: ReadMethod,
   given: ReadRequest,
   caller: Caller,
-  surroundings: Surroundings,
+  context: GatewayContext,
 ): Routine<CallOutcome> {
-  const request = method === 'Messages.List' ? withoutIdleZeros(given) : given;
+  const request = method === 'Messages.List' ? withoutUnsetZeros(given) : given;
   const address = parseAddress(request.conversationId, caller.user, 'conversationId');
   const { conversation: key, conversationId, peer } = address;
   try {
-    const asked = { ...request, conversationId };
-    const response = yield* passOn({ method, key, caller, request: asked });
-    if (isPage(method)) yield* waitForSpace();
+    const resolved = { ...request, conversationId };
+    const response = yield* rawQuery({ method, key, caller, request: resolved });
+    if (isPagedMethod(method)) yield* waitForSpace();
     return { response, replayed: false };
   } catch (error) {
     const isUncreated = error instanceof ParleyError && error.reason === 'CONVERSATION_UNKNOWN';
@@ -203,12 +205,12 @@ function* read(
     const isOneMessage =
       method === 'Messages.List' && 'sequence' in request && request.sequence !== undefined;
     if (isOneMessage) throw new ParleyError('MESSAGE_UNKNOWN', 'message not found', {});
-    const response = emptyDirect(method, conversationId, peer, surroundings.epoch());
+    const response = emptyDirectResponse(method, conversationId, peer, context.epoch());
     return { response, replayed: false };
   }
 }
 
-function emptyDirect(
+function emptyDirectResponse(
   method: ReadMethod,
   conversationId: string,
   peer: Uint8Array,
@@ -236,46 +238,51 @@ function emptyDirect(
   }
 }
 
-function* sendCall(
+function* handleSend(
   request: SendRequest,
   caller: Caller,
-  surroundings: Surroundings,
+  context: GatewayContext,
 ): Routine<CallOutcome> {
-  const send = prepareSend(request, caller, surroundings);
-  const judgement = yield* judgementOf(send, caller, surroundings);
-  const commit = yield* committed(send, judgement);
-  yield* mediaChanged(send);
+  const send = prepareSend(request, caller, context);
+  const judgement = yield* checkSend(send, caller, context);
+  const commit = yield* commitSend(send, judgement);
+  yield* reportMediaChange(send);
   return {
-    response: commitResponse(commit, send.conversation, send.conversationId),
+    response: toCommitResponse(commit, send.conversation, send.conversationId),
     replayed: commit.replayed,
   };
 }
 
-function* committed(send: PreparedSend, judgement: Judgement): Routine<Commit> {
+function* commitSend(send: PreparedSend, judgement: SendDecision): Routine<Commit> {
   const bytes = send.command(judgement.veto, judgement.changed);
   try {
-    return yield* command(bytes);
+    return yield* runCommand(bytes);
   } catch (error) {
-    throw error instanceof ParleyError ? inWordsOf(judgement, error, send) : error;
+    throw error instanceof ParleyError ? toSenderError(judgement, error, send) : error;
   }
 }
 
 /** Ignores markers from another epoch, and markers for conversations that the caller is not in. */
-function* report(
+function* handleReport(
   request: Plain<ReportRequest>,
   caller: Caller,
-  surroundings: Surroundings,
+  context: GatewayContext,
 ): Routine<CallOutcome> {
-  const marks = parseReport(request, caller, surroundings.epoch());
-  const asks = marks.map(
-    (mark): Ask => ({
+  const marks = parseReport(request, caller, context.epoch());
+  const commands = marks.map(
+    (mark): RoutineRequest => ({
       ask: 'command',
-      bytes: markCommand(caller.user, mark.conversation, mark.deliveredThrough, mark.readThrough),
+      bytes: encodeMarkerCommand(
+        caller.user,
+        mark.conversation,
+        mark.deliveredThrough,
+        mark.readThrough,
+      ),
     }),
   );
-  for (const ask of asks) {
+  for (const step of commands) {
     try {
-      yield [ask];
+      yield [step];
     } catch (error) {
       if (!(error instanceof ParleyError) || !IGNORED_OF_MARKS.has(error.reason)) throw error;
     }
@@ -290,10 +297,10 @@ export function parseReport(
   report: Pick<Plain<ReportRequest>, 'delivered' | 'read'>,
   caller: Caller,
   epoch: number,
-): readonly ReportedMark[] {
-  if (report.delivered.length + report.read.length > MARKS_PER_REPORT_MAX)
-    throw badField('delivered', `and read have more than ${MARKS_PER_REPORT_MAX} markers`);
-  const merged = new Map<string, ReportedMark>();
+): readonly ReportedMarker[] {
+  if (report.delivered.length + report.read.length > MARKERS_PER_REPORT_MAX)
+    throw badField('delivered', `and read have more than ${MARKERS_PER_REPORT_MAX} markers`);
+  const merged = new Map<string, ReportedMarker>();
   for (const list of ['delivered', 'read'] as const) {
     for (const [i, mark] of report[list].entries()) {
       const field = `${list}[${i}]`;
@@ -315,18 +322,18 @@ export function parseReport(
   return [...merged.values()];
 }
 
-function* list(
+function* handleList(
   request: ListRequest,
   caller: Caller,
-  surroundings: Surroundings,
+  context: GatewayContext,
 ): Routine<CallOutcome> {
-  const { response, position } = yield* listConversations(request, caller, surroundings);
+  const { response, position } = yield* listConversations(request, caller, context);
   return position === undefined
     ? { response, replayed: false }
     : { response, replayed: false, position };
 }
 
-function* identityCall(
+function* callIdentity(
   method: IdentityMethod,
   request: object,
   caller: Caller | undefined,
@@ -339,13 +346,13 @@ function* identityCall(
 export function dispatchPublic(
   method: MethodName,
   request: object,
-  surroundings: Surroundings,
+  context: GatewayContext,
 ): Routine<CallOutcome> {
-  mustBeOffered(method, request, surroundings);
+  assertFeatureEnabled(method, request, context);
   if (method === 'Conversations.GetInvite')
-    return invites.lookAtInvite(request as Plain<GetInviteRequest>, surroundings);
+    return invites.previewInvite(request as Plain<GetInviteRequest>, context);
   if (method === 'Auth.CreateGuest')
-    return invites.createGuest(request as Plain<CreateGuestRequest>, surroundings);
-  if (isIdentityMethod(method)) return identityCall(method, request, undefined);
+    return invites.createGuest(request as Plain<CreateGuestRequest>, context);
+  if (isIdentityMethod(method)) return callIdentity(method, request, undefined);
   throw new ParleyError('TOKEN_INVALID', 'an access token is required');
 }

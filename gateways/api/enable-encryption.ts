@@ -10,10 +10,10 @@ import type {
 } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { Caller, Commit } from './caller.ts';
-import { mustHaveKeys, othersThanPeople, readConversation } from './encryption-rules.ts';
-import { LEVEL, mustBeKnown } from './known-level.ts';
+import { requireKeys, findNonRegularUsers, readConversation } from './encryption-rules.ts';
+import { LEVEL, requireFeatureLevel } from './known-level.ts';
 import { badField } from './refusals.ts';
-import { command, query, type Routine } from './routine.ts';
+import { runCommand, query, type Routine } from './routine.ts';
 
 /** The limit from broker/conversation/sealed-rows.ts. The log rejects larger groups. */
 const ENCRYPTED_MEMBERS_MAX = 350;
@@ -29,10 +29,10 @@ export function* enableEncryption(
   if (request.conversation?.encryption !== 'mls')
     throw badField('conversation.encryption', 'must be mls: encryption cannot be turned off');
   const conversation = yield* readConversation(key, caller);
-  yield* mustBeKnown(key, caller, LEVEL.hardening);
+  yield* requireFeatureLevel(key, caller, LEVEL.hardening);
   if (conversation.encryption !== 'mls') yield* checkMembers(key, conversation, caller);
   const kind = COMMAND_KIND.updateConversation;
-  return yield* command(
+  return yield* runCommand(
     encodeCommand({ kind, timeMs: 0, key, caller: caller.user, ifVersion, encrypt: true }),
   );
 }
@@ -45,19 +45,19 @@ function* checkMembers(
 ): Routine<void> {
   if (kind === 'direct') {
     const users = [caller.user, parseId('usr', peerUserId, 'peerUserId')];
-    const [bot] = yield* othersThanPeople(users, caller);
+    const [bot] = yield* findNonRegularUsers(users, caller);
     if (bot !== undefined)
       throw new ParleyError(
         'ENCRYPTION_MISMATCH',
         'a direct conversation with a bot cannot be encrypted',
         { userId: bot.userId },
       );
-    return yield* mustHaveKeys(users, caller);
+    return yield* requireKeys(users, caller);
   }
   // In these two cases, the log rejects the command with the appropriate reason.
   const isAdmin = me?.role === 'owner' || me?.role === 'admin';
   if (!isAdmin || memberCount > ENCRYPTED_MEMBERS_MAX) return;
-  yield* mustHaveKeys(yield* listMembers(key, caller), caller);
+  yield* requireKeys(yield* listMembers(key, caller), caller);
 }
 
 function* listMembers(key: Uint8Array, caller: Caller): Routine<Uint8Array[]> {

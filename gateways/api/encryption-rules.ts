@@ -7,7 +7,7 @@ import type { SearchUsersResponse } from '../../proto/gen/parley/client/v1/users
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { Caller } from './caller.ts';
 import { badField } from './refusals.ts';
-import { query, type Ask, type MlsForm, type Routine } from './routine.ts';
+import { query, type RoutineRequest, type MlsForm, type Routine } from './routine.ts';
 import type { Sealed } from './sealed-content.ts';
 
 /** The maximum number of users that Users.Search accepts per call. */
@@ -17,7 +17,7 @@ const USERS_AT_ONCE = 200;
  * Rejects a commit with BAD_FIELD if it does not introduce a new secret. A member removed by such a commit could keep
  * reading messages, regardless of which client created it, so the check cannot be left to clients.
  */
-export function* mustChangeKeys({ ciphertext, welcome }: Sealed): Routine<void> {
+export function* requireKeyUpdate({ ciphertext, welcome }: Sealed): Routine<void> {
   const messages = welcome.length === 0 ? [ciphertext] : [ciphertext, welcome];
   const [answer] = yield [{ ask: 'mls-forms', messages }];
   const [form, next = 'welcome'] = answer as readonly MlsForm[];
@@ -30,17 +30,17 @@ export function* mustChangeKeys({ ciphertext, welcome }: Sealed): Routine<void> 
 }
 
 /** Returns the users who are bots, guests or services. */
-export function* othersThanPeople(
+export function* findNonRegularUsers(
   users: readonly Uint8Array[],
   caller: Caller,
 ): Routine<Plain<SearchUsersResponse>['users']> {
   const ids = users.map((user) => encodeId('usr', user));
-  const asks: Ask[] = [];
+  const requests: RoutineRequest[] = [];
   for (let at = 0; at < ids.length; at += USERS_AT_ONCE) {
     const request = { query: '', ids: ids.slice(at, at + USERS_AT_ONCE), pageSize: 0 };
-    asks.push({ ask: 'identity', method: 'Users.Search', caller, request });
+    requests.push({ ask: 'identity', method: 'Users.Search', caller, request });
   }
-  const pages = (yield asks) as readonly Plain<SearchUsersResponse>[];
+  const pages = (yield requests) as readonly Plain<SearchUsersResponse>[];
   return pages.flatMap((page) => page.users).filter(({ kind }) => kind !== 'person');
 }
 
@@ -48,8 +48,8 @@ export function* othersThanPeople(
  * Rejects with KEYS_EXHAUSTED if a user does not have keys yet. Rejects with ENCRYPTION_MISMATCH if retrying later
  * would not help, which is the case for guests, services, and bots that have not uploaded keys.
  */
-export function* mustHaveKeys(users: readonly Uint8Array[], caller: Caller): Routine<void> {
-  const others = yield* othersThanPeople(users, caller);
+export function* requireKeys(users: readonly Uint8Array[], caller: Caller): Routine<void> {
+  const others = yield* findNonRegularUsers(users, caller);
   const keyless = others.find(({ kind }) => kind !== 'bot');
   if (keyless !== undefined)
     throw new ParleyError(
@@ -58,12 +58,12 @@ export function* mustHaveKeys(users: readonly Uint8Array[], caller: Caller): Rou
       { userId: keyless.userId },
     );
   const ids = users.map((user) => encodeId('usr', user));
-  const asks: Ask[] = [];
+  const requests: RoutineRequest[] = [];
   for (let at = 0; at < ids.length; at += USERS_AT_ONCE) {
     const request = { userIds: ids.slice(at, at + USERS_AT_ONCE) };
-    asks.push({ ask: 'identity', method: 'Keys.Get', caller, request });
+    requests.push({ ask: 'identity', method: 'Keys.Get', caller, request });
   }
-  const pages = (yield asks) as readonly Pick<Plain<GetKeysResponse>, 'accounts'>[];
+  const pages = (yield requests) as readonly Pick<Plain<GetKeysResponse>, 'accounts'>[];
   const having = new Set(pages.flatMap(({ accounts }) => accounts.map((one) => one.userId)));
   const bot = others.find(({ userId }) => !having.has(userId));
   if (bot !== undefined)

@@ -49,23 +49,23 @@ export function isGuest({ scopes }: Pick<Caller, 'scopes'>): boolean {
 }
 
 /** Rejects a guest's call with SCOPE_REQUIRED. A guest can look up members' names by ID but cannot search for other users. */
-export function mayCall(caller: Caller, method: MethodName, request: unknown): void {
+export function authorizeGuestCall(caller: Caller, method: MethodName, request: unknown): void {
   if (!isGuest(caller)) return;
   const searches =
     method === 'Users.Search' && (request as { ids: readonly string[] }).ids.length === 0;
-  if (searches || !FOR_GUESTS.has(method)) throw forGuests(method);
+  if (searches || !FOR_GUESTS.has(method)) throw guestDeniedError(method);
 }
 
 /** Rejects direct messages from a guest. */
-export function mayWriteTo(caller: Caller, peer: Uint8Array | undefined): void {
-  if (peer !== undefined && isGuest(caller)) throw forGuests('Messages.Send');
+export function authorizeGuestSend(caller: Caller, peer: Uint8Array | undefined): void {
+  if (peer !== undefined && isGuest(caller)) throw guestDeniedError('Messages.Send');
 }
 
 /**
  * Guests who have left their group can no longer do anything, so a failure here is harmless. Their sessions then expire
  * on their own.
  */
-export function* endGuests(users: readonly Uint8Array[]): Routine<void> {
+export function* revokeGuests(users: readonly Uint8Array[]): Routine<void> {
   if (users.length === 0) return;
   try {
     yield [{ ask: 'end-guests', users }];
@@ -74,7 +74,7 @@ export function* endGuests(users: readonly Uint8Array[]): Routine<void> {
   }
 }
 
-function forGuests(method: string): ParleyError {
+function guestDeniedError(method: string): ParleyError {
   return new ParleyError('SCOPE_REQUIRED', 'guests cannot do this: an account is required', {
     method,
   });

@@ -12,22 +12,26 @@ import type {
   RevokeHookRequest,
 } from '../../proto/gen/parley/client/v1/bots_pb.ts';
 import type { Caller } from './caller.ts';
-import { addMembers, removeMember, type Changed } from './conversation-calls.ts';
-import { canCreatorManage, isInGroup, managed } from './delegated-access.ts';
+import { addMembers, removeMember, type WriteResult } from './conversation-calls.ts';
+import { canCreatorManage, isInGroup, requireManager } from './delegated-access.ts';
 import type { MethodName } from './method-names.ts';
 import { badField } from './refusals.ts';
 import type { Routine } from './routine.ts';
 
 type HookMethod = 'Bots.CreateHook' | 'Bots.ListHooks' | 'Bots.RevokeHook';
 
-export function isOfHooks(method: MethodName): method is HookMethod {
+export function isHookMethod(method: MethodName): method is HookMethod {
   return (
     method === 'Bots.CreateHook' || method === 'Bots.ListHooks' || method === 'Bots.RevokeHook'
   );
 }
 
 /** The request has been decoded with the method's own type. */
-export function hookCall(method: HookMethod, request: unknown, caller: Caller): Routine<Changed> {
+export function handleHookCall(
+  method: HookMethod,
+  request: unknown,
+  caller: Caller,
+): Routine<WriteResult> {
   switch (method) {
     case 'Bots.CreateHook':
       return createHook(request as Plain<CreateHookRequest>, caller);
@@ -38,26 +42,26 @@ export function hookCall(method: HookMethod, request: unknown, caller: Caller): 
   }
 }
 
-function* createHook(request: Plain<CreateHookRequest>, caller: Caller): Routine<Changed> {
-  const { conversationId } = yield* managed(request.conversationId, caller);
-  const asked = { conversationId, name: request.name };
-  const hook = (yield* ofAccounts('Bots.CreateHook', asked, caller)) as Plain<Hook>;
+function* createHook(request: Plain<CreateHookRequest>, caller: Caller): Routine<WriteResult> {
+  const { conversationId } = yield* requireManager(request.conversationId, caller);
+  const params = { conversationId, name: request.name };
+  const hook = (yield* callIdentity('Bots.CreateHook', params, caller)) as Plain<Hook>;
   const { hookId } = hook;
   try {
     const member = { conversationId, userIds: [hookId], role: '', ifMatch: '' };
     yield* addMembers(member, caller);
   } catch (error) {
-    yield* ofAccounts('Bots.RevokeHook', { conversationId, hookId }, caller);
+    yield* callIdentity('Bots.RevokeHook', { conversationId, hookId }, caller);
     throw error;
   }
   return { response: hook, replayed: false };
 }
 
-function* listHooks(request: Plain<ListHooksRequest>, caller: Caller): Routine<Changed> {
-  const { conversationId } = yield* managed(request.conversationId, caller);
+function* listHooks(request: Plain<ListHooksRequest>, caller: Caller): Routine<WriteResult> {
+  const { conversationId } = yield* requireManager(request.conversationId, caller);
   const canManage = new Map<string, boolean>();
   const hooks: Plain<Hook>[] = [];
-  for (const hook of yield* hooksOf(conversationId, caller)) {
+  for (const hook of yield* fetchHooks(conversationId, caller)) {
     const { hookId, creatorUserId: creatorId } = hook;
     if (!canManage.has(creatorId))
       canManage.set(creatorId, yield* canCreatorManage({ caller, conversationId, creatorId }));
@@ -68,18 +72,18 @@ function* listHooks(request: Plain<ListHooksRequest>, caller: Caller): Routine<C
   return { response: { hooks }, replayed: false };
 }
 
-function* hooksOf(conversationId: string, caller: Caller): Routine<readonly Plain<Hook>[]> {
-  const response = yield* ofAccounts('Bots.ListHooks', { conversationId }, caller);
+function* fetchHooks(conversationId: string, caller: Caller): Routine<readonly Plain<Hook>[]> {
+  const response = yield* callIdentity('Bots.ListHooks', { conversationId }, caller);
   return (response as { readonly hooks: readonly Plain<Hook>[] }).hooks;
 }
 
-function* revokeHook(request: Plain<RevokeHookRequest>, caller: Caller): Routine<Changed> {
+function* revokeHook(request: Plain<RevokeHookRequest>, caller: Caller): Routine<WriteResult> {
   const { hookId } = request;
-  const { conversationId } = yield* managed(request.conversationId, caller);
-  const hooks = yield* hooksOf(conversationId, caller);
+  const { conversationId } = yield* requireManager(request.conversationId, caller);
+  const hooks = yield* fetchHooks(conversationId, caller);
   if (!hooks.some((hook) => hook.hookId === hookId))
     throw badField('hookId', 'is not a webhook of this conversation');
-  yield* ofAccounts('Bots.RevokeHook', { conversationId, hookId }, caller);
+  yield* callIdentity('Bots.RevokeHook', { conversationId, hookId }, caller);
   try {
     yield* removeMember({ conversationId, userId: hookId, ifMatch: '' }, caller);
   } catch (error) {
@@ -89,7 +93,7 @@ function* revokeHook(request: Plain<RevokeHookRequest>, caller: Caller): Routine
   return { response: {}, replayed: false };
 }
 
-function* ofAccounts(method: string, request: object, caller: Caller): Routine<object> {
+function* callIdentity(method: string, request: object, caller: Caller): Routine<object> {
   const [answer] = yield [{ ask: 'identity', method, caller, request }];
   return answer as object;
 }

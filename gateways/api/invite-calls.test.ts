@@ -2,34 +2,34 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
-import { HttpHouse, type Reply } from '../testing/http-house.ts';
+import { HttpFixture, type Reply } from '../testing/http-house.ts';
 import { ID } from '../testing/one-conversation.ts';
 import { ScriptedProtocol } from '../testing/scripted-protocol.ts';
-import type { Person } from '../testing/tiny-identity.ts';
+import type { TestUser } from '../testing/tiny-identity.ts';
 
 describe('invitations and guests', () => {
-  const house = new HttpHouse();
-  let ann: Person;
-  let bob: Person;
+  const fixture = new HttpFixture();
+  let ann: TestUser;
+  let bob: TestUser;
   let group = '';
 
   before(async () => {
-    [ann, bob] = (await house.people(2)) as [Person, Person];
-    group = encodeId('cnv', await house.running.broker.addGroup([ann.user]));
+    [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
+    group = encodeId('cnv', await fixture.running.broker.addGroup([ann.user]));
   });
-  after(() => house.end());
+  after(() => fixture.end());
 
   const invite = async (body: object = {}): Promise<{ inviteId: string; code: string }> => {
-    const { json } = await house.ask(`POST /v1/conversations/${group}/invites`, {
+    const { json } = await fixture.request(`POST /v1/conversations/${group}/invites`, {
       token: ann.token,
       body,
     });
     return json as { inviteId: string; code: string };
   };
   const revoke = (inviteId: string): Promise<Reply> =>
-    house.ask(`DELETE /v1/conversations/${group}/invites/${inviteId}`, { token: ann.token });
+    fixture.request(`DELETE /v1/conversations/${group}/invites/${inviteId}`, { token: ann.token });
   const guest = async (inviteCode: string): Promise<{ userId: string; accessToken: string }> => {
-    const { json } = await house.ask('POST /v1/auth/guest', {
+    const { json } = await fixture.request('POST /v1/auth/guest', {
       body: { inviteCode, displayName: 'Gus', requestId: crypto.randomUUID() },
     });
     return json['tokens'] as { userId: string; accessToken: string };
@@ -38,7 +38,7 @@ describe('invitations and guests', () => {
   it('show the name and member count on a link’s page, up to 20 times a minute per address', async () => {
     const { code } = await invite();
     const look = (address: string): Promise<Reply> =>
-      house.ask(`GET /v1/invites/${code}`, { headers: { 'x-forwarded-for': address } });
+      fixture.request(`GET /v1/invites/${code}`, { headers: { 'x-forwarded-for': address } });
     assert.deepEqual((await look('198.51.100.1')).json, { name: 'group', memberCount: 1 });
     for (let i = 1; i < 20; i++) assert.equal((await look('198.51.100.1')).status, 200);
     assert.equal((await look('198.51.100.1')).json['reason'], 'RATE_LIMITED');
@@ -49,7 +49,10 @@ describe('invitations and guests', () => {
     const { code } = await invite();
     const { accessToken: token } = await guest(code);
     const ask = async (line: string, body?: object): Promise<unknown> => {
-      const { json } = await house.ask(line, { token, ...(body === undefined ? {} : { body }) });
+      const { json } = await fixture.request(line, {
+        token,
+        ...(body === undefined ? {} : { body }),
+      });
       return json['reason'];
     };
     const message = { body: { message: { text: { body: 'hello' } } } };
@@ -65,17 +68,17 @@ describe('invitations and guests', () => {
   });
 
   it('remove guests when their invitation ends, when they are removed, or when they fail to join', async () => {
-    const { ended } = house.running.identity;
+    const { ended } = fixture.running.identity;
     const [first, second] = [await invite(), await invite({ usesMax: 1 })];
     const { userId } = await guest(first.code);
     const removed = await guest(second.code);
     assert.deepEqual(ended, []);
     await revoke(first.inviteId);
     assert.deepEqual(ended, [userId]);
-    await house.ask(`DELETE /v1/conversations/${group}/members/${removed.userId}`, ann);
+    await fixture.request(`DELETE /v1/conversations/${group}/members/${removed.userId}`, ann);
     assert.deepEqual(ended, [userId, removed.userId]);
     await revoke(second.inviteId);
-    const { json } = await house.ask('POST /v1/auth/guest', {
+    const { json } = await fixture.request('POST /v1/auth/guest', {
       body: { inviteCode: second.code, displayName: 'Late', requestId: crypto.randomUUID() },
     });
     assert.equal(json['reason'], 'INVITE_UNKNOWN');
@@ -83,13 +86,15 @@ describe('invitations and guests', () => {
   });
 
   it("a disabled user's invitation admits nobody new, and a member can still repeat the request", async () => {
-    const { disabled } = house.running.identity;
+    const { disabled } = fixture.running.identity;
     const { code } = await invite();
-    const accept = async ({ token }: Person): Promise<unknown> =>
-      (await house.ask(`POST /v1/invites/${code}:accept`, { token, body: {} })).json['reason'];
+    const accept = async ({ token }: TestUser): Promise<unknown> =>
+      (await fixture.request(`POST /v1/invites/${code}:accept`, { token, body: {} })).json[
+        'reason'
+      ];
     assert.equal(await accept(bob), undefined);
     disabled.add(ann.userId);
-    const newcomer = house.running.identity.person('newcomer');
+    const newcomer = fixture.running.identity.person('newcomer');
     assert.deepEqual([await accept(bob), await accept(newcomer)], [undefined, 'INVITE_UNKNOWN']);
     disabled.clear();
     assert.equal(await accept(newcomer), undefined);
@@ -101,13 +106,13 @@ describe('data that older replicas cannot read', () => {
   const request = { conversationId: ID, inviteId: encodeId('inv', newRawId(1)) };
 
   it('is kept out of their log by checking with the leader first', () => {
-    const script = new ScriptedProtocol().live();
-    script.ask({ call: { ...call, request } });
+    const script = new ScriptedProtocol().connect();
+    script.request({ call: { ...call, request } });
     const [ask] = script.running[0]?.asks ?? [];
     assert.equal(ask?.ask === 'query' && ask.method, 'Link.Level');
-    script.running[0]?.refuse(new ParleyError('PROTOCOL_UNSUPPORTED', 'no such query'));
+    script.running[0]?.reject(new ParleyError('PROTOCOL_UNSUPPORTED', 'no such query'));
     assert.deepEqual(script.running, []);
-    const { error } = script.reply(script.lastId) ?? {};
+    const { error } = script.findReply(script.lastId) ?? {};
     assert.ok(error !== undefined && !(error instanceof Uint8Array));
     assert.equal(error.reason, 'FEATURE_DISABLED');
   });

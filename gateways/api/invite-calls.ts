@@ -13,22 +13,27 @@ import type {
 } from '../../proto/gen/parley/client/v1/users_pb.ts';
 import { parseAddress } from './address.ts';
 import type { Caller } from './caller.ts';
-import type { Surroundings } from './contract.ts';
-import { getConversation, header, mustExist, type Changed } from './conversation-calls.ts';
-import { isInviteBacked } from './delegated-access.ts';
-import { mustHaveKeys } from './encryption-rules.ts';
-import { endGuests } from './guests.ts';
-import { mustBeKnown } from './known-level.ts';
+import type { GatewayContext } from './contract.ts';
+import {
+  getConversation,
+  commandHeader,
+  requireUsersExist,
+  type WriteResult,
+} from './conversation-calls.ts';
+import { isInviteAuthorized } from './delegated-access.ts';
+import { requireKeys } from './encryption-rules.ts';
+import { revokeGuests } from './guests.ts';
+import { requireFeatureLevel } from './known-level.ts';
 import { badField, checkCount } from './refusals.ts';
-import { askMedia, command, query, type Routine } from './routine.ts';
-import { nameFrom } from './text-rules.ts';
+import { callMedia, runCommand, query, type Routine } from './routine.ts';
+import { normalizeName } from './text-rules.ts';
 
 const USES_MAX = 1_000_000;
 /** A secret that does not match any invitation, so the log accepts it only from an existing member who is retrying the request. */
 const NO_SECRET = new Uint8Array(8);
 
 /** A placeholder caller for requests that are not authenticated yet. */
-const NOBODY: Caller = {
+const ANONYMOUS: Caller = {
   userId: '',
   user: NO_ID,
   deviceId: '',
@@ -42,25 +47,25 @@ const NOBODY: Caller = {
 export function* createInvite(
   request: Plain<requests.CreateInviteRequest>,
   caller: Caller,
-  surroundings: Surroundings,
-): Routine<Changed> {
+  context: GatewayContext,
+): Routine<WriteResult> {
   const address = parseAddress(request.conversationId, caller.user, 'conversationId');
   const { usesMax, expireTimeMs, targetUserId } = request;
   checkCount(usesMax, 'usesMax');
   if (usesMax > USES_MAX) throw badField('usesMax', `must not exceed ${USES_MAX}`);
   checkCount(expireTimeMs, 'expireTimeMs');
-  if (expireTimeMs > 0 && expireTimeMs <= surroundings.wallMs())
+  if (expireTimeMs > 0 && expireTimeMs <= context.wallMs())
     throw badField('expireTimeMs', 'is in the past');
   const target = targetUserId === '' ? NO_ID : parseId('usr', targetUserId, 'targetUserId');
-  if (!isZero(target)) yield* mustExist([target]);
-  const invite = request.requestId === '' ? surroundings.newUuid() : inviteNamed(request.requestId);
-  yield* mustBeKnown(address.conversation, caller);
-  const commit = yield* command(
+  if (!isZero(target)) yield* requireUsersExist([target]);
+  const invite = request.requestId === '' ? context.newUuid() : toInviteId(request.requestId);
+  yield* requireFeatureLevel(address.conversation, caller);
+  const commit = yield* runCommand(
     encodeCommand({
       kind: COMMAND_KIND.createInvite,
-      ...header(address.conversation, caller),
+      ...commandHeader(address.conversation, caller),
       invite,
-      secret: surroundings.newUuid().slice(8),
+      secret: context.newUuid().slice(8),
       target,
       usesMax,
       expireTimeMs,
@@ -74,7 +79,7 @@ export function* createInvite(
   });
   const inviteId = encodeId('inv', invite);
   const made = invites.find((each) => each.inviteId === inviteId);
-  if (made === undefined) throw unknownInvite();
+  if (made === undefined) throw unknownInviteError();
   return { response: made, replayed: commit.replayed };
 }
 
@@ -82,52 +87,52 @@ export function* createInvite(
 export function* revokeInvite(
   request: Plain<requests.RevokeInviteRequest>,
   caller: Caller,
-): Routine<Changed> {
+): Routine<WriteResult> {
   const { conversation } = parseAddress(request.conversationId, caller.user, 'conversationId');
   const invite = parseId('inv', request.inviteId, 'inviteId');
-  yield* mustBeKnown(conversation, caller);
-  const { guests = [] } = (yield* invited(conversation, { invite })) ?? {};
-  const commit = yield* command(
+  yield* requireFeatureLevel(conversation, caller);
+  const { guests = [] } = (yield* tryFindInvite(conversation, { invite })) ?? {};
+  const commit = yield* runCommand(
     encodeCommand({
       kind: COMMAND_KIND.revokeInvite,
-      ...header(conversation, caller),
+      ...commandHeader(conversation, caller),
       invite,
     }),
   );
-  yield* endGuests(guests);
+  yield* revokeGuests(guests);
   return { response: {}, replayed: commit.replayed };
 }
 
 export function* acceptInvite(
   request: Plain<requests.AcceptInviteRequest>,
   caller: Caller,
-): Routine<Changed> {
-  const { conversation, secret } = codeFrom(request.code);
-  yield* mustBeKnown(conversation, caller);
-  const found = yield* invited(conversation, { secret });
-  if (found?.encrypted === true) yield* mustHaveKeys([caller.user], caller);
-  const isBacked = found !== undefined && (yield* isInviteBacked(found, caller));
+): Routine<WriteResult> {
+  const { conversation, secret } = parseInviteCode(request.code);
+  yield* requireFeatureLevel(conversation, caller);
+  const found = yield* tryFindInvite(conversation, { secret });
+  if (found?.encrypted === true) yield* requireKeys([caller.user], caller);
+  const isBacked = found !== undefined && (yield* isInviteAuthorized(found, caller));
   const presented = isBacked ? secret : NO_SECRET;
-  const commit = yield* accept({ conversation, secret: presented, caller, isGuest: false });
+  const commit = yield* submitAccept({ conversation, secret: presented, caller, isGuest: false });
   return { response: yield* getConversation(conversation, caller), replayed: commit.replayed };
 }
 
 /** Returns the public preview for an invitation link: the group's name, picture and member count. */
-export function* lookAtInvite(
+export function* previewInvite(
   request: Plain<requests.GetInviteRequest>,
-  surroundings: Surroundings,
-): Routine<Changed> {
-  const invite = yield* openInvite(request.code, surroundings);
+  context: GatewayContext,
+): Routine<WriteResult> {
+  const invite = yield* requireUsableInvite(request.code, context);
   const { name, memberCount, pictureMediaId, encrypted } = invite;
-  const hasPicture = pictureMediaId !== '' && surroundings.features.includes('media');
-  const pictureUrl = hasPicture ? yield* linkTo(pictureMediaId) : '';
+  const hasPicture = pictureMediaId !== '' && context.features.includes('media');
+  const pictureUrl = hasPicture ? yield* getImageUrl(pictureMediaId) : '';
   return { response: { name, memberCount, pictureUrl, encrypted }, replayed: false };
 }
 
 /** If the picture is unavailable, show the page without it. */
-function* linkTo(mediaId: string): Routine<string> {
+function* getImageUrl(mediaId: string): Routine<string> {
   try {
-    const { url = '' } = yield* askMedia<{ readonly url?: string }>('showMedia', mediaId);
+    const { url = '' } = yield* callMedia<{ readonly url?: string }>('showMedia', mediaId);
     return url;
   } catch {
     return '';
@@ -137,48 +142,50 @@ function* linkTo(mediaId: string): Routine<string> {
 /** Creates the guest first, so that a group never has a member without a name. A guest who is not admitted does not receive tokens. */
 export function* createGuest(
   request: Plain<CreateGuestRequest>,
-  surroundings: Surroundings,
-): Routine<Changed> {
-  const displayName = nameFrom(request.displayName, 'displayName');
+  context: GatewayContext,
+): Routine<WriteResult> {
+  const displayName = normalizeName(request.displayName, 'displayName');
   // A retry may come from the caller who used up the invitation.
-  yield* openInvite(request.inviteCode, surroundings, request.requestId !== '');
-  const { conversation, secret } = codeFrom(request.inviteCode);
-  const asked = { ...request, displayName };
+  yield* requireUsableInvite(request.inviteCode, context, request.requestId !== '');
+  const { conversation, secret } = parseInviteCode(request.inviteCode);
+  const guestRequest = { ...request, displayName };
   const [answer] = yield [
-    { ask: 'identity', method: 'Auth.CreateGuest', caller: undefined, request: asked },
+    { ask: 'identity', method: 'Auth.CreateGuest', caller: undefined, request: guestRequest },
   ];
   const response = answer as Plain<AuthResponse>;
   const user = decodeId('usr', response.tokens?.userId ?? '') ?? NO_ID;
   // On failure, the tokens never leave this gateway. Revoking them would also invalidate the request ID, which a retry
   // needs.
-  const caller = { ...NOBODY, user };
-  const { replayed } = yield* accept({ conversation, secret, caller, isGuest: true });
+  const caller = { ...ANONYMOUS, user };
+  const { replayed } = yield* submitAccept({ conversation, secret, caller, isGuest: true });
   return { response, replayed };
 }
 
-function* accept(o: {
+function* submitAccept(o: {
   readonly conversation: Uint8Array;
   readonly secret: Uint8Array;
   readonly caller: Caller;
   readonly isGuest: boolean;
-}): ReturnType<typeof command> {
+}): ReturnType<typeof runCommand> {
   const { conversation, secret, caller, isGuest } = o;
   const kind = COMMAND_KIND.acceptInvite;
-  return yield* command(encodeCommand({ kind, ...header(conversation, caller), secret, isGuest }));
+  return yield* runCommand(
+    encodeCommand({ kind, ...commandHeader(conversation, caller), secret, isGuest }),
+  );
 }
 
 /** Rejects codes that are invalid or no longer usable. Lookups are rate-limited to prevent guessing. */
-function* openInvite(
+function* requireUsableInvite(
   code: string,
-  surroundings: Surroundings,
+  context: GatewayContext,
   mayBeUsedUp = false,
 ): Routine<Plain<InviteAnswer>> {
   yield [{ ask: 'look' }];
-  const { conversation, secret } = codeFrom(code);
-  const found = yield* findInvite(conversation, { secret });
-  if (!(yield* isInviteBacked(found))) throw unknownInvite();
+  const { conversation, secret } = parseInviteCode(code);
+  const found = yield* queryInvite(conversation, { secret });
+  if (!(yield* isInviteAuthorized(found))) throw unknownInviteError();
   const { usedUp, expireTimeMs, closed } = found;
-  if ((usedUp && !mayBeUsedUp) || (expireTimeMs > 0 && expireTimeMs <= surroundings.wallMs()))
+  if ((usedUp && !mayBeUsedUp) || (expireTimeMs > 0 && expireTimeMs <= context.wallMs()))
     throw new ParleyError(
       'INVITE_EXPIRED',
       'the invitation has expired or reached its usage limit',
@@ -187,41 +194,41 @@ function* openInvite(
   return found;
 }
 
-type InviteName = { readonly secret: Uint8Array } | { readonly invite: Uint8Array };
+type InviteSelector = { readonly secret: Uint8Array } | { readonly invite: Uint8Array };
 
 /** Returns undefined if the invitation does not exist. */
-function* invited(
+function* tryFindInvite(
   conversation: Uint8Array,
-  by: InviteName,
+  by: InviteSelector,
 ): Routine<Plain<InviteAnswer> | undefined> {
   try {
-    return yield* findInvite(conversation, by);
+    return yield* queryInvite(conversation, by);
   } catch (error) {
     if (error instanceof ParleyError && error.reason === 'INVITE_UNKNOWN') return undefined;
     throw error;
   }
 }
 
-function* findInvite(conversation: Uint8Array, by: InviteName): Routine<Plain<InviteAnswer>> {
+function* queryInvite(conversation: Uint8Array, by: InviteSelector): Routine<Plain<InviteAnswer>> {
   return yield* query<Plain<InviteAnswer>>({
     method: 'Link.Invite',
     key: conversation,
-    caller: NOBODY,
+    caller: ANONYMOUS,
     request: { conversationId: encodeId('cnv', conversation), ...by },
   });
 }
 
-function codeFrom(code: string): {
+function parseInviteCode(code: string): {
   readonly conversation: Uint8Array;
   readonly secret: Uint8Array;
 } {
   const decoded = decodeInviteCode(code);
-  if (decoded === undefined) throw unknownInvite();
+  if (decoded === undefined) throw unknownInviteError();
   return decoded;
 }
 
 /** Converts the caller's request ID to an invitation ID in UUID version 7 format. */
-function inviteNamed(requestId: string): Uint8Array {
+function toInviteId(requestId: string): Uint8Array {
   const raw = decodeUuid(requestId);
   if (raw === undefined || isZero(raw))
     throw new ParleyError('BAD_ID', 'requestId must be a UUID', { field: 'requestId' });
@@ -230,6 +237,6 @@ function inviteNamed(requestId: string): Uint8Array {
   return raw;
 }
 
-function unknownInvite(): ParleyError {
+function unknownInviteError(): ParleyError {
   return new ParleyError('INVITE_UNKNOWN', 'invitation not found');
 }

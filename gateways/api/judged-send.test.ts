@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import { inWordsOf } from './judged-send.ts';
+import { toSenderError } from './judged-send.ts';
 
 describe('a send that does not match the encryption of its conversation', () => {
   const mismatch = new ParleyError('ENCRYPTION_MISMATCH', 'from the broker');
   const errorFor = (json: object): ParleyError =>
-    inWordsOf({}, mismatch, { content: codecOf(ContentSchema).fromJson(json) });
+    toSenderError({}, mismatch, { content: getCodec(ContentSchema).fromJson(json) });
 
   it('gets the cause and a next step if it is plaintext', () => {
     const { reason, message } = errorFor({ message: { text: { body: 'hello' } } });

@@ -6,18 +6,18 @@
 import { ParleyError, type Reason } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import type { Caller, Commit } from './caller.ts';
-import { isOfPeople } from './bots.ts';
+import { isUserTraffic } from './bots.ts';
 import { checkContent } from './content.ts';
-import type { Content, Surroundings } from './contract.ts';
-import { mustChangeKeys } from './encryption-rules.ts';
+import type { Content, GatewayContext } from './contract.ts';
+import { requireKeyUpdate } from './encryption-rules.ts';
 import { FEATURES } from './offered.ts';
-import { messageAt } from './one-message.ts';
-import { storedReaction } from './reaction-forms.ts';
-import { command, type Routine, type ShownMessage, type Verdict } from './routine.ts';
+import { readMessageAt } from './one-message.ts';
+import { findStoredReaction } from './reaction-forms.ts';
+import { runCommand, type Routine, type ModeratedMessage, type Verdict } from './routine.ts';
 import { prepareSend, type PreparedSend } from './send.ts';
-import { vetoOf } from './send-veto.ts';
+import { findVeto } from './send-veto.ts';
 
-export interface Judgement {
+export interface SendDecision {
   readonly veto?: Reason | undefined;
   /** The rejection message from the operator's rules. */
   readonly refusal?: string;
@@ -31,31 +31,31 @@ type TextMessage = NonNullable<Content['message']>;
  * The reason code used to pass a rejection by the operator's rules through the log. Older replicas would not recognize
  * a dedicated code, and replicas never return this code for a send.
  */
-const CARRIER: Reason = 'SCOPE_REQUIRED';
+const TRANSPORT: Reason = 'SCOPE_REQUIRED';
 
 const PLAINTEXT_REJECTED =
   'this conversation is end-to-end encrypted and does not accept plaintext: ' +
   'send from the web client or the SDK with its `e2ee` option, or use an unencrypted conversation';
 
 /** Fails if a required lookup is unavailable. */
-export function* judgementOf(
+export function* checkSend(
   send: PreparedSend,
   caller: Caller,
-  surroundings: Pick<Surroundings, 'judgesMessages'>,
-): Routine<Judgement> {
-  if (send.commit !== undefined) yield* mustChangeKeys(send.commit);
-  const veto = yield* vetoOf(send, caller);
+  surroundings: Pick<GatewayContext, 'judgesMessages'>,
+): Routine<SendDecision> {
+  if (send.commit !== undefined) yield* requireKeyUpdate(send.commit);
+  const veto = yield* findVeto(send, caller);
   if (veto === undefined && send.isVariantReaction)
-    return { changed: yield* storedReaction(send, caller) };
+    return { changed: yield* findStoredReaction(send, caller) };
   const message = send.content?.message ?? send.content?.edit?.message;
-  if (veto !== undefined || message === undefined || !isJudged(caller, surroundings))
+  if (veto !== undefined || message === undefined || !isModerated(caller, surroundings))
     return { veto };
-  const shown: ShownMessage = {
+  const shown: ModeratedMessage = {
     kind: send.content?.message === undefined ? 'edit' : 'message',
     conversationId: send.conversationId,
     senderUserId: caller.userId,
     clientMessageId: encodeUuid(send.clientMessageId),
-    ...wordsOf(message),
+    ...getReadableText(message),
   };
   const [answer] = yield [{ ask: 'judge', message: shown }];
   const verdict = answer as Verdict;
@@ -63,9 +63,9 @@ export function* judgementOf(
     case 'allow':
       return {};
     case 'refuse':
-      return { veto: CARRIER, refusal: verdict.text };
+      return { veto: TRANSPORT, refusal: verdict.text };
     case 'change':
-      return { changed: changedBy(send.content, verdict.text) };
+      return { changed: replaceText(send.content, verdict.text) };
     case 'later': {
       const { retryAfterMs } = verdict;
       const text = 'the message cannot be checked right now: retry later';
@@ -75,12 +75,12 @@ export function* judgementOf(
 }
 
 /** Returns all readable parts of the message, since the sender controls all of them. */
-function wordsOf({
+function getReadableText({
   text,
   fallback,
   card,
   attachments,
-}: TextMessage): Pick<ShownMessage, 'text' | 'fallback' | 'links' | 'card' | 'attachments'> {
+}: TextMessage): Pick<ModeratedMessage, 'text' | 'fallback' | 'links' | 'card' | 'attachments'> {
   const urls = (text?.entities ?? []).map(({ url }) => url);
   return {
     ...{ text: text?.body ?? '', fallback },
@@ -90,33 +90,33 @@ function wordsOf({
   };
 }
 
-export function isJudged(
+export function isModerated(
   caller: Caller,
-  { judgesMessages }: Pick<Surroundings, 'judgesMessages'>,
+  { judgesMessages: moderatesMessages }: Pick<GatewayContext, 'judgesMessages'>,
 ): boolean {
-  return judgesMessages && isOfPeople(caller);
+  return moderatesMessages && isUserTraffic(caller);
 }
 
 /** Returns the error that the sender receives in place of the log's result. */
-export function inWordsOf(
-  { refusal }: Judgement,
+export function toSenderError(
+  { refusal: rejection }: SendDecision,
   error: ParleyError,
   { content }: Pick<PreparedSend, 'content'>,
 ): ParleyError {
   if (error.reason === 'ENCRYPTION_MISMATCH' && content?.sealed === undefined)
     return new ParleyError(error.reason, PLAINTEXT_REJECTED);
-  if (refusal === undefined || error.reason !== CARRIER) return error;
-  const text = refusal === '' ? "the message was rejected by this server's rules" : refusal;
-  return new ParleyError('MESSAGE_REFUSED', text, { text: refusal });
+  if (rejection === undefined || error.reason !== TRANSPORT) return error;
+  const text = rejection === '' ? "the message was rejected by this server's rules" : rejection;
+  return new ParleyError('MESSAGE_REFUSED', text, { text: rejection });
 }
 
 /**
  * The sending device still shows the original text, so an edit is sent to update it and all other devices with the
  * changed text. LIMIT: a device that edits a message by its outbox number is not notified.
  */
-export function* tellSender(
+export function* notifySender(
   { content, conversation, conversationId }: PreparedSend,
-  { changed }: Judgement,
+  { changed }: SendDecision,
   {
     commit,
     caller,
@@ -124,7 +124,7 @@ export function* tellSender(
   }: {
     readonly commit: Commit;
     readonly caller: Caller;
-    readonly surroundings: Surroundings;
+    readonly surroundings: GatewayContext;
   },
 ): Routine<void> {
   const message = changed?.message ?? changed?.edit?.message;
@@ -132,23 +132,27 @@ export function* tellSender(
   const target = content.edit?.target ?? { sequence: commit.sequence, clientSeq: 0 };
   if (target.sequence === 0) return;
   // This may be a retried send whose sender has since edited the message. Keep that edit.
-  const now = yield* messageAt(conversation, target.sequence, caller);
+  const now = yield* readMessageAt(conversation, target.sequence, caller);
   if (now?.editTimeMs !== (content.edit === undefined ? 0 : commit.timeMs)) return;
-  const body = { ...content, message: undefined, edit: { target, message: asEdit(message) } };
+  const body = {
+    ...content,
+    message: undefined,
+    edit: { target, message: toEditMessage(message) },
+  };
   const request = { to: conversationId, outboxId: '', clientSeq: 0, after: 0, body };
   const edit = prepareSend({ ...request, clientMessageId: '' }, caller, {
     ...surroundings,
     features: FEATURES,
   });
-  yield* command(edit.command());
+  yield* runCommand(edit.command());
 }
 
-function asEdit(message: TextMessage): TextMessage {
+function toEditMessage(message: TextMessage): TextMessage {
   return { ...message, expireAfterMs: 0 };
 }
 
 /** Keeps formatting and mentions if the new text has the same length as the old, as when words are masked. */
-function changedBy(content: Content | undefined, body: string): Content {
+function replaceText(content: Content | undefined, body: string): Content {
   const change = (message: TextMessage): TextMessage => {
     const isAsLong = message.text?.body.length === body.length;
     const entities = isAsLong ? (message.text?.entities ?? []) : [];

@@ -12,17 +12,21 @@ import { waitForSpace, type Routine } from './routine.ts';
 
 type KeyMethod = Extract<MethodName, `Keys.${string}`>;
 
-interface Answered {
+interface KeyCallResult {
   readonly response: object;
   readonly replayed: false;
 }
 
-export function isOfKeys(method: MethodName): method is KeyMethod {
+export function isKeyMethod(method: MethodName): method is KeyMethod {
   return method.startsWith('Keys.');
 }
 
 /** The request has been decoded with the method's own type. */
-export function* keyCall(method: KeyMethod, request: object, caller: Caller): Routine<Answered> {
+export function* handleKeyCall(
+  method: KeyMethod,
+  request: object,
+  caller: Caller,
+): Routine<KeyCallResult> {
   if (method === 'Keys.Claim') {
     const { userIds } = request as Plain<ClaimKeysRequest>;
     yield [{ ask: 'claim', count: parseUsers(userIds, 'userIds').length, caller }];

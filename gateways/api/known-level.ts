@@ -20,7 +20,7 @@ export const LEVEL = {
 } as const;
 
 /** Rejects with FEATURE_DISABLED while any node runs an older version. */
-export function* mustBeKnown(
+export function* requireFeatureLevel(
   conversation: Uint8Array,
   caller: Caller,
   level: number = LEVEL.groups,

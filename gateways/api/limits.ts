@@ -8,25 +8,25 @@ export const BODY_CODE_POINTS_MAX = 8000;
 export const NAME_CODE_POINTS_MAX = 100;
 export const DESCRIPTION_CODE_POINTS_MAX = 500;
 /** The bounds of a conversation's retention period. */
-export const KEEP_MS_MIN: number = 3_600_000;
-export const KEEP_MS_MAX: number = 100 * 365 * 24 * 3_600_000;
+export const RETENTION_MS_MIN: number = 3_600_000;
+export const RETENTION_MS_MAX: number = 100 * 365 * 24 * 3_600_000;
 /** The maximum number of messages that one call can hide. */
 export const HIDE_MAX = 1000;
 export const SLOW_MODE_MS_MAX: number = 24 * 3_600_000;
 export const FALLBACK_CODE_POINTS_MAX = 500;
 export const URL_CODE_POINTS_MAX = 2048;
-export const CARD_TITLE_CODE_POINTS_MAX = 300;
+export const LINK_TITLE_CODE_POINTS_MAX = 300;
 export const EMOJI_CODE_POINTS_MAX = 32;
 export const EXPIRE_AFTER_MS_MAX: number = 100 * 365 * 24 * 3_600_000;
 export const ATTACHMENTS_MAX = 10;
 /** The same number of files that an unencrypted message can reference: its attachments plus its link preview image. */
-export const SEALED_MEDIA_MAX: number = ATTACHMENTS_MAX + 1;
+export const ENCRYPTED_MEDIA_MAX: number = ATTACHMENTS_MAX + 1;
 export const PREVIEW_BYTES_MAX = 4096;
 export const CUSTOM_BYTES_MAX: number = 16 * 1024;
 export const MENTIONS_MAX = 500;
 export const MEMBERS_REQUEST_MAX = 10_000;
 /** The maximum number of new members to look up without first checking with the store that the group has room for them. */
-export const MEMBERS_UNJUDGED_MAX = 50;
+export const MEMBERS_UNCHECKED_MAX = 50;
 
 export const RESUME_CURSORS_MAX = 50;
 export const RESUME_ROWS_MAX = 256;
@@ -38,10 +38,10 @@ export const RECENT_CONVERSATIONS = 5;
 
 export const FOCUS_CONVERSATIONS_MAX = 20;
 export const FOCUS_USERS_MAX = 200;
-export const MARKS_PER_REPORT_MAX = 1000;
+export const MARKERS_PER_REPORT_MAX = 1000;
 /** Enough for a full report every 100 ms. Each marker becomes a store command. */
-export const MARKS_PER_SECOND_MAX = 10_000;
-export const MARKS_BURST_MAX = 20_000;
+export const MARKERS_PER_SECOND_MAX = 10_000;
+export const MARKERS_BURST_MAX = 20_000;
 /** The maximum number of frames that a client can send before it receives the response to its hello. */
 export const EARLY_FRAMES_MAX = 64;
 /** The maximum number of conversations whose gaps are tracked individually. Beyond this limit, a single gap covers all conversations. */
@@ -52,19 +52,19 @@ export const GAPS_MAX = 1000;
  * while it is being read from the store or is waiting for the client to read earlier pages. All in-flight pages fit in
  * the socket buffer together.
  */
-export const PAGES_UNDER_WAY_MAX = 8;
+export const PAGES_IN_FLIGHT_MAX = 8;
 /** How long a page waits for the client to read, in addition to the time needed to send the preceding bytes at the minimum rate. */
 export const SPACE_WAIT_MS = 30_000;
 export const READ_BYTES_PER_SECOND_MIN: number = 32 * 1024;
 
 export const TYPING_INTERVAL_MS = 3000;
-export const TYPING_LAPSE_MS = 6000;
-export const MARK_INTERVAL_MS = 200;
-export const MARK_INTERVAL_LARGE_MS = 2000;
+export const TYPING_EXPIRY_MS = 6000;
+export const MARKER_INTERVAL_MS = 200;
+export const MARKER_INTERVAL_LARGE_MS = 2000;
 export const TOKEN_INTERVAL_MS = 10_000;
 export const CHECK_INTERVAL_MS: number = 5 * 60_000;
 /** Gateways spread the resending of different users' markers over this period. */
-export const MARK_REPEAT_SPREAD_MS = 60_000;
+export const MARKER_RESEND_SPREAD_MS = 60_000;
 export const AUTH_WARNING_MS = 60_000;
 /** How long a connection may outlive its token while new tokens cannot be verified. */
 export const AUTH_GRACE_MS: number = 60 * 60_000;

@@ -9,68 +9,68 @@ import { ParleyError } from '../../core/errors.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { ListConversationsRequest } from '../../proto/gen/parley/client/v1/sync_pb.ts';
 import {
-  changesSince,
-  stillLeft,
+  getChangesSince,
+  filterStillLeft,
   newestFirst,
-  viewsOf,
+  fetchViews,
   type ChangedConversation,
 } from './changes.ts';
 import { PAGE_DEFAULT, PAGE_MAX, RECENT_CONVERSATIONS } from './limits.ts';
 import { badField } from './refusals.ts';
 import type { Routine } from './routine.ts';
 import type { Caller } from './caller.ts';
-import type { Surroundings } from './contract.ts';
+import type { GatewayContext } from './contract.ts';
 import {
-  base64Url,
+  toBase64Url,
   encodeSyncToken,
   fromBase64Url,
   readIndexes,
-  usablePosition,
+  getUsablePosition,
   writeIndexes,
-  type Position,
+  type SyncPosition,
 } from './sync-token.ts';
 
 export type ListRequest = Plain<ListConversationsRequest>;
 
-export interface Listing {
+export interface ListResult {
   readonly response: object;
   /** The sync position of a device that has stored all pages. Set only on the last page. */
-  readonly position: Position | undefined;
+  readonly position: SyncPosition | undefined;
 }
 
 const PAGE_TOKEN_VERSION = 1;
 const PAGE_TOKEN_TTL_MS = 24 * 3_600_000;
 const MESSAGES_MAX = 50;
 
-interface Page {
-  readonly position: Position;
+interface PageCursor {
+  readonly position: SyncPosition;
   readonly last: Pick<ChangedConversation, 'conversation' | 'timeMs'>;
 }
 
 export function* listConversations(
   request: ListRequest,
   caller: Caller,
-  surroundings: Surroundings,
-): Routine<Listing> {
-  const since = positionOf(request.since, caller, surroundings);
+  context: GatewayContext,
+): Routine<ListResult> {
+  const since = parseSince(request.since, caller, context);
   if (request.messages < 0) throw badField('messages', 'must not be negative');
   const page =
-    request.pageToken === '' ? undefined : decodePage(request, caller, surroundings.wallMs());
-  const changes = yield* changesSince(caller, surroundings, since);
+    request.pageToken === '' ? undefined : decodePageToken(request, caller, context.wallMs());
+  const changes = yield* getChangesSince(caller, context, since);
   const position = page?.position ?? changes.position;
   const after = page?.last;
   const rest =
     after === undefined
       ? changes.changed
       : changes.changed.filter((entry) => newestFirst(entry, after) > 0);
-  const asked = rest.slice(0, pageSizeOf(request.pageSize));
+  const batch = rest.slice(0, clampPageSize(request.pageSize));
   const recentOf = after === undefined && request.messages > 0 ? RECENT_CONVERSATIONS : 0;
-  const views = yield* viewsOf(caller, asked, {
+  const views = yield* fetchViews(caller, batch, {
     each: Math.min(request.messages, MESSAGES_MAX),
     of: recentOf,
   });
-  const shown = asked.slice(0, views.answered);
-  const removed = after === undefined ? yield* stillLeft(caller, changes.left) : [];
+  const shown = batch.slice(0, views.answered);
+  const removed = after === undefined ? yield* filterStillLeft(caller, changes.left) : [];
   const isLast = shown.length === rest.length;
   const last = shown.at(-1);
   const response = {
@@ -79,31 +79,28 @@ export function* listConversations(
     removed,
     total: changes.changed.length,
     syncToken: isLast
-      ? encodeSyncToken(
-          { epoch: surroundings.epoch(), timeMs: surroundings.wallMs(), position },
-          caller.user,
-        )
+      ? encodeSyncToken({ epoch: context.epoch(), timeMs: context.wallMs(), position }, caller.user)
       : '',
     nextPageToken:
       isLast || last === undefined
         ? ''
-        : encodePage({ position, last }, request, caller, surroundings.wallMs()),
+        : encodePageToken({ position, last }, request, caller, context.wallMs()),
   };
   return { response, position: isLast ? position : undefined };
 }
 
-function pageSizeOf(asked: number): number {
-  if (asked <= 0) return PAGE_DEFAULT;
-  return Math.min(asked, PAGE_MAX);
+function clampPageSize(batch: number): number {
+  if (batch <= 0) return PAGE_DEFAULT;
+  return Math.min(batch, PAGE_MAX);
 }
 
-function positionOf(
+function parseSince(
   since: string,
   caller: Caller,
-  surroundings: Surroundings,
-): Position | undefined {
+  context: GatewayContext,
+): SyncPosition | undefined {
   if (since === '') return undefined;
-  const position = usablePosition(since, caller.user, surroundings);
+  const position = getUsablePosition(since, caller.user, context);
   if (position === undefined)
     throw new ParleyError('BAD_CURSOR', 'since is not a valid sync token, or has expired', {
       field: 'since',
@@ -113,15 +110,24 @@ function positionOf(
 
 // u8 version, u53 issued at, 8 bytes caller, u32 arguments, u53 time and 16-byte ID of the last conversation, u53
 // account sequence, indexes.
-function encodePage(page: Page, request: ListRequest, caller: Caller, nowMs: number): string {
+function encodePageToken(
+  page: PageCursor,
+  request: ListRequest,
+  caller: Caller,
+  nowMs: number,
+): string {
   const out = new ByteWriter(128);
-  out.u8(PAGE_TOKEN_VERSION).u53(nowMs).raw(caller.user.subarray(8, 16)).u32(argumentsOf(request));
+  out
+    .u8(PAGE_TOKEN_VERSION)
+    .u53(nowMs)
+    .raw(caller.user.subarray(8, 16))
+    .u32(hashArguments(request));
   out.u53(page.last.timeMs).raw(page.last.conversation).u53(page.position.accountSequence);
   writeIndexes(out, page.position.indexes);
-  return base64Url(out.finish());
+  return toBase64Url(out.finish());
 }
 
-function decodePage(request: ListRequest, caller: Caller, nowMs: number): Page {
+function decodePageToken(request: ListRequest, caller: Caller, nowMs: number): PageCursor {
   const refused = new ParleyError(
     'BAD_PAGE_TOKEN',
     'the page token does not belong to this list, or is older than 24 hours',
@@ -132,7 +138,7 @@ function decodePage(request: ListRequest, caller: Caller, nowMs: number): Page {
   const input = new ByteReader(bytes, 1);
   const isFresh = nowMs - input.u53() <= PAGE_TOKEN_TTL_MS;
   const isOwn = input.raw(8).every((byte, i) => byte === caller.user[8 + i]);
-  const isSame = input.u32() === argumentsOf(request);
+  const isSame = input.u32() === hashArguments(request);
   const last = { timeMs: input.u53(), conversation: input.raw(16) };
   const accountSequence = input.u53();
   const indexes = readIndexes(input);
@@ -143,12 +149,12 @@ function decodePage(request: ListRequest, caller: Caller, nowMs: number): Page {
 }
 
 /** Hashes the arguments that a page token is bound to. */
-function argumentsOf(request: ListRequest): number {
-  return hashOfText(`${request.messages}|${request.since}`);
+function hashArguments(request: ListRequest): number {
+  return hashText(`${request.messages}|${request.since}`);
 }
 
 /** FNV-1a. */
-export function hashOfText(text: string): number {
+export function hashText(text: string): number {
   let hash = 0x811c9dc5;
   for (const letter of text) {
     hash ^= letter.codePointAt(0) ?? 0;

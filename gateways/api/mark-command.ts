@@ -2,7 +2,7 @@
 import { COMMAND_KIND } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
 
-export function markCommand(
+export function encodeMarkerCommand(
   caller: Uint8Array,
   conversation: Uint8Array,
   deliveredThrough: number,

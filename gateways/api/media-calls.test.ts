@@ -1,50 +1,50 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'mocha';
 import { encodeId, newRawId } from '../../core/ids.ts';
-import { HttpHouse } from '../testing/http-house.ts';
-import type { Person } from '../testing/tiny-identity.ts';
+import { HttpFixture } from '../testing/http-house.ts';
+import type { TestUser } from '../testing/tiny-identity.ts';
 import { directConversationRaw } from '../../core/ids.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
 describe('files in messages', () => {
-  const house = new HttpHouse();
-  let ann: Person;
-  let bob: Person;
-  let cyd: Person;
+  const fixture = new HttpFixture();
+  let ann: TestUser;
+  let bob: TestUser;
+  let cyd: TestUser;
   let file = '';
 
   before(async () => {
-    const people = await house.people(3);
-    [ann, bob, cyd] = people as [Person, Person, Person];
+    const people = await fixture.createUsers(3);
+    [ann, bob, cyd] = people as [TestUser, TestUser, TestUser];
   });
   beforeEach(() => {
     file = encodeId('med', newRawId(Date.now()));
-    house.running.media.owners.set(file, ann.userId);
+    fixture.running.media.owners.set(file, ann.userId);
   });
-  after(() => house.end());
+  after(() => fixture.end());
 
-  const send = async (from: Person, to: Person): Promise<Record<string, unknown>> => {
-    const { json } = await house.ask(`POST /v1/conversations/direct:${to.userId}/messages`, {
+  const send = async (from: TestUser, to: TestUser): Promise<Record<string, unknown>> => {
+    const { json } = await fixture.request(`POST /v1/conversations/direct:${to.userId}/messages`, {
       token: from.token,
       body: { body: { message: { attachments: [{ mediaId: file }] } } },
     });
     return json;
   };
-  const get = async (who: Person, query = ''): Promise<number> =>
-    (await house.ask(`GET /v1/media/${file}${query}`, { token: who.token })).status;
+  const get = async (who: TestUser, query = ''): Promise<number> =>
+    (await fixture.request(`GET /v1/media/${file}${query}`, { token: who.token })).status;
 
   it('are retained for their message before the message is sent', async () => {
     assert.equal((await send(ann, bob))['reason'], undefined);
-    const [named] = house.running.media.named.slice(-1);
+    const [named] = fixture.running.media.named.slice(-1);
     assert.deepEqual(named?.mediaIds, [file]);
     assert.deepEqual(named?.conversation, directConversationRaw(ann.user, bob.user));
   });
 
   it('block the message if they are missing or not ready yet', async () => {
-    house.running.media.unfinished.add(file);
+    fixture.running.media.unfinished.add(file);
     assert.equal((await send(ann, bob))['reason'], 'MEDIA_NOT_READY');
-    house.running.media.owners.delete(file);
+    fixture.running.media.owners.delete(file);
     assert.equal((await send(ann, bob))['reason'], 'MEDIA_UNKNOWN');
   });
 
@@ -52,7 +52,7 @@ describe('files in messages', () => {
     const { conversationId, sequence } = await send(ann, bob);
     const query = `?conversationId=${String(conversationId)}&sequence=${String(sequence)}`;
     const conversation = directConversationRaw(ann.user, bob.user);
-    house.running.media.places.set(file, [{ conversation, sequence }]);
+    fixture.running.media.places.set(file, [{ conversation, sequence }]);
     assert.deepEqual(
       [
         await get(ann),
@@ -64,26 +64,29 @@ describe('files in messages', () => {
       [200, 200, 200, 404, 404],
     );
     assert.equal((await send(bob, cyd))['reason'], undefined, 'who can read it passes it on');
-    await house.ask(
+    await fixture.request(
       `DELETE /v1/conversations/${String(conversationId)}/messages/${String(sequence)}`,
       {
         token: ann.token,
       },
     );
     assert.deepEqual([await get(ann), await get(bob), await get(bob, query)], [200, 404, 404]);
-    assert.deepEqual(house.running.media.changes.at(-1), { conversation, sequence });
+    assert.deepEqual(fixture.running.media.changes.at(-1), { conversation, sequence });
   });
 
   it('include the link preview and its image with the message', async () => {
     const url = 'https://harbour.example/';
     const say = async (card: object): Promise<unknown> => {
-      const { json } = await house.ask(`POST /v1/conversations/direct:${bob.userId}/messages`, {
-        token: ann.token,
-        body: { body: { message: { text: { body: url }, card } } },
-      });
+      const { json } = await fixture.request(
+        `POST /v1/conversations/direct:${bob.userId}/messages`,
+        {
+          token: ann.token,
+          body: { body: { message: { text: { body: url }, card } } },
+        },
+      );
       const { conversationId, sequence } = json;
       const path = `/v1/conversations/${String(conversationId)}/messages?around=${String(sequence)}`;
-      const { json: page } = await house.ask(`GET ${path}`, { token: bob.token });
+      const { json: page } = await fixture.request(`GET ${path}`, { token: bob.token });
       const at = `?conversationId=${String(conversationId)}&sequence=${String(sequence)}`;
       assert.equal(await get(bob, at), 'picture' in card ? 200 : 404);
       return (page['messages'] as Json[]).find((one) => one['sequence'] === sequence)?.['content'];
@@ -93,7 +96,7 @@ describe('files in messages', () => {
       { url, title: 'Tides', picture: { mediaId: file } },
     ])
       assert.deepEqual(await say(card), { message: { text: { body: url }, card } });
-    assert.deepEqual(house.running.media.named.at(-1)?.mediaIds, [file]);
+    assert.deepEqual(fixture.running.media.named.at(-1)?.mediaIds, [file]);
   });
 
   it('cannot be forwarded by an unrelated user who knows the file’s name', async () => {

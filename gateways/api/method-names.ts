@@ -101,11 +101,22 @@ export type ReadMethod = (typeof READS)[number];
 export type WriteMethod = (typeof WRITES)[number];
 export type IdentityMethod = (typeof IDENTITY)[number];
 /** Returns the public preview for an invitation link. */
-const LOOK = 'Conversations.GetInvite';
+const GET_INVITE = 'Conversations.GetInvite';
 export type MediaMethod = (typeof MEDIA)[number];
-export type MethodName = ReadMethod | WriteMethod | IdentityMethod | MediaMethod | typeof LOOK;
+export type MethodName =
+  | ReadMethod
+  | WriteMethod
+  | IdentityMethod
+  | MediaMethod
+  | typeof GET_INVITE;
 
-export const METHODS: readonly MethodName[] = [...READS, ...WRITES, ...IDENTITY, ...MEDIA, LOOK];
+export const METHODS: readonly MethodName[] = [
+  ...READS,
+  ...WRITES,
+  ...IDENTITY,
+  ...MEDIA,
+  GET_INVITE,
+];
 
 /** Methods that do not require a token. */
 export const PUBLIC_METHODS: ReadonlySet<string> = new Set([
@@ -118,7 +129,7 @@ export const PUBLIC_METHODS: ReadonlySet<string> = new Set([
   'SignIn.Continue',
   'SignIn.ForgotPassword',
   'SignIn.ResetPassword',
-  LOOK,
+  GET_INVITE,
 ]);
 
 /** Methods for other services only. They require a service token and are available over REST, Connect and gRPC. */
@@ -135,13 +146,13 @@ const MEDIA_SET: ReadonlySet<string> = new Set(MEDIA);
 const READ_SET: ReadonlySet<string> = new Set(READS);
 
 /** Returns who may call the method: anyone, signed-in users, or services. */
-export function admittedBy(method: MethodName): 'all' | 'signed-in' | 'services' {
+export function getAccessLevel(method: MethodName): 'all' | 'signed-in' | 'services' {
   if (SERVICE_METHODS.has(method)) return 'services';
   return PUBLIC_METHODS.has(method) ? 'all' : 'signed-in';
 }
 
 /** Returns the method with this name. Throws PROTOCOL_UNSUPPORTED. */
-export function methodOf(name: string): MethodName {
+export function parseMethod(name: string): MethodName {
   if (isMethod(name)) return name;
   throw new ParleyError('PROTOCOL_UNSUPPORTED', 'method not found', { method: name });
 }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { METHODS } from './method-names.ts';
-import { FEATURES, mayType, mustBeOffered, vetoOfContent } from './offered.ts';
+import { FEATURES, checkTypingEnabled, assertFeatureEnabled, findContentVeto } from './offered.ts';
 
-const contents = codecOf(ContentSchema);
+const contents = getCodec(ContentSchema);
 const without = (...off: string[]): { features: readonly string[] } => ({
   features: FEATURES.filter((name) => !off.includes(name)),
 });
@@ -26,12 +26,12 @@ describe('features that the operator disabled', () => {
     ];
     for (const [feature, json] of cases) {
       const content = contents.fromJson(json);
-      assert.equal(vetoOfContent(content, without(feature)), 'FEATURE_DISABLED', feature);
+      assert.equal(findContentVeto(content, without(feature)), 'FEATURE_DISABLED', feature);
       const others = FEATURES.filter((name) => name !== feature);
-      assert.equal(vetoOfContent(content, without(...others)), undefined, feature);
+      assert.equal(findContentVeto(content, without(...others)), undefined, feature);
     }
     assert.equal(
-      vetoOfContent(contents.fromJson({ message: text }), without(...FEATURES)),
+      findContentVeto(contents.fromJson({ message: text }), without(...FEATURES)),
       undefined,
     );
   });
@@ -39,7 +39,7 @@ describe('features that the operator disabled', () => {
   it('prevent new encrypted conversations when encryption is off, while existing ones continue', () => {
     const sealed = { scheme: 'parley.mls', kind: 'commit' };
     const [first, next] = [0, 3].map((mlsEpoch) =>
-      vetoOfContent(
+      findContentVeto(
         contents.fromJson({ sealed: { ...sealed, mlsEpoch } }),
         without('encryption', 'optionalEncryption'),
       ),
@@ -49,7 +49,7 @@ describe('features that the operator disabled', () => {
 
   it('still let users choose what others see of them when profiles are off', () => {
     const update = (user: object, updateMask: string[] = []): void =>
-      mustBeOffered('Users.UpdateMe', { user, updateMask }, without('profiles'));
+      assertFeatureEnabled('Users.UpdateMe', { user, updateMask }, without('profiles'));
     assert.throws(() => update({ displayName: 'Ann' }), { reason: 'FEATURE_DISABLED' });
     assert.throws(() => update({}, ['pictureMediaId']), { reason: 'FEATURE_DISABLED' });
     assert.doesNotThrow(() => update({ privacy: { reads: 'none' } }, ['privacy.reads']));
@@ -62,16 +62,19 @@ describe('features that the operator disabled', () => {
     const ofKeys = METHODS.filter((method) => method.startsWith('Keys.'));
     assert.equal(ofKeys.length, 5);
     for (const method of ofKeys) {
-      assert.throws(() => mustBeOffered(method, {}, without('encryption', 'optionalEncryption')), {
-        reason: 'FEATURE_DISABLED',
-      });
-      assert.doesNotThrow(() => mustBeOffered(method, {}, without()));
+      assert.throws(
+        () => assertFeatureEnabled(method, {}, without('encryption', 'optionalEncryption')),
+        {
+          reason: 'FEATURE_DISABLED',
+        },
+      );
+      assert.doesNotThrow(() => assertFeatureEnabled(method, {}, without()));
     }
   });
 
   it('drop typing indicators silently unless the client requests a response', () => {
-    assert.equal(mayType(without(), 0), true);
-    assert.equal(mayType(without('typing'), 0), false);
-    assert.throws(() => mayType(without('typing'), 7), { reason: 'FEATURE_DISABLED' });
+    assert.equal(checkTypingEnabled(without(), 0), true);
+    assert.equal(checkTypingEnabled(without('typing'), 0), false);
+    assert.throws(() => checkTypingEnabled(without('typing'), 7), { reason: 'FEATURE_DISABLED' });
   });
 });

@@ -1,6 +1,6 @@
 /** Features that the operator has disabled are rejected consistently on all transports, and `features` reflects them. */
 import { ParleyError, type Reason } from '../../core/errors.ts';
-import type { Content, Surroundings } from './contract.ts';
+import type { Content, GatewayContext } from './contract.ts';
 import type { MethodName } from './method-names.ts';
 
 /** All features of this version. `GET /v1/meta` and `ready` list them, except those that the operator has disabled. */
@@ -33,7 +33,7 @@ export const FEATURES: readonly string[] = [
   'keeping',
 ];
 
-type Offers = Pick<Surroundings, 'features'>;
+type EnabledFeatures = Pick<GatewayContext, 'features'>;
 
 const FEATURE_OF: Partial<Record<MethodName, string>> = {
   'Conversations.Create': 'groups',
@@ -70,11 +70,15 @@ const FEATURE_OF: Partial<Record<MethodName, string>> = {
 const NO_PROFILE = /^(privacy(\..*)?|quietHours)$/;
 
 /** Throws FEATURE_DISABLED. */
-export function mustBeOffered(method: MethodName, request: unknown, offers: Offers): void {
-  if (method.startsWith('Keys.') && !offersEncryption(offers.features))
-    throw switchedOff('encryption');
+export function assertFeatureEnabled(
+  method: MethodName,
+  request: unknown,
+  offers: EnabledFeatures,
+): void {
+  if (method.startsWith('Keys.') && !isEncryptionEnabled(offers.features))
+    throw featureDisabled('encryption');
   for (const feature of [FEATURE_OF[method], MORE_OF[method]?.(request as never)])
-    if (feature !== undefined && !offers.features.includes(feature)) throw switchedOff(feature);
+    if (feature !== undefined && !offers.features.includes(feature)) throw featureDisabled(feature);
 }
 
 /**
@@ -82,7 +86,7 @@ export function mustBeOffered(method: MethodName, request: unknown, offers: Offe
  * enable encryption per conversation. The two have different names so that clients that recognize only `encryption` do
  * not start encrypting automatically.
  */
-export function offersEncryption(features: readonly string[]): boolean {
+export function isEncryptionEnabled(features: readonly string[]): boolean {
   return features.includes('encryption') || features.includes('optionalEncryption');
 }
 
@@ -93,10 +97,10 @@ const MORE_OF: Partial<Record<MethodName, (request: never) => string | undefined
     messages === 'delete' ? 'eraseMessages' : undefined,
   'Conversations.SetMyState': ({ hide }: { readonly hide: readonly number[] }) =>
     hide.length > 0 ? 'hide' : undefined,
-  'Conversations.Update': (request: KeepingChange) =>
+  'Conversations.Update': (request: RetentionChange) =>
     request.updateMask.includes('encryption')
       ? 'optionalEncryption'
-      : changesKeeping(request)
+      : changesRetention(request)
         ? 'keeping'
         : undefined,
 };
@@ -105,9 +109,12 @@ const MORE_OF: Partial<Record<MethodName, (request: never) => string | undefined
  * Returns the rejection reason if the content is not allowed on this server. The reason is sent as a veto, so that a
  * retry of an earlier send still returns its original result.
  */
-export function vetoOfContent(content: Content, { features }: Offers): Reason | undefined {
+export function findContentVeto(
+  content: Content,
+  { features }: EnabledFeatures,
+): Reason | undefined {
   const { message, edit, delete: erased, reaction, pin, sealed } = content;
-  if (sealed !== undefined) return vetoOfSealed(sealed, features);
+  if (sealed !== undefined) return findEncryptedVeto(sealed, features);
   const needed = [
     edit && 'edit',
     erased && 'delete',
@@ -126,12 +133,12 @@ export function vetoOfContent(content: Content, { features }: Offers): Reason | 
 }
 
 /** Conversations that were encrypted before encryption was disabled keep working. */
-function vetoOfSealed(
+function findEncryptedVeto(
   { kind, mlsEpoch, expireAfterMs, mediaIds }: NonNullable<Content['sealed']>,
   features: readonly string[],
 ): Reason | undefined {
   const founds = kind === 'commit' && mlsEpoch === 0;
-  if (founds && !offersEncryption(features)) return 'ENCRYPTION_MISMATCH';
+  if (founds && !isEncryptionEnabled(features)) return 'ENCRYPTION_MISMATCH';
   const isOff =
     (expireAfterMs > 0 && !features.includes('expiry')) ||
     (mediaIds.length > 0 && !features.includes('media'));
@@ -142,23 +149,23 @@ function vetoOfSealed(
  * Typing frames are normally not acknowledged, and older clients send them even if the feature is disabled. A frame is
  * therefore rejected only if it requests a response.
  */
-export function mayType({ features }: Offers, id: number): boolean {
+export function checkTypingEnabled({ features }: EnabledFeatures, id: number): boolean {
   const isOffered = features.includes('typing');
-  if (!isOffered && id > 0) throw switchedOff('typing');
+  if (!isOffered && id > 0) throw featureDisabled('typing');
   return isOffered;
 }
 
-function switchedOff(feature: string): ParleyError {
+function featureDisabled(feature: string): ParleyError {
   return new ParleyError('FEATURE_DISABLED', `${feature} is disabled on this server`, { feature });
 }
 
-interface KeepingChange {
+interface RetentionChange {
   readonly conversation?: { readonly keepMs: number };
   readonly updateMask: readonly string[];
 }
 
 /** Whether the request changes the conversation's retention period. */
-function changesKeeping({ conversation, updateMask }: KeepingChange): boolean {
+function changesRetention({ conversation, updateMask }: RetentionChange): boolean {
   return updateMask.length > 0
     ? updateMask.includes('keepMs')
     : conversation !== undefined && conversation.keepMs > 0;
@@ -173,11 +180,11 @@ function changesProfile({ user = {}, updateMask }: ProfileChange): boolean {
   const named =
     updateMask.length > 0
       ? updateMask
-      : Object.entries(user).flatMap(([name, value]) => (isGiven(value) ? [name] : []));
+      : Object.entries(user).flatMap(([name, value]) => (isSet(value) ? [name] : []));
   return named.some((name) => !NO_PROFILE.test(name));
 }
 
 /** Absent request fields are decoded as empty or falsy values. */
-function isGiven(value: unknown): boolean {
+function isSet(value: unknown): boolean {
   return Array.isArray(value) ? value.length > 0 : Boolean(value);
 }

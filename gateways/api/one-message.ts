@@ -7,7 +7,7 @@ import type { Caller } from './caller.ts';
 import { query, type Routine } from './routine.ts';
 
 /** Returns undefined if the message does not exist or the caller is not allowed to read it. */
-export function* messageAt(
+export function* readMessageAt(
   key: Uint8Array,
   sequence: number,
   caller: Caller,

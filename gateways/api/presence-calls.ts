@@ -4,14 +4,14 @@ import type {
   GetPresenceRequest,
   SetPresenceRequest,
 } from '../../proto/gen/parley/client/v1/presence_pb.ts';
-import { acquainted, parseUsers } from './acquaintance.ts';
+import { findVisibleUsers, parseUsers } from './acquaintance.ts';
 import type { Caller } from './caller.ts';
-import type { Surroundings } from './contract.ts';
+import type { GatewayContext } from './contract.ts';
 import { parseConversations } from './address.ts';
 import { oneOf } from './refusals.ts';
 import type { Routine } from './routine.ts';
 
-interface Answered {
+interface CallResponse {
   readonly response: object;
   readonly replayed: false;
 }
@@ -21,11 +21,11 @@ export const STATUSES = ['online', 'away', 'busy', 'invisible'] as const;
 export function* getPresence(
   request: Plain<GetPresenceRequest>,
   caller: Caller,
-  surroundings: Surroundings,
-): Routine<Answered> {
+  context: GatewayContext,
+): Routine<CallResponse> {
   const conversations = parseConversations(request.conversations, caller, 'conversations');
-  const asked = parseUsers(request.userIds, 'userIds');
-  const users = yield* acquainted({ users: asked, conversations }, caller, surroundings);
+  const requested = parseUsers(request.userIds, 'userIds');
+  const users = yield* findVisibleUsers({ users: requested, conversations }, caller, context);
   const [people] = yield [{ ask: 'presence', users, caller }];
   return { response: { users: people }, replayed: false };
 }
@@ -33,7 +33,7 @@ export function* getPresence(
 export function* setPresence(
   request: Plain<SetPresenceRequest>,
   caller: Caller,
-): Routine<Answered> {
+): Routine<CallResponse> {
   const status = oneOf(request.status, STATUSES, 'status');
   const [response] = yield [{ ask: 'set-status', status, caller }];
   return { response: response as object, replayed: false };

@@ -27,14 +27,14 @@ export function checkLink(url: string, field: string): void {
 }
 
 /** Accepts only the URL of a web page. */
-export function checkPage(url: string, field: string): void {
+export function checkPageUrl(url: string, field: string): void {
   checkText(url, { field, max: limits.URL_CODE_POINTS_MAX });
   if (!PAGE.test(url)) throw badField(field, 'must be an http or https URL');
 }
 
-export function checkLinkCard(card: NonNullable<TextMessage['card']>, field: string): void {
-  checkPage(card.url, `${field}.url`);
-  checkText(card.title, { field: `${field}.title`, max: limits.CARD_TITLE_CODE_POINTS_MAX });
+export function checkLinkPreview(card: NonNullable<TextMessage['card']>, field: string): void {
+  checkPageUrl(card.url, `${field}.url`);
+  checkText(card.title, { field: `${field}.title`, max: limits.LINK_TITLE_CODE_POINTS_MAX });
   checkText(card.description, {
     field: `${field}.description`,
     max: limits.DESCRIPTION_CODE_POINTS_MAX,

@@ -4,7 +4,7 @@ import { describe, it } from 'mocha';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { ID } from '../testing/one-conversation.ts';
 import { ScriptedProtocol } from '../testing/scripted-protocol.ts';
-import type { ReportedMatter } from './routine.ts';
+import type { ReportSubject } from './routine.ts';
 
 const BOB = encodeId('usr', newRawId(1));
 const KEY = '00000000-0000-4000-8000-000000000000';
@@ -19,16 +19,16 @@ function reported(
   said: unknown,
   rows: readonly object[],
   row = 0,
-): ReportedMatter | string | undefined {
-  const script = new ScriptedProtocol().live();
+): ReportSubject | string | undefined {
+  const script = new ScriptedProtocol().connect();
   const content = Buffer.from(typeof said === 'string' ? said : JSON.stringify(said));
   const shown = [{ sequence: 3, row, content: content.toString('base64'), signature: 'AAAA' }];
   const request = { requestId: randomUUID(), conversationId: ID, sequences: [3], text: 'x', shown };
-  script.ask({ call: { method: 'Reports.Create', request } });
-  for (const each of rows) script.running[0]?.answer({ messages: [each] });
+  script.request({ call: { method: 'Reports.Create', request } });
+  for (const each of rows) script.running[0]?.respond({ messages: [each] });
   const [ask] = script.running[0]?.asks ?? [];
   if (ask?.ask === 'report') return ask.matter;
-  const { error } = script.reply(script.lastId) ?? {};
+  const { error } = script.findReply(script.lastId) ?? {};
   return error instanceof Uint8Array ? undefined : error?.reason;
 }
 

@@ -13,10 +13,10 @@ import type {
 import { parseAddress, type Address } from './address.ts';
 import type { Caller } from './caller.ts';
 import { badField } from './refusals.ts';
-import { query, type ReportedMatter, type Routine } from './routine.ts';
+import { query, type ReportSubject, type Routine } from './routine.ts';
 
 type Message = Plain<ListMessagesResponse>['messages'][number];
-type Reported = ReportedMatter['messages'][number];
+type ReportedMessage = ReportSubject['messages'][number];
 
 const MESSAGES_MAX = 10;
 
@@ -34,28 +34,28 @@ export function* createReport(
       ? undefined
       : parseAddress(request.conversationId, caller.user, 'conversationId');
   const senders = new Set<string>();
-  const messages: Reported[] = [];
+  const messages: ReportedMessage[] = [];
   for (const sequence of place === undefined ? [] : new Set(sequences)) {
-    const message = yield* read(place as Address, sequence, caller);
+    const message = yield* readMessage(place as Address, sequence, caller);
     senders.add(message.senderUserId);
     const known = shown.find((each) => each.sequence === sequence);
     const isSealed = message.content?.sealed !== undefined;
     const reported =
       isSealed && known !== undefined
-        ? yield* shownContent(message, known, { place: place as Address, caller })
-        : { text: isSealed ? '[encrypted]' : textOf(message.content?.message ?? {}) };
+        ? yield* readDisclosedContent(message, known, { place: place as Address, caller })
+        : { text: isSealed ? '[encrypted]' : getVisibleText(message.content?.message ?? {}) };
     messages.push({ sequence, timeMs: message.timeMs, ...reported });
   }
   if (request.userId !== '') senders.add(request.userId);
   const [userId = ''] = senders;
   if (senders.size > 1) throw badField('sequences', 'must all be from the same sender');
   const conversationId = place?.conversationId ?? '';
-  const matter: ReportedMatter = { requestId, userId, conversationId, messages, text };
+  const matter: ReportSubject = { requestId, userId, conversationId, messages, text };
   const [response] = yield [{ ask: 'report', caller, matter }];
   return { response: response as object, replayed: false };
 }
 
-function* read(
+function* readMessage(
   { conversation: key, conversationId }: Address,
   sequence: number,
   caller: Caller,
@@ -74,73 +74,73 @@ function* read(
 }
 
 /** Returns the content of an encrypted message as disclosed by the caller's device, and the context that it was encrypted for. */
-function* shownContent(
+function* readDisclosedContent(
   message: Message,
   { row, content, signature }: Plain<ShownMessage>,
   { place, caller }: { readonly place: Address; readonly caller: Caller },
-): Routine<Pick<Reported, 'text' | 'shown'>> {
+): Routine<Pick<ReportedMessage, 'text' | 'shown'>> {
   const { sequence } = message;
   const isEdit = row !== 0 && row !== sequence;
-  const said = isEdit ? yield* read(place, row, caller) : message;
-  const { senderUserId, clientMessageId } = said;
-  const { message: written, edit } = parsed(content);
+  const source = isEdit ? yield* readMessage(place, row, caller) : message;
+  const { senderUserId, clientMessageId } = source;
+  const { message: written, edit } = parseContent(content);
   const isItsEdit = senderUserId === message.senderUserId && edit?.sequence === sequence;
   const shownMessage = isEdit ? (isItsEdit ? edit.message : undefined) : written;
   if (shownMessage === undefined)
     throw badField('shown', 'does not match the content of this message');
-  const mlsEpoch = said.content?.sealed?.mlsEpoch ?? 0;
+  const mlsEpoch = source.content?.sealed?.mlsEpoch ?? 0;
   const bound = `parley 1|${place.conversationId}|${mlsEpoch}|${senderUserId}|${clientMessageId}`;
-  return { text: textOf(shownMessage), shown: { bound, content, signature } };
+  return { text: getVisibleText(shownMessage), shown: { bound, content, signature } };
 }
 
-interface Words {
+interface TextParts {
   readonly text?: { readonly body?: string } | undefined;
   readonly attachments?: readonly { readonly name?: string }[];
   readonly fallback?: string;
 }
 
-interface Said {
-  readonly message?: Words | undefined;
-  readonly edit?: { readonly sequence: unknown; readonly message: Words | undefined };
+interface ParsedContent {
+  readonly message?: TextParts | undefined;
+  readonly edit?: { readonly sequence: unknown; readonly message: TextParts | undefined };
 }
 
 type Fields = Readonly<Record<string, unknown>>;
 
 /** The content has not been validated yet. */
-function parsed(content: Uint8Array): Said {
-  let said: unknown;
+function parseContent(content: Uint8Array): ParsedContent {
+  let source: unknown;
   try {
-    said = JSON.parse(textFrom(content));
+    source = JSON.parse(textFrom(content));
   } catch {
     throw badField('shown', 'is not valid JSON');
   }
-  const { message, edit } = fieldsOf(said);
-  if (edit === undefined) return { message: wordsOf(message) };
-  const { target, message: edited } = fieldsOf(edit);
-  return { edit: { sequence: fieldsOf(target)['sequence'], message: wordsOf(edited) } };
+  const { message, edit } = asFields(source);
+  if (edit === undefined) return { message: toTextParts(message) };
+  const { target, message: edited } = asFields(edit);
+  return { edit: { sequence: asFields(target)['sequence'], message: toTextParts(edited) } };
 }
 
-function wordsOf(message: unknown): Words | undefined {
+function toTextParts(message: unknown): TextParts | undefined {
   if (message === undefined) return undefined;
-  const { text, attachments, fallback } = fieldsOf(message);
+  const { text, attachments, fallback } = asFields(message);
   const files: readonly unknown[] = Array.isArray(attachments) ? attachments : [];
   return {
-    text: { body: wordIn(fieldsOf(text)['body']) },
-    attachments: files.map((file) => ({ name: wordIn(fieldsOf(file)['name']) })),
-    fallback: wordIn(fallback),
+    text: { body: asString(asFields(text)['body']) },
+    attachments: files.map((file) => ({ name: asString(asFields(file)['name']) })),
+    fallback: asString(fallback),
   };
 }
 
-function fieldsOf(value: unknown): Fields {
+function asFields(value: unknown): Fields {
   return typeof value === 'object' && value !== null ? (value as Fields) : {};
 }
 
-function wordIn(value: unknown): string {
+function asString(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 
 /** Returns all the text that a reader sees in the message. */
-function textOf({ text, attachments = [], fallback = '' }: Words): string {
+function getVisibleText({ text, attachments = [], fallback = '' }: TextParts): string {
   const lines = [text?.body || fallback, ...attachments.map(({ name = '' }) => `[${name}]`)];
   return lines.filter((line) => line !== '').join('\n');
 }

@@ -1,22 +1,22 @@
 /**
- * Multi-step work, such as a call or a resume, written as a generator that yields requests (`Ask` values) and receives
+ * Multi-step work, such as a call or a resume, written as a generator that yields requests (`RoutineRequest` values) and receives
  * their results. It does not need promises: `RoutineRunner` executes the requests, and a test can supply the results
  * manually. A failed request is thrown into the routine as a ParleyError.
  */
 import type { QueryMethod } from '../../core/query.ts';
-import type { Opened } from '../../proto/codec.ts';
-import type { WantedParts } from './search-parts.ts';
+import type { Shallow } from '../../proto/codec.ts';
+import type { IndexQuery } from './search-parts.ts';
 import type { Caller, Commit } from './caller.ts';
 
 /** How much of a response is decoded: all of it, only the outermost message, or nothing. */
-export type AnswerRead = 'whole' | 'opened' | 'bytes';
+export type DecodeMode = 'whole' | 'opened' | 'bytes';
 
-export type Ask =
+export type RoutineRequest =
   /** Sent to the store that owns `key`. */
   | ({
       readonly ask: 'query';
-      readonly read: AnswerRead;
-    } & Question)
+      readonly read: DecodeMode;
+    } & Query)
   | { readonly ask: 'command'; readonly bytes: Uint8Array }
   /** Returns the subset of `users` who block the caller or are blocked by the caller. */
   | {
@@ -45,19 +45,19 @@ export type Ask =
   | { readonly ask: 'presence'; readonly users: readonly Uint8Array[]; readonly caller: Caller }
   | { readonly ask: 'set-status'; readonly status: string; readonly caller: Caller }
   /** Returns the conversation parts that may contain the words (SearchPort in ports.ts). */
-  | { readonly ask: 'search'; readonly wanted: WantedParts }
+  | { readonly ask: 'search'; readonly wanted: IndexQuery }
   /** Returns an MlsForm for each of these MLSMessages. */
   | { readonly ask: 'mls-forms'; readonly messages: readonly Uint8Array[] }
   /** Returns a Verdict from the operator's rules. */
-  | { readonly ask: 'judge'; readonly message: ShownMessage }
+  | { readonly ask: 'judge'; readonly message: ModeratedMessage }
   /** Calls a MediaPort method (ports.ts). */
   | { readonly ask: 'media'; readonly call: string; readonly args: readonly unknown[] }
   /** Returns the subset of `users` who list the caller as a friend. */
   | { readonly ask: 'friends'; readonly users: readonly Uint8Array[]; readonly caller: Caller }
-  | { readonly ask: 'report'; readonly matter: ReportedMatter; readonly caller: Caller };
+  | { readonly ask: 'report'; readonly matter: ReportSubject; readonly caller: Caller };
 
 /** The subject of a report, with the current state of the messages. */
-export interface ReportedMatter {
+export interface ReportSubject {
   readonly requestId: string;
   readonly userId: string;
   readonly conversationId: string;
@@ -65,20 +65,20 @@ export interface ReportedMatter {
     readonly sequence: number;
     readonly timeMs: number;
     readonly text: string;
-    readonly shown?: ShownContent;
+    readonly shown?: DisclosedContent;
   }[];
   readonly text: string;
 }
 
 /** The content of an encrypted message as disclosed by a reader's device, and the context that its encryption was bound to. */
-export interface ShownContent {
+export interface DisclosedContent {
   readonly bound: string;
   readonly content: Uint8Array;
   readonly signature: Uint8Array;
 }
 
 /** A user or webhook message as presented to the operator's rules. */
-export interface ShownMessage {
+export interface ModeratedMessage {
   readonly kind: 'message' | 'edit';
   readonly conversationId: string;
   readonly senderUserId: string;
@@ -105,9 +105,9 @@ export type Verdict =
   | { readonly is: 'later'; readonly retryAfterMs: number };
 
 /** Requests that are yielded together run concurrently, and their results are returned in the same order. */
-export type Routine<T> = Generator<readonly Ask[], T, readonly unknown[]>;
+export type Routine<T> = Generator<readonly RoutineRequest[], T, readonly unknown[]>;
 
-export interface Question {
+export interface Query {
   readonly method: QueryMethod;
   readonly key: Uint8Array;
   readonly caller: Caller;
@@ -115,25 +115,25 @@ export interface Question {
 }
 
 /** Runs a query and decodes its response. */
-export function* query<T>(question: Question): Routine<T> {
+export function* query<T>(question: Query): Routine<T> {
   const [answer] = yield [{ ask: 'query', read: 'whole', ...question }];
   // The runner decodes with the method's descriptor, so the value has the method's response type.
   return answer as T;
 }
 
 /** Runs a query whose response is mostly forwarded. Nested messages stay encoded. */
-export function* openedQuery<T>(question: Question): Routine<Opened<T>> {
+export function* shallowQuery<T>(question: Query): Routine<Shallow<T>> {
   const [answer] = yield [{ ask: 'query', read: 'opened', ...question }];
-  return answer as Opened<T>;
+  return answer as Shallow<T>;
 }
 
 /** Runs a query whose response is forwarded to the caller unchanged. */
-export function* passOn(question: Question): Routine<Uint8Array> {
+export function* rawQuery(question: Query): Routine<Uint8Array> {
   const [answer] = yield [{ ask: 'query', read: 'bytes', ...question }];
   return answer as Uint8Array;
 }
 
-export function* command(bytes: Uint8Array): Routine<Commit> {
+export function* runCommand(bytes: Uint8Array): Routine<Commit> {
   const [answer] = yield [{ ask: 'command', bytes }];
   return answer as Commit;
 }
@@ -143,13 +143,13 @@ export function* waitForSpace(): Routine<void> {
   yield [{ ask: 'space' }];
 }
 
-export function* unknownUsers(users: readonly Uint8Array[]): Routine<readonly Uint8Array[]> {
+export function* findUnknownUsers(users: readonly Uint8Array[]): Routine<readonly Uint8Array[]> {
   if (users.length === 0) return [];
   const [answer] = yield [{ ask: 'unknown-users', users }];
   return answer as readonly Uint8Array[];
 }
 
-export function* askMedia<T>(call: string, ...args: readonly unknown[]): Routine<T> {
+export function* callMedia<T>(call: string, ...args: readonly unknown[]): Routine<T> {
   const [answer] = yield [{ ask: 'media', call, args }];
   // Callers know the call's result type.
   return answer as T;

@@ -18,7 +18,7 @@ const KINDS = ['app', 'commit'] as const;
 const SCHEME = 'parley.mls';
 const FIELD = 'body.sealed';
 
-export function sealedFacts(sealed: Sealed): ContentFacts {
+export function checkEncryptedContent(sealed: Sealed): ContentFacts {
   const isCommit = oneOf(sealed.kind, KINDS, `${FIELD}.kind`) === 'commit';
   checkText(sealed.scheme, { field: `${FIELD}.scheme`, max: limits.NAME_CODE_POINTS_MAX });
   for (const name of ['version', 'mlsEpoch', 'previous', 'expireAfterMs'] as const)
@@ -30,8 +30,8 @@ export function sealedFacts(sealed: Sealed): ContentFacts {
   else if (sealed.welcome.length > 0 || sealed.previous > 0)
     throw badField(`${FIELD}.kind`, 'must be commit if welcome or previous is set');
   const { mediaIds } = sealed;
-  if (mediaIds.length > limits.SEALED_MEDIA_MAX)
-    throw badField(`${FIELD}.mediaIds`, `has more than ${limits.SEALED_MEDIA_MAX} items`);
+  if (mediaIds.length > limits.ENCRYPTED_MEDIA_MAX)
+    throw badField(`${FIELD}.mediaIds`, `has more than ${limits.ENCRYPTED_MEDIA_MAX} items`);
   for (const [i, mediaId] of mediaIds.entries()) parseId('med', mediaId, `${FIELD}.mediaIds[${i}]`);
   return {
     bodyKind: BODY_KIND.sealed,

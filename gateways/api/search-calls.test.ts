@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
-import type { Searched } from '../../core/message-words.ts';
+import type { SearchableMessage } from '../../core/message-words.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { TokenHashes } from '../../services/search/token-hashes.ts';
 import type { SearchPart } from './search-parts.ts';
 import type { Caller } from './caller.ts';
-import type { Ask, Routine } from './routine.ts';
+import type { RoutineRequest, Routine } from './routine.ts';
 import { searchMessages, type SearchRequest } from './search-calls.ts';
 
 /** Returns a UUID of the given version. */
@@ -33,7 +33,7 @@ const EMPTY: SearchRequest = {
   pageToken: '',
 };
 
-interface Told {
+interface StoredMessage {
   readonly sequence: number;
   readonly timeMs: number;
   readonly senderUserId: string;
@@ -43,14 +43,14 @@ interface Told {
 
 /** The caller's conversations as held by a store, and an index that may be stale. */
 class World {
-  readonly #messages = new Map<string, Told[]>();
+  readonly #messages = new Map<string, StoredMessage[]>();
   readonly #parts: (SearchPart & { readonly hashes: ReadonlySet<number> })[] = [];
   readonly left = new Set<string>();
   open: Uint8Array = new Uint8Array(0);
   encryption = 'none';
   #timeMs = 1_000_000;
 
-  say(n: number, text: string, senderUserId = ANN ?? ''): Told {
+  addMessage(n: number, text: string, senderUserId = ANN ?? ''): StoredMessage {
     const id = this.id(n);
     const messages = this.#messages.get(id) ?? [];
     this.#messages.set(id, messages);
@@ -72,7 +72,7 @@ class World {
       for (let at = 0; at < messages.length; at += rows) {
         const some = messages.slice(at, at + rows);
         const hashes = new Set<number>();
-        for (const one of some) HASHES.addMessage(one as Searched, hashes);
+        for (const one of some) HASHES.addMessage(one as SearchableMessage, hashes);
         const [first, last] = [some[0], some.at(-1)];
         if (first === undefined || last === undefined) continue;
         this.#parts.push({
@@ -91,7 +91,7 @@ class World {
     const texts: string[] = [];
     let pageToken = '';
     do {
-      const { response } = this.ask({ ...request, pageToken });
+      const { response } = this.search({ ...request, pageToken });
       assert.ok(response.hits.length <= (request.pageSize ?? 20));
       texts.push(...response.hits.map(({ snippet }) => snippet));
       pageToken = response.nextPageToken;
@@ -99,7 +99,7 @@ class World {
     return texts;
   }
 
-  ask(request: Partial<SearchRequest>) {
+  search(request: Partial<SearchRequest>) {
     const routine: Routine<ReturnType<typeof searchMessages> extends Routine<infer T> ? T : never> =
       searchMessages({ ...EMPTY, ...request }, CALLER);
     let step = routine.next();
@@ -115,7 +115,7 @@ class World {
     return step.value;
   }
 
-  #answer(ask: Ask): unknown {
+  #answer(ask: RoutineRequest): unknown {
     if (ask.ask === 'search') {
       const { query, labels, after, limit } = ask.wanted;
       const terms = HASHES.hashQuery(query, labels);
@@ -147,15 +147,15 @@ class World {
 describe('Messages.Search', () => {
   it('finds current content and returns its position and surrounding text', () => {
     const world = new World();
-    world.say(1, 'the meeting is at ten');
-    const gone = world.say(1, 'no meeting today');
-    const changed = world.say(2, 'meeting room 4');
-    world.say(3, 'another meeting');
+    world.addMessage(1, 'the meeting is at ten');
+    const gone = world.addMessage(1, 'no meeting today');
+    const changed = world.addMessage(2, 'meeting room 4');
+    world.addMessage(3, 'another meeting');
     world.index();
     gone.deleted = true;
     changed.content = { message: { text: { body: 'room 4' }, attachments: [], fallback: '' } };
     world.left.add(world.id(3));
-    const { response } = world.ask({ query: 'MEET' });
+    const { response } = world.search({ query: 'MEET' });
     assert.deepEqual(response.hits, [
       {
         conversationId: world.id(1),
@@ -172,18 +172,18 @@ describe('Messages.Search', () => {
     const world = new World();
     world.open = raw(1, 8);
     const request = { query: 'meeting', conversationId: world.id(1) };
-    assert.deepEqual(world.ask(request).response.hits, []);
+    assert.deepEqual(world.search(request).response.hits, []);
     world.encryption = 'mls';
-    assert.throws(() => world.ask(request), { reason: 'ENCRYPTED_NO_SEARCH' });
+    assert.throws(() => world.search(request), { reason: 'ENCRYPTED_NO_SEARCH' });
     world.open = new Uint8Array(0);
-    assert.deepEqual(world.ask(request).response.hits, [], 'nobody else learns of it');
+    assert.deepEqual(world.search(request).response.hits, [], 'nobody else learns of it');
   });
 
   it('trims long texts around the match at word boundaries, never inside a character', () => {
     const world = new World();
-    world.say(1, `${'🎉 was '.repeat(60)}needle ${'🎉🎉🎉'.repeat(100)}`);
+    world.addMessage(1, `${'🎉 was '.repeat(60)}needle ${'🎉🎉🎉'.repeat(100)}`);
     world.index();
-    const [hit] = world.ask({ query: 'needle' }).response.hits;
+    const [hit] = world.search({ query: 'needle' }).response.hits;
     assert.ok(hit && hit.snippet.length <= 160 && !/[\uD800-\uDFFF]/u.test(hit.snippet));
     const { offset = 0, length = 0 } = hit.highlights[0] ?? {};
     assert.equal(hit.snippet.slice(offset, offset + length), 'needle');
@@ -198,14 +198,14 @@ describe('Messages.Search', () => {
       for (let n = 0; n < 60; n++) {
         const text = words.filter(() => random() < 0.3).join(' ') + ` ${n}`;
         const sender = random() < 0.5 ? ANN : BOB;
-        world.say(1 + Math.floor(random() * 3), text, sender);
+        world.addMessage(1 + Math.floor(random() * 3), text, sender);
         if (text.includes('alpha') && text.includes('été') && sender === BOB) said.push(text);
       }
       world.index(1 + Math.floor(random() * 7));
       const request = { query: 'ete alpha', senderUserId: BOB ?? '' };
       const pageSize = 1 + Math.floor(random() * 5);
       assert.deepEqual(world.found({ ...request, pageSize }).toSorted(), said.toSorted());
-      const newest = world.ask({ ...request, pageSize: 100 }).response.hits;
+      const newest = world.search({ ...request, pageSize: 100 }).response.hits;
       assert.deepEqual(
         newest.map(({ snippet }) => snippet),
         said.toReversed(),
@@ -215,8 +215,8 @@ describe('Messages.Search', () => {
 
   it('continues through more parts than one index lookup returns or one call reads', () => {
     const world = new World();
-    for (let n = 0; n < 300; n++) world.say(1, n % 50 === 0 ? `garden ${n}` : 'gardening');
-    for (let n = 0; n < 300; n++) world.say(2, 'gardez');
+    for (let n = 0; n < 300; n++) world.addMessage(1, n % 50 === 0 ? `garden ${n}` : 'gardening');
+    for (let n = 0; n < 300; n++) world.addMessage(2, 'gardez');
     world.index(1);
     assert.equal(world.found({ query: 'garden', pageSize: 100 }).length, 300);
     assert.equal(world.found({ query: 'gardening', pageSize: 100 }).length, 294);
@@ -225,15 +225,15 @@ describe('Messages.Search', () => {
   it('returns a page token after 1 MiB of text, or less for a long query, and loses no match', () => {
     const world = new World();
     const matching = [20, 19, 18, 4, 3, 1];
-    const messages = Array.from({ length: 20 }, () => world.say(1, 'needle'));
+    const messages = Array.from({ length: 20 }, () => world.addMessage(1, 'needle'));
     world.index(64);
     for (const message of messages) {
       const body = (matching.includes(message.sequence) ? 'needle' : '').padEnd(64_000);
       message.content = { message: { text: { body }, attachments: [], fallback: '' } };
     }
     const sequences = (request: Partial<SearchRequest>): number[] =>
-      world.ask({ query: 'needle', ...request }).response.hits.map(({ sequence }) => sequence);
-    const { hits, nextPageToken: pageToken } = world.ask({ query: 'needle' }).response;
+      world.search({ query: 'needle', ...request }).response.hits.map(({ sequence }) => sequence);
+    const { hits, nextPageToken: pageToken } = world.search({ query: 'needle' }).response;
     assert.equal(hits.length, 4);
     assert.deepEqual(sequences({ pageToken }), [3, 1]);
     assert.deepEqual(sequences({ query: 'needle '.repeat(57) }), [20, 19]);
@@ -246,8 +246,8 @@ describe('Messages.Search', () => {
       { type: 'link', offset: 0, length: 12, url: 'https://wiki.example/onboarding' },
     ];
     const text = { body: 'the handbook', entities };
-    world.say(1, '').content = { message: { text, attachments: [], fallback: '' } };
-    world.say(1, 'a printed handbook');
+    world.addMessage(1, '').content = { message: { text, attachments: [], fallback: '' } };
+    world.addMessage(1, 'a printed handbook');
     world.index();
     assert.deepEqual(world.found({ kind: 'link' }), ['the handbook']);
     assert.deepEqual(world.found({ kind: 'link', query: 'handbook' }), ['the handbook']);
@@ -258,11 +258,11 @@ describe('Messages.Search', () => {
 
   it('ranks the exact phrase first when sorting by best match', () => {
     const world = new World();
-    world.say(1, 'red car');
-    world.say(1, 'a car that is not red');
-    world.say(1, 'redder cars');
+    world.addMessage(1, 'red car');
+    world.addMessage(1, 'a car that is not red');
+    world.addMessage(1, 'redder cars');
     world.index();
-    const { response } = world.ask({ query: 'red car', order: 'best' });
+    const { response } = world.search({ query: 'red car', order: 'best' });
     assert.deepEqual(
       response.hits.map(({ snippet }) => snippet),
       ['red car', 'a car that is not red', 'redder cars'],
@@ -271,16 +271,16 @@ describe('Messages.Search', () => {
 
   it('rejects an empty query and a page token from another search', () => {
     const world = new World();
-    for (let n = 0; n < 9; n++) world.say(1, `word ${n}`);
+    for (let n = 0; n < 9; n++) world.addMessage(1, `word ${n}`);
     world.index();
     const refused = (request: Partial<SearchRequest>, reason: string): void => {
-      assert.throws(() => world.ask(request), { reason });
+      assert.throws(() => world.search(request), { reason });
     };
     refused({ query: '...' }, 'BAD_FIELD');
     refused({ query: 'a', kind: 'song' }, 'UNKNOWN_FIELD');
     refused({ query: 'a', order: 'oldest' }, 'UNKNOWN_FIELD');
     refused({ query: 'x'.repeat(401) }, 'BAD_FIELD');
-    const { nextPageToken: pageToken } = world.ask({ query: 'word', pageSize: 2 }).response;
+    const { nextPageToken: pageToken } = world.search({ query: 'word', pageSize: 2 }).response;
     refused({ query: 'other', pageToken }, 'BAD_PAGE_TOKEN');
     refused({ query: 'word', pageToken: 'AAAA' }, 'BAD_PAGE_TOKEN');
   });

@@ -9,17 +9,17 @@ import { encodeId, ID_BYTES, parseId } from '../../core/ids.ts';
 import {
   findSnippet,
   parseQuery,
-  searchableTexts,
+  toSearchableTexts,
   type SearchableText,
   type Term,
 } from '../../core/message-query.ts';
 import {
   isOfKind,
   kindLabel,
-  SEARCHED_KINDS,
+  SEARCH_KINDS,
   senderLabel,
-  spellingsOf,
-  type SearchedKind,
+  getSpellings,
+  type SearchKind,
 } from '../../core/message-words.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { DirectoryAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
@@ -31,28 +31,28 @@ import type {
 import type { SearchPart } from './search-parts.ts';
 import { parseAddress } from './address.ts';
 import type { Caller } from './caller.ts';
-import { idsOf } from './changes.ts';
+import { splitIds } from './changes.ts';
 import { readConversation } from './encryption-rules.ts';
-import { hashOfText } from './listing.ts';
+import { hashText } from './listing.ts';
 import { badField, checkCount, oneOf } from './refusals.ts';
-import { query, type Ask, type Routine } from './routine.ts';
-import { base64Url, fromBase64Url } from './sync-token.ts';
+import { query, type RoutineRequest, type Routine } from './routine.ts';
+import { toBase64Url, fromBase64Url } from './sync-token.ts';
 
 export type SearchRequest = Plain<SearchMessagesRequest>;
 type Message = Plain<ListMessagesResponse>['messages'][number];
 type Hit = Plain<SearchHit>;
 
-interface Answered {
+interface SearchResult {
   readonly response: { readonly hits: readonly Hit[]; readonly nextPageToken: string };
   readonly replayed: false;
 }
 
-interface Wanted {
+interface SearchCriteria {
   readonly text: string;
   readonly terms: readonly Term[];
   readonly labels: readonly string[];
   readonly senderUserId: string;
-  readonly kind: SearchedKind | undefined;
+  readonly kind: SearchKind | undefined;
   readonly fromTimeMs: number;
   readonly untilTimeMs: number;
 }
@@ -63,7 +63,7 @@ type Page = Plain<ListMessagesResponse>;
  * The position where the next page starts: in `part`, at the messages preceding sequence `before`. If `before` is 0,
  * the page starts with the next part.
  */
-interface Reached {
+interface SearchCursor {
   readonly part: SearchPart;
   readonly before: number;
 }
@@ -88,33 +88,35 @@ const UNREADABLE: ReadonlySet<string> = new Set(['NOT_A_MEMBER', 'CONVERSATION_U
 const TOKEN_VERSION = 1;
 const TOKEN_BYTES = 1 + 8 + 4 + ID_BYTES + 4 * 8;
 
-export function* searchMessages(request: SearchRequest, caller: Caller): Routine<Answered> {
-  const wanted = wantedOf(request);
+export function* searchMessages(request: SearchRequest, caller: Caller): Routine<SearchResult> {
+  const wanted = parseCriteria(request);
   const order = oneOf(request.order, ORDERS, 'order');
   const pageSize = request.pageSize <= 0 ? PAGE_DEFAULT : Math.min(request.pageSize, PAGE_MAX);
   const { conversationId, pageToken } = request;
-  let reached = pageToken === '' ? undefined : decodePage(request, caller);
-  const own = yield* conversationsOf(caller);
+  let reached = pageToken === '' ? undefined : decodePageToken(request, caller);
+  const own = yield* listConversationIds(caller);
   const named =
     conversationId === ''
       ? undefined
       : parseAddress(conversationId, caller.user, 'conversationId').conversation;
   // Do not reveal a conversation that the caller is not a member of, even through a page token.
-  if (named !== undefined && !idsOf(own).some((one) => sameBytes(one, named)))
-    return answer([], undefined, request, caller);
-  const index = new NamedParts(named ?? own, wanted);
+  if (named !== undefined && !splitIds(own).some((one) => sameBytes(one, named)))
+    return buildResult([], undefined, request, caller);
+  const index = new CandidateParts(named ?? own, wanted);
   const hits: Hit[] = [];
-  const finish = (next: Reached | undefined): Answered =>
-    order === 'newest' ? answer(hits, next, request, caller) : bestOf(hits, wanted, pageSize);
+  const finish = (next: SearchCursor | undefined): SearchResult =>
+    order === 'newest'
+      ? buildResult(hits, next, request, caller)
+      : pickBestHits(hits, wanted, pageSize);
   let limit = PARTS_FIRST;
-  let unitsLeft = textBudgetOf(wanted);
+  let unitsLeft = getTextBudget(wanted);
   for (let read = 0; read < PARTS_MAX; ) {
     const open = reached !== undefined && reached.before > 0 ? reached : undefined;
     const parts: readonly SearchPart[] =
       open === undefined ? yield* index.next(reached?.part, limit) : [open.part];
     if (parts.length === 0) {
       // The index does not contain encrypted content, so this check is only needed if nothing was found.
-      if (read === 0 && named !== undefined) yield* mustBeReadable(named, caller);
+      if (read === 0 && named !== undefined) yield* assertSearchable(named, caller);
       reached = undefined;
       break;
     }
@@ -122,14 +124,14 @@ export function* searchMessages(request: SearchRequest, caller: Caller): Routine
     for (const [i, part] of parts.entries()) {
       for (const message of (pages[i] ?? []).toReversed()) {
         if (open !== undefined && message.sequence >= open.before) continue;
-        if (!passesFilters(message, wanted)) continue;
+        if (!matchesFilters(message, wanted)) continue;
         const here = { part, before: message.sequence + 1 };
         if (unitsLeft <= 0) return finish(here);
-        const texts = searchableTexts(message);
-        unitsLeft -= unitsIn(texts);
-        const hit = hitOf(part, message, texts, wanted);
+        const texts = toSearchableTexts(message);
+        unitsLeft -= countUnits(texts);
+        const hit = findHit(part, message, texts, wanted);
         // An edited message may appear in two parts.
-        if (hit === undefined || hits.some((one) => isSame(one, hit))) continue;
+        if (hit === undefined || hits.some((one) => isSameHit(one, hit))) continue;
         if (order === 'newest' && hits.length === pageSize) return finish(here);
         hits.push(hit);
       }
@@ -141,25 +143,29 @@ export function* searchMessages(request: SearchRequest, caller: Caller): Routine
   return finish(reached);
 }
 
-function textBudgetOf({ text }: Wanted): number {
-  const queryUnits = Math.max(SHORT_QUERY_UNITS, ...spellingsOf(text).map(({ length }) => length));
+function getTextBudget({ text }: SearchCriteria): number {
+  const queryUnits = Math.max(SHORT_QUERY_UNITS, ...getSpellings(text).map(({ length }) => length));
   return (TEXT_UNITS_MAX * SHORT_QUERY_UNITS) / queryUnits;
 }
 
-function unitsIn(texts: readonly SearchableText[]): number {
+function countUnits(texts: readonly SearchableText[]): number {
   let units = 0;
   for (const { spellings } of texts) for (const { length } of spellings) units += length;
   return units;
 }
 
-function bestOf(hits: readonly Hit[], wanted: Wanted, pageSize: number): Answered {
+function pickBestHits(
+  hits: readonly Hit[],
+  wanted: SearchCriteria,
+  pageSize: number,
+): SearchResult {
   const best = hits.toSorted(
-    (a, b) => rankOf(b, wanted) - rankOf(a, wanted) || b.timeMs - a.timeMs,
+    (a, b) => rankHit(b, wanted) - rankHit(a, wanted) || b.timeMs - a.timeMs,
   );
   return { response: { hits: best.slice(0, pageSize), nextPageToken: '' }, replayed: false };
 }
 
-function* mustBeReadable(conversation: Uint8Array, caller: Caller): Routine<void> {
+function* assertSearchable(conversation: Uint8Array, caller: Caller): Routine<void> {
   const { encryption, encryptedFrom } = yield* readConversation(conversation, caller);
   // Messages from before encryption was turned on stay searchable.
   if (encryption === 'mls' && encryptedFrom === 0)
@@ -169,25 +175,25 @@ function* mustBeReadable(conversation: Uint8Array, caller: Caller): Routine<void
     );
 }
 
-function answer(
+function buildResult(
   hits: readonly Hit[],
-  next: Reached | undefined,
+  next: SearchCursor | undefined,
   request: SearchRequest,
   caller: Caller,
-): Answered {
+): SearchResult {
   const newestFirst = hits.toSorted((a, b) => b.timeMs - a.timeMs || b.sequence - a.sequence);
-  const nextPageToken = next === undefined ? '' : encodePage(next, request, caller);
+  const nextPageToken = next === undefined ? '' : encodePageToken(next, request, caller);
   return { response: { hits: newestFirst, nextPageToken }, replayed: false };
 }
 
-function wantedOf(request: SearchRequest): Wanted {
+function parseCriteria(request: SearchRequest): SearchCriteria {
   const { query: text, senderUserId, fromTimeMs, untilTimeMs } = request;
   if (text.length > QUERY_UNITS_MAX)
     throw badField('query', `has more than ${QUERY_UNITS_MAX} characters`);
   checkCount(fromTimeMs, 'fromTimeMs');
   checkCount(untilTimeMs, 'untilTimeMs');
   if (senderUserId !== '') parseId('usr', senderUserId, 'senderUserId');
-  const kind = request.kind === '' ? undefined : oneOf(request.kind, SEARCHED_KINDS, 'kind');
+  const kind = request.kind === '' ? undefined : oneOf(request.kind, SEARCH_KINDS, 'kind');
   const terms = parseQuery(text);
   const labels = [
     ...(senderUserId === '' ? [] : [senderLabel(senderUserId)]),
@@ -198,7 +204,7 @@ function wantedOf(request: SearchRequest): Wanted {
 }
 
 /** Returns concatenated raw IDs. */
-function* conversationsOf(caller: Caller): Routine<Uint8Array> {
+function* listConversationIds(caller: Caller): Routine<Uint8Array> {
   const { open } = yield* query<Plain<DirectoryAnswer>>({
     method: 'Link.Directory',
     key: caller.user,
@@ -209,21 +215,21 @@ function* conversationsOf(caller: Caller): Routine<Uint8Array> {
 }
 
 /** The parts that the index returns for a search, newest first. */
-class NamedParts {
+class CandidateParts {
   readonly #conversations: Uint8Array;
-  readonly #wanted: Wanted;
-  #ahead: SearchPart[] = [];
-  #isAll = false;
+  readonly #criteria: SearchCriteria;
+  #buffered: SearchPart[] = [];
+  #isExhausted = false;
 
-  constructor(conversations: Uint8Array, wanted: Wanted) {
+  constructor(conversations: Uint8Array, wanted: SearchCriteria) {
     this.#conversations = conversations;
-    this.#wanted = wanted;
+    this.#criteria = wanted;
   }
 
   /** `after` is the last part that was read. */
   *next(after: SearchPart | undefined, count: number): Routine<readonly SearchPart[]> {
-    if (this.#ahead.length === 0 && !this.#isAll) {
-      const { text, labels, fromTimeMs, untilTimeMs } = this.#wanted;
+    if (this.#buffered.length === 0 && !this.#isExhausted) {
+      const { text, labels, fromTimeMs, untilTimeMs } = this.#criteria;
       const conversations = this.#conversations;
       const wanted = {
         conversations,
@@ -235,10 +241,10 @@ class NamedParts {
         limit: PARTS_NAMED,
       };
       const [found] = yield [{ ask: 'search', wanted }];
-      this.#ahead = [...(found as readonly SearchPart[])];
-      this.#isAll = this.#ahead.length < PARTS_NAMED;
+      this.#buffered = [...(found as readonly SearchPart[])];
+      this.#isExhausted = this.#buffered.length < PARTS_NAMED;
     }
-    return this.#ahead.splice(0, count);
+    return this.#buffered.splice(0, count);
   }
 }
 
@@ -247,10 +253,10 @@ function* readParts(
   parts: readonly SearchPart[],
   caller: Caller,
 ): Routine<readonly (readonly Message[])[]> {
-  const asks = parts.map((part) => pageAsk(part, part.first - 1, caller));
+  const requests = parts.map((part) => buildPageRequest(part, part.first - 1, caller));
   let pages: readonly Page[];
   try {
-    pages = (yield asks) as readonly Page[];
+    pages = (yield requests) as readonly Page[];
   } catch (error) {
     if (parts.length === 1) {
       if (error instanceof ParleyError && UNREADABLE.has(error.reason)) return [[]];
@@ -266,7 +272,7 @@ function* readParts(
     let isCut = pages[i]?.cut === true;
     while (isCut) {
       const last = messages.at(-1)?.sequence ?? part.last;
-      const [page] = (yield [pageAsk(part, last, caller)]) as readonly Page[];
+      const [page] = (yield [buildPageRequest(part, last, caller)]) as readonly Page[];
       messages.push(...(page?.messages ?? []));
       isCut = page?.cut === true && page.messages.length > 0;
     }
@@ -275,7 +281,11 @@ function* readParts(
   return whole;
 }
 
-function pageAsk({ conversation, first, last }: SearchPart, after: number, caller: Caller): Ask {
+function buildPageRequest(
+  { conversation, first, last }: SearchPart,
+  after: number,
+  caller: Caller,
+): RoutineRequest {
   const request = {
     conversationId: encodeId('cnv', conversation),
     after,
@@ -291,7 +301,7 @@ function pageAsk({ conversation, first, last }: SearchPart, after: number, calle
   };
 }
 
-function passesFilters(message: Message, wanted: Wanted): boolean {
+function matchesFilters(message: Message, wanted: SearchCriteria): boolean {
   const { senderUserId, kind, fromTimeMs, untilTimeMs } = wanted;
   return (
     !message.deleted &&
@@ -303,11 +313,11 @@ function passesFilters(message: Message, wanted: Wanted): boolean {
   );
 }
 
-function hitOf(
+function findHit(
   { conversation }: SearchPart,
   { sequence, senderUserId, timeMs }: Message,
   texts: readonly SearchableText[],
-  { terms }: Wanted,
+  { terms }: SearchCriteria,
 ): Hit | undefined {
   const shown = findSnippet(terms, texts);
   if (shown === undefined) return undefined;
@@ -316,26 +326,30 @@ function hitOf(
 }
 
 /** An exact match of the whole query ranks highest, followed by whole-word matches. */
-function rankOf({ snippet, highlights }: Hit, { text, terms }: Wanted): number {
+function rankHit({ snippet, highlights }: Hit, { text, terms }: SearchCriteria): number {
   const isPhrase = snippet.toLowerCase().includes(text.trim().toLowerCase());
   const lengths = new Set(terms.map(([typed]) => typed?.pieces.join(' ').length));
   const wholeWords = highlights.filter(({ length }) => lengths.has(length)).length;
   return (isPhrase ? 100 : 0) + Math.min(wholeWords, 99);
 }
 
-function isSame(one: Hit, other: Hit): boolean {
+function isSameHit(one: Hit, other: Hit): boolean {
   return one.sequence === other.sequence && one.conversationId === other.conversationId;
 }
 
 // u8 version, 8 bytes caller, u32 arguments, then the part: 16 bytes conversation, u53 first, last, time; u53 before.
-function encodePage({ part, before }: Reached, request: SearchRequest, caller: Caller): string {
+function encodePageToken(
+  { part, before }: SearchCursor,
+  request: SearchRequest,
+  caller: Caller,
+): string {
   const out = new ByteWriter(TOKEN_BYTES);
-  out.u8(TOKEN_VERSION).raw(caller.user.subarray(8, 16)).u32(argumentsOf(request));
+  out.u8(TOKEN_VERSION).raw(caller.user.subarray(8, 16)).u32(hashArguments(request));
   out.raw(part.conversation).u53(part.first).u53(part.last).u53(part.lastTimeMs).u53(before);
-  return base64Url(out.finish());
+  return toBase64Url(out.finish());
 }
 
-function decodePage(request: SearchRequest, caller: Caller): Reached {
+function decodePageToken(request: SearchRequest, caller: Caller): SearchCursor {
   const bytes = fromBase64Url(request.pageToken);
   const refused = new ParleyError(
     'BAD_PAGE_TOKEN',
@@ -347,7 +361,7 @@ function decodePage(request: SearchRequest, caller: Caller): Reached {
   if (bytes?.length !== TOKEN_BYTES || bytes[0] !== TOKEN_VERSION) throw refused;
   const input = new ByteReader(bytes, 1);
   const isOwn = sameBytes(input.raw(8), caller.user.subarray(8, 16));
-  if (!isOwn || input.u32() !== argumentsOf(request)) throw refused;
+  if (!isOwn || input.u32() !== hashArguments(request)) throw refused;
   const conversation = input.raw(ID_BYTES).slice();
   const [first, last, lastTimeMs, before] = [input.u53(), input.u53(), input.u53(), input.u53()];
   const isPart = [first, last, lastTimeMs, before].every(Number.isSafeInteger) && first <= last;
@@ -355,7 +369,7 @@ function decodePage(request: SearchRequest, caller: Caller): Reached {
   return { part: { conversation, first, last, lastTimeMs }, before };
 }
 
-function argumentsOf(request: SearchRequest): number {
+function hashArguments(request: SearchRequest): number {
   const { pageSize: _size, pageToken: _token, ...rest } = request;
-  return hashOfText(JSON.stringify(rest));
+  return hashText(JSON.stringify(rest));
 }

@@ -8,7 +8,7 @@ export interface SearchPart {
   readonly lastTimeMs: number;
 }
 
-export interface WantedParts {
+export interface IndexQuery {
   /** Concatenated raw 16-byte IDs. */
   readonly conversations: Uint8Array;
   /** The query as the user typed it. */

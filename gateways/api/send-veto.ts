@@ -9,31 +9,32 @@ import { ID_BYTES, messageIdRaw, readMessageId, SEQUENCE_MAX } from '../../core/
 import type { Plain } from '../../proto/codec.ts';
 import type { DirectoryAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Caller } from './caller.ts';
-import { othersThanPeople } from './encryption-rules.ts';
-import { nameMedia, type Naming } from './media-calls.ts';
-import { messageAt } from './one-message.ts';
-import { query, unknownUsers, type Routine } from './routine.ts';
+import { findNonRegularUsers } from './encryption-rules.ts';
+import { retainMedia, type MediaSend } from './media-calls.ts';
+import { readMessageAt } from './one-message.ts';
+import { query, findUnknownUsers, type Routine } from './routine.ts';
 import type { PreparedSend } from './send.ts';
 
 /** Returns undefined if there is no veto. Fails if the forwarded message cannot be looked up right now. */
-export function* vetoOf(send: Asked, caller: Caller): Routine<Reason | undefined> {
+export function* findVeto(send: VetoInput, caller: Caller): Routine<Reason | undefined> {
   const { peer, forwardOf, mediaIds, commit } = send;
-  if (peer !== undefined && (yield* isSurelyUnknown(peer))) return 'USER_UNKNOWN';
+  if (peer !== undefined && (yield* isConfirmedUnknown(peer))) return 'USER_UNKNOWN';
   const founds = peer !== undefined && commit?.mlsEpoch === 0;
-  if (founds && (yield* isSurelyPlain([peer, caller.user], caller))) return 'ENCRYPTION_MISMATCH';
-  const veto = forwardOf === undefined ? undefined : yield* ofForwarded(forwardOf, caller);
-  return veto === undefined && mediaIds.length > 0 ? yield* nameMedia(send, caller) : veto;
+  if (founds && (yield* hasConfirmedNonHuman([peer, caller.user], caller)))
+    return 'ENCRYPTION_MISMATCH';
+  const veto = forwardOf === undefined ? undefined : yield* findForwardVeto(forwardOf, caller);
+  return veto === undefined && mediaIds.length > 0 ? yield* retainMedia(send, caller) : veto;
 }
 
-type Asked = Pick<PreparedSend, 'peer' | 'forwardOf' | 'mediaIds' | 'commit'> & Naming;
+type VetoInput = Pick<PreparedSend, 'peer' | 'forwardOf' | 'mediaIds' | 'commit'> & MediaSend;
 
 /**
  * If the user lookup is unavailable, the send proceeds, as it does on a live connection. At worst, the log holds a
  * direct conversation that no one reads.
  */
-function* isSurelyUnknown(user: Uint8Array): Routine<boolean> {
+function* isConfirmedUnknown(user: Uint8Array): Routine<boolean> {
   try {
-    return (yield* unknownUsers([user])).length > 0;
+    return (yield* findUnknownUsers([user])).length > 0;
   } catch {
     return false;
   }
@@ -43,9 +44,9 @@ function* isSurelyUnknown(user: Uint8Array): Routine<boolean> {
  * A direct conversation can be encrypted only between human users. If the lookup is unavailable, the send proceeds. At
  * worst, a bot receives a message that it cannot read.
  */
-function* isSurelyPlain(users: readonly Uint8Array[], caller: Caller): Routine<boolean> {
+function* hasConfirmedNonHuman(users: readonly Uint8Array[], caller: Caller): Routine<boolean> {
   try {
-    return (yield* othersThanPeople(users, caller)).length > 0;
+    return (yield* findNonRegularUsers(users, caller)).length > 0;
   } catch {
     return false;
   }
@@ -55,7 +56,7 @@ function* isSurelyPlain(users: readonly Uint8Array[], caller: Caller): Routine<b
  * A message ID contains the message's sequence and a suffix of its conversation's ID, so only a few of the caller's
  * conversations can match.
  */
-function* ofForwarded(message: Uint8Array, caller: Caller): Routine<Reason | undefined> {
+function* findForwardVeto(message: Uint8Array, caller: Caller): Routine<Reason | undefined> {
   const { timeMs, sequence } = readMessageId(message);
   const { open } = yield* query<Plain<DirectoryAnswer>>({
     method: 'Link.Directory',
@@ -66,10 +67,10 @@ function* ofForwarded(message: Uint8Array, caller: Caller): Routine<Reason | und
   for (let at = 0; at < open.length; at += ID_BYTES) {
     const key = open.slice(at, at + ID_BYTES);
     if (!sameBytes(messageIdRaw(timeMs, sequence, key), message)) continue;
-    const found = yield* messageAt(key, sequence, caller);
+    const found = yield* readMessageAt(key, sequence, caller);
     // A reader may forward an encrypted message as plaintext.
-    const { message: said, sealed } = found?.content ?? {};
-    const isMessage = said !== undefined || sealed?.countable === true;
+    const { message: plaintext, sealed } = found?.content ?? {};
+    const isMessage = plaintext !== undefined || sealed?.countable === true;
     if (found?.timeMs !== timeMs || (!found.deleted && !isMessage)) continue;
     return found.deleted ? 'TARGET_DELETED' : undefined;
   }

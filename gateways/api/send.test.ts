@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { viewOf } from '../../core/bytes.ts';
+import { toDataView } from '../../core/bytes.ts';
 import { SEND_FLAG, SendView } from '../../core/command.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
-import { originTimeOf } from '../../core/origin-time.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { getOriginTime } from '../../core/origin-time.ts';
+import { getCodec } from '../../proto/codec.ts';
 import { SendRequestSchema } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { Caller } from './caller.ts';
 import { prepareSend, type PreparedSend } from './send.ts';
 
-const contents = codecOf(ContentSchema);
+const contents = getCodec(ContentSchema);
 const NONE = new Uint8Array(16);
 const USER = newRawId(1);
 
@@ -22,11 +22,11 @@ function prepare(scopes: readonly string[], more: object = {}): PreparedSend {
   const message = { text: { body: 'old' }, origin: { timeMs: 1234, sender: 'Deploys' } };
   const to = `direct:${encodeId('usr', newRawId(2))}`;
   return prepareSend(
-    codecOf(SendRequestSchema).fromJson({ to, body: { message }, ...more }),
+    getCodec(SendRequestSchema).fromJson({ to, body: { message }, ...more }),
     caller,
     {
-      contentBytes: (content) => contents.encode(content),
-      payloadHash: () => NONE,
+      encodeContent: (content) => contents.encode(content),
+      hashPayload: () => NONE,
       newUuid: () => newRawId(3),
       features: [],
     },
@@ -52,7 +52,7 @@ describe('an imported message', () => {
   it('is silent, and its command carries the timestamp', () => {
     const command = prepare(['import']).command();
     const send = new SendView(command);
-    assert.equal(originTimeOf(viewOf(command)), 1234);
+    assert.equal(getOriginTime(toDataView(command)), 1234);
     assert.ok(send.has(SEND_FLAG.silent));
     assert.equal(contents.decode(send.body).message?.silent, true);
   });

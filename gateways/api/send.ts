@@ -12,18 +12,18 @@ import { BODY_KIND } from '../../core/row.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { SendRequest as SendRequestMessage } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { parseAddress } from './address.ts';
-import { maySay } from './bots.ts';
+import { authorizeContent } from './bots.ts';
 import { checkContent } from './content.ts';
-import { contentAsKept } from './content-as-kept.ts';
+import { normalizeContent } from './content-as-kept.ts';
 import type { ContentFacts } from './content-facts.ts';
-import { mayWriteTo } from './guests.ts';
+import { authorizeGuestSend } from './guests.ts';
 import { COMMIT_BYTES_MAX, CONTENT_BYTES_MAX } from './limits.ts';
-import { vetoOfContent } from './offered.ts';
-import { canonicalReaction } from './reaction-forms.ts';
+import { findContentVeto } from './offered.ts';
+import { canonicalizeReaction } from './reaction-forms.ts';
 import { badField, tooLarge } from './refusals.ts';
 import type { Sealed } from './sealed-content.ts';
 import type { Caller } from './caller.ts';
-import type { Content, Surroundings } from './contract.ts';
+import type { Content, GatewayContext } from './contract.ts';
 
 export type SendRequest = Plain<SendRequestMessage>;
 
@@ -60,37 +60,37 @@ export interface PreparedSend {
 export function prepareSend(
   request: SendRequest,
   caller: Caller,
-  surroundings: Pick<Surroundings, 'contentBytes' | 'payloadHash' | 'newUuid' | 'features'>,
+  surroundings: Pick<GatewayContext, 'encodeContent' | 'hashPayload' | 'newUuid' | 'features'>,
 ): PreparedSend {
   const address = parseAddress(request.to, caller.user, 'to');
-  const content = request.body === undefined ? undefined : contentAsKept(request.body);
+  const content = request.body === undefined ? undefined : normalizeContent(request.body);
   // Re-encode the decoded content, so that the same content has the same bytes regardless of its encoding (JSON or
   // protobuf) and library. A retried send is recognized by the hash of these bytes.
-  const body = content === undefined ? undefined : surroundings.contentBytes(content);
-  if (body !== undefined && body.length > CONTENT_BYTES_MAX) mustFit(body, content);
+  const body = content === undefined ? undefined : surroundings.encodeContent(content);
+  if (body !== undefined && body.length > CONTENT_BYTES_MAX) checkSize(body, content);
   const facts = checkContent(content);
-  if (content !== undefined) maySay(content, caller);
-  mayWriteTo(caller, address.peer);
-  const off = content === undefined ? undefined : vetoOfContent(content, surroundings);
-  const outbox = request.outboxId === '' ? undefined : uuid(request.outboxId, 'outboxId');
-  checkNumbers(request, outbox !== undefined);
+  if (content !== undefined) authorizeContent(content, caller);
+  authorizeGuestSend(caller, address.peer);
+  const off = content === undefined ? undefined : findContentVeto(content, surroundings);
+  const outbox = request.outboxId === '' ? undefined : parseUuid(request.outboxId, 'outboxId');
+  checkClientSeq(request, outbox !== undefined);
   const origin = content?.message?.origin;
-  if (origin !== undefined) mayImport(caller, outbox);
+  if (origin !== undefined) assertCanImport(caller, outbox);
   const clientMessageId =
     request.clientMessageId === '' && outbox === undefined
       ? surroundings.newUuid()
-      : uuid(request.clientMessageId, 'clientMessageId');
+      : parseUuid(request.clientMessageId, 'clientMessageId');
   const bytes = body ?? new Uint8Array(0);
-  const hash = surroundings.payloadHash(clientMessageId, bytes);
+  const hash = surroundings.hashPayload(clientMessageId, bytes);
   const { conversation, conversationId, peer } = address;
-  const canonical = canonicalReaction(content);
+  const canonical = canonicalizeReaction(content);
   return {
     conversation,
     conversationId,
     peer,
     forwardOf: facts.forwardOf,
     mediaIds: facts.mediaIds ?? [],
-    changes: changedBy(facts),
+    changes: getChangedSequence(facts),
     clientMessageId,
     content,
     outbox,
@@ -98,24 +98,29 @@ export function prepareSend(
     isImported: origin !== undefined,
     isVariantReaction: canonical !== undefined,
     command: (veto = off, changed = canonical) => {
-      const said = changed === undefined ? facts : checkContent(changed);
-      const written = changed === undefined ? bytes : surroundings.contentBytes(changed);
+      const finalFacts = changed === undefined ? facts : checkContent(changed);
+      const written = changed === undefined ? bytes : surroundings.encodeContent(changed);
       const command = encodeSend({
         timeMs: 0,
         key: conversation,
         caller: caller.user,
-        flags: flagsOf(said, outbox !== undefined, peer !== undefined, veto !== undefined),
-        bodyKind: said.bodyKind,
+        flags: computeFlags(
+          finalFacts,
+          outbox !== undefined,
+          peer !== undefined,
+          veto !== undefined,
+        ),
+        bodyKind: finalFacts.bodyKind,
         clientSeq: request.clientSeq,
         after: request.after,
-        target: veto === undefined ? said.target : 0,
+        target: veto === undefined ? finalFacts.target : 0,
         device: caller.device,
         outbox: outbox ?? NO_ID,
         clientMessageId,
         payloadHash: hash,
         peer: peer ?? NO_ID,
-        mentions: said.mentions,
-        expireAfterS: veto === undefined ? (said.expireAfterS ?? 0) : 0,
+        mentions: finalFacts.mentions,
+        expireAfterS: veto === undefined ? (finalFacts.expireAfterS ?? 0) : 0,
         body: veto === undefined ? written : utf8(veto),
       });
       if (origin !== undefined) setOriginTime(command, origin.timeMs);
@@ -124,13 +129,13 @@ export function prepareSend(
   };
 }
 
-function mustFit(body: Uint8Array, content: Content | undefined): void {
+function checkSize(body: Uint8Array, content: Content | undefined): void {
   const bytesMax = content?.sealed?.kind === 'commit' ? COMMIT_BYTES_MAX : CONTENT_BYTES_MAX;
   if (body.length > bytesMax) throw tooLarge('body', bytesMax);
 }
 
 /** Imported messages cannot use an outbox, because outboxes rely on the clock and imported timestamps do not follow it. */
-function mayImport({ scopes }: Caller, outbox: Uint8Array | undefined): void {
+function assertCanImport({ scopes }: Caller, outbox: Uint8Array | undefined): void {
   if (!scopes.includes('import'))
     throw new ParleyError('SCOPE_REQUIRED', 'only an import can set the origin of a message', {
       scope: 'import',
@@ -138,12 +143,12 @@ function mayImport({ scopes }: Caller, outbox: Uint8Array | undefined): void {
   if (outbox !== undefined) throw badField('outboxId', 'cannot be combined with origin');
 }
 
-function changedBy({ bodyKind, flags, target }: ContentFacts): number {
+function getChangedSequence({ bodyKind, flags, target }: ContentFacts): number {
   const isChange = bodyKind === BODY_KIND.edit || bodyKind === BODY_KIND.delete;
   return isChange && (flags & SEND_FLAG.targetIsClientSeq) === 0 ? target : 0;
 }
 
-function flagsOf(
+function computeFlags(
   facts: ContentFacts,
   hasOutbox: boolean,
   isDirect: boolean,
@@ -158,7 +163,7 @@ function flagsOf(
   );
 }
 
-function checkNumbers(request: SendRequest, hasOutbox: boolean): void {
+function checkClientSeq(request: SendRequest, hasOutbox: boolean): void {
   const { clientSeq, after } = request;
   if (!hasOutbox) {
     if (clientSeq !== 0 || after !== 0) throw badField('clientSeq', 'requires an outboxId');
@@ -168,7 +173,7 @@ function checkNumbers(request: SendRequest, hasOutbox: boolean): void {
   if (after < 0 || after >= clientSeq) throw badField('after', 'must be less than clientSeq');
 }
 
-function uuid(text: string, field: string): Uint8Array {
+function parseUuid(text: string, field: string): Uint8Array {
   const raw = decodeUuid(text);
   // The nil UUID means "none" in commands and rows.
   if (raw === undefined || isZero(raw))

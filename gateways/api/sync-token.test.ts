@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { newRawId } from '../../core/ids.ts';
 import {
-  base64Url,
+  toBase64Url,
   decodeSyncToken,
   encodeSyncToken,
-  farther,
+  maxPosition,
   fromBase64Url,
   SYNC_TOKEN_CHARS_MAX,
 } from './sync-token.ts';
@@ -41,7 +41,7 @@ describe('sync token', () => {
       seed = (Math.imul(seed, 1_664_525) + 1_013_904_223) >>> 0;
       const bytes = fromBase64Url(text) ?? new Uint8Array(0);
       bytes[seed % bytes.length] = seed >>> 24;
-      const read = decodeSyncToken(base64Url(bytes), USER);
+      const read = decodeSyncToken(toBase64Url(bytes), USER);
       if (read === undefined) continue;
       const { epoch, timeMs, position } = read;
       for (const number of [epoch, timeMs, position.accountSequence, ...position.indexes])
@@ -56,13 +56,13 @@ describe('sync token', () => {
   it('merges two positions by taking the later index in each shard', () => {
     const a = { accountSequence: 1, indexes: [5, 0, 9] };
     const b = { accountSequence: 4, indexes: [3, 2] };
-    assert.deepEqual(farther(a, b), { accountSequence: 4, indexes: [5, 2, 9] });
+    assert.deepEqual(maxPosition(a, b), { accountSequence: 4, indexes: [5, 2, 9] });
   });
   it('uses standard base64url encoding', () => {
     for (let length = 0; length < 40; length++) {
       const bytes = Uint8Array.from({ length }, (_, i) => (i * 37 + length) & 255);
-      assert.equal(base64Url(bytes), Buffer.from(bytes).toString('base64url'));
-      assert.deepEqual(fromBase64Url(base64Url(bytes)), bytes);
+      assert.equal(toBase64Url(bytes), Buffer.from(bytes).toString('base64url'));
+      assert.deepEqual(fromBase64Url(toBase64Url(bytes)), bytes);
     }
   });
 });

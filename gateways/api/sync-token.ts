@@ -7,33 +7,33 @@
  *   u16 count, then count × (u16 shard, u53 index); an omitted shard counts as 0
  */
 import { ByteReader, ByteWriter, sameBytes } from '../../core/bytes.ts';
-import type { Surroundings } from './contract.ts';
+import type { GatewayContext } from './contract.ts';
 
 const SYNC_TOKEN_VERSION = 1;
 export const SYNC_TOKEN_CHARS_MAX = 4096;
 const SHARDS_MAX = 256;
 
 /** How much a device has received. `indexes[shard]` is 0 if absent. */
-export interface Position {
+export interface SyncPosition {
   readonly accountSequence: number;
   readonly indexes: readonly number[];
 }
 
-export const NOWHERE: Position = { accountSequence: 0, indexes: [] };
+export const EMPTY_POSITION: SyncPosition = { accountSequence: 0, indexes: [] };
 
 interface SyncToken {
   readonly epoch: number;
   readonly timeMs: number;
-  readonly position: Position;
+  readonly position: SyncPosition;
 }
 
 export function encodeSyncToken(token: SyncToken, user: Uint8Array): string {
   const { indexes, accountSequence } = token.position;
   const out = new ByteWriter(64 + indexes.length * 10);
-  out.u8(SYNC_TOKEN_VERSION).u53(token.epoch).raw(userCheck(user));
+  out.u8(SYNC_TOKEN_VERSION).u53(token.epoch).raw(getUserSuffix(user));
   out.u53(token.timeMs).u53(accountSequence);
   writeIndexes(out, indexes);
-  return base64Url(out.finish());
+  return toBase64Url(out.finish());
 }
 
 /** Returns undefined if the token belongs to another user or this version cannot read it. */
@@ -42,7 +42,7 @@ export function decodeSyncToken(text: string, user: Uint8Array): SyncToken | und
   if (bytes === undefined || bytes.length < 35 || bytes[0] !== SYNC_TOKEN_VERSION) return undefined;
   const input = new ByteReader(bytes, 1);
   const epoch = input.u53();
-  if (!sameBytes(input.raw(8), userCheck(user))) return undefined;
+  if (!sameBytes(input.raw(8), getUserSuffix(user))) return undefined;
   const timeMs = input.u53();
   const accountSequence = input.u53();
   const indexes = readIndexes(input);
@@ -53,20 +53,20 @@ export function decodeSyncToken(text: string, user: Uint8Array): SyncToken | und
 }
 
 /** Returns the token's position, or undefined if the token is too old or belongs to another user or epoch. */
-export function usablePosition(
+export function getUsablePosition(
   text: string,
   user: Uint8Array,
-  surroundings: Surroundings,
-): Position | undefined {
+  context: GatewayContext,
+): SyncPosition | undefined {
   const token = decodeSyncToken(text, user);
   const isUsable =
-    token?.epoch === surroundings.epoch() &&
-    surroundings.wallMs() - token.timeMs <= surroundings.limits.syncTokenTtlMs;
+    token?.epoch === context.epoch() &&
+    context.wallMs() - token.timeMs <= context.limits.syncTokenTtlMs;
   return isUsable ? token.position : undefined;
 }
 
 /** Takes the later of the two positions for each shard. */
-export function farther(a: Position, b: Position): Position {
+export function maxPosition(a: SyncPosition, b: SyncPosition): SyncPosition {
   const length = Math.max(a.indexes.length, b.indexes.length);
   return {
     accountSequence: Math.max(a.accountSequence, b.accountSequence),
@@ -97,13 +97,13 @@ export function readIndexes(input: ByteReader): number[] | undefined {
 }
 
 /** The last 8 bytes of the user's ID, which are enough to detect another user's token. */
-function userCheck(user: Uint8Array): Uint8Array {
+function getUserSuffix(user: Uint8Array): Uint8Array {
   return user.subarray(8, 16);
 }
 
 const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
 
-export function base64Url(bytes: Uint8Array): string {
+export function toBase64Url(bytes: Uint8Array): string {
   let text = '';
   for (let i = 0; i < bytes.length; i += 3) {
     const word = ((bytes[i] ?? 0) << 16) | ((bytes[i + 1] ?? 0) << 8) | (bytes[i + 2] ?? 0);

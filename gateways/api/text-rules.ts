@@ -3,7 +3,7 @@
  * lengths are measured in code points. Line endings have already been normalized (core/texts.ts).
  */
 import { ParleyError } from '../../core/errors.ts';
-import { isBlank, onOneLine } from '../../core/texts.ts';
+import { isBlank, toSingleLine } from '../../core/texts.ts';
 import { NAME_CODE_POINTS_MAX } from './limits.ts';
 
 // Matches all surrogates and all control characters except tab and newline. Text that does not match can skip further
@@ -20,32 +20,33 @@ interface TextRule {
 /** Throws BAD_TEXT with the field name if the text is invalid. Text with only invisible characters counts as empty. */
 export function checkText(text: string, rule: TextRule): void {
   if (rule.mayBeEmpty !== true && isBlank(text)) throw badText(rule.field, 'must not be empty');
-  const points = SUSPECT.test(text) ? codePoints(text, rule.field) : text.length;
+  const points = SUSPECT.test(text) ? countCodePoints(text, rule.field) : text.length;
   if (points > rule.max) throw badText(rule.field, `is longer than ${rule.max} code points`);
 }
 
 /** Normalizes a name to its stored form: one line with at least one visible character. */
-export function nameFrom(text: string, field: string): string {
-  const name = onOneLine(text);
+export function normalizeName(text: string, field: string): string {
+  const name = toSingleLine(text);
   checkText(name, { field, max: NAME_CODE_POINTS_MAX });
   return name;
 }
 
 /** Whether cutting before `offset` (in UTF-16 units) would split a surrogate pair. */
-export function splitsPair(text: string, offset: number): boolean {
+export function splitsSurrogatePair(text: string, offset: number): boolean {
   if (offset <= 0 || offset >= text.length) return false;
-  return isHigh(text.charCodeAt(offset - 1)) && isLow(text.charCodeAt(offset));
+  return isHighSurrogate(text.charCodeAt(offset - 1)) && isLowSurrogate(text.charCodeAt(offset));
 }
 
-function codePoints(text: string, field: string): number {
+function countCodePoints(text: string, field: string): number {
   let count = 0;
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i);
     if (unit < 32 && unit !== 10 && unit !== 9)
       throw badCharacter(field, unit, 'a control character other than newline and tab');
-    if (isLow(unit)) throw badCharacter(field, unit, 'a lone surrogate');
-    if (isHigh(unit)) {
-      if (!isLow(text.charCodeAt(i + 1))) throw badCharacter(field, unit, 'a lone surrogate');
+    if (isLowSurrogate(unit)) throw badCharacter(field, unit, 'a lone surrogate');
+    if (isHighSurrogate(unit)) {
+      if (!isLowSurrogate(text.charCodeAt(i + 1)))
+        throw badCharacter(field, unit, 'a lone surrogate');
       i++;
     }
     count++;
@@ -53,8 +54,8 @@ function codePoints(text: string, field: string): number {
   return count;
 }
 
-const isHigh = (unit: number): boolean => unit >= 0xd800 && unit <= 0xdbff;
-const isLow = (unit: number): boolean => unit >= 0xdc00 && unit <= 0xdfff;
+const isHighSurrogate = (unit: number): boolean => unit >= 0xd800 && unit <= 0xdbff;
+const isLowSurrogate = (unit: number): boolean => unit >= 0xdc00 && unit <= 0xdfff;
 
 function badText(field: string, what: string): ParleyError {
   return new ParleyError('BAD_TEXT', `${field} ${what}`, { field });

@@ -20,7 +20,7 @@ import {
   type StringValue,
 } from '@bufbuild/protobuf/wkt';
 import type { Codec } from '../../proto/codec.ts';
-import { jsonObjectIn } from '../http/json-body.ts';
+import { parseJsonObject } from '../http/json-body.ts';
 import type { Format } from '../wire.ts';
 
 /** Messages of `type` are exchanged with the library and are opaque to all other code. */
@@ -28,34 +28,34 @@ export interface Encoding {
   readonly format: Format;
   readonly type: DescMessage;
   /** Returns the message as received: a JSON value or protobuf bytes. */
-  open(carried: Message): unknown;
+  unwrap(carried: Message): unknown;
   /** Throws the codec's errors. */
   read(codec: Codec<Message>, carried: Message): object;
   /** `message` is an object or its protobuf bytes. */
   write(codec: Codec<Message>, message: object): Message;
   /** Wraps an already encoded message: JSON text or protobuf bytes. */
-  carry(encoded: Buffer): Message;
+  wrap(encoded: Buffer): Message;
 }
 
 export const PROTOBUF: Encoding = {
   format: 'proto',
   type: EmptySchema,
-  open: (carried) => toBinary(EmptySchema, carried as Empty),
+  unwrap: (carried) => toBinary(EmptySchema, carried as Empty),
   read: (codec, carried) => codec.decode(toBinary(EmptySchema, carried as Empty)),
   write: (codec, message) => fromBinary(EmptySchema, codec.encode(message)),
-  carry: (encoded) => fromBinary(EmptySchema, encoded),
+  wrap: (encoded) => fromBinary(EmptySchema, encoded),
 };
 
 export const JSON_TEXT: Encoding = {
   format: 'json',
   type: StringValueSchema,
-  open: (carried) => jsonObjectIn((carried as StringValue).value),
-  read: (codec, carried) => codec.fromJson(jsonObjectIn((carried as StringValue).value)),
-  write: (codec, message) => textMessage(JSON.stringify(codec.toJson(message))),
-  carry: (encoded) => textMessage(encoded.toString()),
+  unwrap: (carried) => parseJsonObject((carried as StringValue).value),
+  read: (codec, carried) => codec.fromJson(parseJsonObject((carried as StringValue).value)),
+  write: (codec, message) => wrapText(JSON.stringify(codec.toJson(message))),
+  wrap: (encoded) => wrapText(encoded.toString()),
 };
 
-function textMessage(value: string): Message {
+function wrapText(value: string): Message {
   return create(StringValueSchema, { value });
 }
 

@@ -1,7 +1,7 @@
 /** Converts errors to @connectrpc/connect errors, which the library serializes for each protocol. */
 import { Code as ConnectCode, ConnectError } from '@connectrpc/connect';
 import type { Code, ParleyError } from '../../core/errors.ts';
-import { errorDetailsOf } from '../http/error-details.ts';
+import { toErrorDetails } from '../http/error-details.ts';
 
 const CODES: Readonly<Record<Code, ConnectCode>> = {
   invalid_argument: ConnectCode.InvalidArgument,
@@ -21,8 +21,8 @@ const CODES: Readonly<Record<Code, ConnectCode>> = {
   data_loss: ConnectCode.DataLoss,
 };
 
-export function connectErrorOf(refusal: ParleyError, requestId: string): ConnectError {
-  const error = new ConnectError(refusal.message, CODES[refusal.code]);
-  error.details = [...errorDetailsOf(refusal, requestId)];
+export function toConnectError(rejection: ParleyError, requestId: string): ConnectError {
+  const error = new ConnectError(rejection.message, CODES[rejection.code]);
+  error.details = [...toErrorDetails(rejection, requestId)];
   return error;
 }

@@ -9,10 +9,10 @@ import { RetryInfoSchema } from '../../proto/gen/google/rpc/error_details_pb.ts'
 import { ConversationsService } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { UsersService } from '../../proto/gen/parley/client/v1/users_pb.ts';
-import { CLIENT_PROTOCOLS, refusalFrom } from '../testing/client-protocols.ts';
-import { HttpHouse, type Reply } from '../testing/http-house.ts';
-import { ListeningHouse } from '../testing/listening-house.ts';
-import type { Person } from '../testing/tiny-identity.ts';
+import { CLIENT_PROTOCOLS, captureRejection } from '../testing/client-protocols.ts';
+import { HttpFixture, type Reply } from '../testing/http-house.ts';
+import { ListeningFixture } from '../testing/listening-house.ts';
+import type { TestUser } from '../testing/tiny-identity.ts';
 
 function text(body: string): { message: { text: { body: string } } } {
   return { message: { text: { body } } };
@@ -20,20 +20,20 @@ function text(body: string): { message: { text: { body: string } } } {
 
 for (const protocol of CLIENT_PROTOCOLS)
   describe(`a generated client over ${protocol.name}`, () => {
-    const house = new ListeningHouse();
+    const fixture = new ListeningFixture();
     let session: Http2SessionManager;
-    let ann: Person;
-    let bob: Person;
+    let ann: TestUser;
+    let bob: TestUser;
     let messages: Client<typeof MessagesService>;
-    const as = (token: string): Transport => protocol.transport(house.url, token, session);
+    const as = (token: string): Transport => protocol.createTransport(fixture.url, token, session);
     before(async () => {
-      [ann, bob] = (await house.people(2)) as [Person, Person];
-      session = new Http2SessionManager(house.url);
+      [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
+      session = new Http2SessionManager(fixture.url);
       messages = createClient(MessagesService, as(ann.token));
     });
     after(async () => {
       session.abort();
-      await house.end();
+      await fixture.end();
     });
 
     it('writes, and reads the same data as REST', async () => {
@@ -44,7 +44,7 @@ for (const protocol of CLIENT_PROTOCOLS)
       const page = await messages.list({ conversationId, limit: 10 });
       const body = page.messages[0]?.content?.message?.text?.body;
       assert.equal(body, 'hi, ✓');
-      const rest = await house.ask(`GET /v1/conversations/${conversationId}/messages`, ann);
+      const rest = await fixture.request(`GET /v1/conversations/${conversationId}/messages`, ann);
       const [message] = rest.json['messages'] as { messageId: string }[];
       assert.equal(page.messages[0]?.messageId, message?.messageId);
       const conversations = createClient(ConversationsService, as(bob.token));
@@ -53,10 +53,10 @@ for (const protocol of CLIENT_PROTOCOLS)
     });
 
     it('is rejected with the same reason as in REST', async () => {
-      const empty = await refusalFrom(
+      const empty = await captureRejection(
         messages.send({ to: `direct:${bob.userId}`, body: text('') }),
       );
-      const rest = await house.ask(`POST /v1/conversations/direct:${bob.userId}/messages`, {
+      const rest = await fixture.request(`POST /v1/conversations/direct:${bob.userId}/messages`, {
         token: ann.token,
         body: { body: text('') },
       });
@@ -65,18 +65,21 @@ for (const protocol of CLIENT_PROTOCOLS)
       assert.deepEqual(empty.info?.metadata, rest.json['metadata']);
       assert.match(empty.info?.requestId ?? '', /^req_/);
       const stranger = createClient(UsersService, as(''));
-      assert.equal((await refusalFrom(stranger.search({ query: 'ann' }))).reason, 'TOKEN_INVALID');
+      assert.equal(
+        (await captureRejection(stranger.search({ query: 'ann' }))).reason,
+        'TOKEN_INVALID',
+      );
       const large = { to: `direct:${bob.userId}`, body: text('x'.repeat(300_000)) };
-      assert.equal((await refusalFrom(messages.send(large))).reason, 'PAYLOAD_TOO_LARGE');
+      assert.equal((await captureRejection(messages.send(large))).reason, 'PAYLOAD_TOO_LARGE');
     });
   });
 
 describe('Connect', () => {
-  const house = new HttpHouse();
-  afterEach(() => house.end());
+  const fixture = new HttpFixture();
+  afterEach(() => fixture.end());
 
   it('exposes every method in the contract, and rejects unauthenticated callers as REST does', async () => {
-    await house.open();
+    await fixture.open();
     const gen = new URL('../../proto/gen/parley/client/v1/', import.meta.url);
     const seen: string[] = [];
     for (const name of readdirSync(gen)) {
@@ -87,7 +90,7 @@ describe('Connect', () => {
           if (method.methodKind !== 'unary') continue;
           const path = `/${service.typeName}/${method.name}`;
           const body = method.name === 'Open' ? { hello: {} } : {};
-          const { status, json } = await house.ask(`POST ${path}`, { body });
+          const { status, json } = await fixture.request(`POST ${path}`, { body });
           seen.push(method.name);
           const name = `${service.name.replace('Service', '')}.${method.name}`;
           if (PUBLIC_METHODS.has(name))
@@ -99,10 +102,10 @@ describe('Connect', () => {
   });
 
   it('explains what is wrong with a malformed request', async () => {
-    const [ann] = (await house.people(1)) as [Person];
+    const [ann] = (await fixture.createUsers(1)) as [TestUser];
     const path = 'POST /parley.client.v1.MessagesService/Send';
     const asked = async (body: unknown, type = 'application/json'): Promise<unknown[]> => {
-      const { json } = await house.ask(path, {
+      const { json } = await fixture.request(path, {
         token: ann.token,
         body,
         headers: { 'content-type': type },
@@ -123,19 +126,19 @@ describe('Connect', () => {
   });
 
   it('accepts GET for read-only methods and returns 405 for the others', async () => {
-    const [ann] = (await house.people(1)) as [Person];
+    const [ann] = (await fixture.createUsers(1)) as [TestUser];
     const message = encodeURIComponent(JSON.stringify({ userId: 'me' }));
     const query = `encoding=json&message=${message}`;
-    const user = await house.ask(`GET /parley.client.v1.UsersService/Get?${query}`, ann);
+    const user = await fixture.request(`GET /parley.client.v1.UsersService/Get?${query}`, ann);
     assert.deepEqual([user.status, user.json['userId']], [200, ann.userId]);
-    const send = await house.ask(`GET /parley.client.v1.MessagesService/Send?${query}`, ann);
+    const send = await fixture.request(`GET /parley.client.v1.MessagesService/Send?${query}`, ann);
     assert.deepEqual([send.status, send.headers.get('allow')], [405, 'OPTIONS, POST']);
   });
 
   it('fails with DEADLINE when the client’s deadline passes', async () => {
-    const [ann] = (await house.people(1)) as [Person];
+    const [ann] = (await fixture.createUsers(1)) as [TestUser];
     const ask = async (method: string, body: object, timeoutMs: number): Promise<Reply> =>
-      house.ask(`POST /parley.client.v1.SessionService/${method}`, {
+      fixture.request(`POST /parley.client.v1.SessionService/${method}`, {
         token: ann.token,
         body,
         headers: { 'connect-timeout-ms': String(timeoutMs) },
@@ -151,20 +154,20 @@ describe('Connect', () => {
   });
 
   it('counts a user’s requests together across all protocols, including REST and the plain API', async () => {
-    const listening = new ListeningHouse();
+    const listening = new ListeningFixture();
     await listening.open({ requestRate: CLIENT_PROTOCOLS.length + 2 });
     const ann = listening.running.identity.person('ann');
     const session = new Http2SessionManager(listening.url);
-    const calls = CLIENT_PROTOCOLS.map(({ transport }) => {
-      const users = createClient(UsersService, transport(listening.url, ann.token, session));
+    const calls = CLIENT_PROTOCOLS.map(({ createTransport }) => {
+      const users = createClient(UsersService, createTransport(listening.url, ann.token, session));
       return () => users.get({ userId: 'me' });
     });
     for (const call of calls) await call();
     const paths = ['GET /v1/users/me', 'GET /conversations'];
-    for (const path of paths) assert.equal((await listening.ask(path, ann)).status, 200);
-    for (const call of calls) assert.equal((await refusalFrom(call())).reason, 'RATE_LIMITED');
+    for (const path of paths) assert.equal((await listening.request(path, ann)).status, 200);
+    for (const call of calls) assert.equal((await captureRejection(call())).reason, 'RATE_LIMITED');
     for (const path of paths) {
-      const { status, headers } = await listening.ask(path, ann);
+      const { status, headers } = await listening.request(path, ann);
       assert.equal(status, 429);
       assert.match(headers.get('ratelimit') ?? '', /^"user";r=0;t=\d+$/);
       assert.ok(Number(headers.get('retry-after')) > 30);
@@ -174,20 +177,23 @@ describe('Connect', () => {
   });
 
   it('tells gRPC clients when to retry', async () => {
-    const listening = new ListeningHouse();
+    const listening = new ListeningFixture();
     await listening.open({ requestRate: 1 });
     const ann = listening.running.identity.person('ann');
     const session = new Http2SessionManager(listening.url);
     const grpc = CLIENT_PROTOCOLS.find(({ name }) => name === 'gRPC');
     assert.ok(grpc !== undefined);
-    const users = createClient(UsersService, grpc.transport(listening.url, ann.token, session));
+    const users = createClient(
+      UsersService,
+      grpc.createTransport(listening.url, ann.token, session),
+    );
     await users.get({ userId: 'me' });
-    const { reason, error } = await refusalFrom(users.get({ userId: 'me' }));
+    const { reason, error } = await captureRejection(users.get({ userId: 'me' }));
     assert.equal(reason, 'RATE_LIMITED');
     const [retry] = error.findDetails(RetryInfoSchema);
     assert.ok(Number(retry?.retryDelay?.seconds) >= 1);
     session.abort();
     await listening.end();
-    await house.open();
+    await fixture.open();
   });
 });

@@ -20,42 +20,42 @@ import type {
 import { ParleyError, type Reason } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { Logger } from '../../core/observe.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import type { Admission } from '../http/admission.ts';
 import {
-  headerOf,
+  getHeader,
   type HttpExchange,
   type HttpResponse,
   type HttpService,
 } from '../http/exchange.ts';
-import { HttpRefusal } from '../http/refusal.ts';
+import { HttpError } from '../http/refusal.ts';
 import type { OperatorPort } from '../ports.ts';
-import type { Surroundings } from '../api/contract.ts';
+import type { GatewayContext } from '../api/contract.ts';
 import { FRAME_BYTES_MAX } from '../api/limits.ts';
 import type { RoutineRunner } from '../routine-runner.ts';
 import type { Sessions } from '../sessions/sessions.ts';
 import { UnaryCalls } from '../unary-calls.ts';
 import { JSON_OPTIONS, JSON_TEXT, PROTOBUF, type Encoding } from './carried-messages.ts';
-import { operatorMethods } from './operator-methods.ts';
-import { Passage } from './passage.ts';
+import { createOperatorMethods } from './operator-methods.ts';
+import { RequestState } from './passage.ts';
 import type { ServedCall, ServedMethod } from './served-method.ts';
-import { sessionMethods } from './session-methods.ts';
-import { topicMethods } from './topic-methods.ts';
-import { unaryMethods } from './unary-methods.ts';
+import { createSessionMethods } from './session-methods.ts';
+import { createTopicMethods } from './topic-methods.ts';
+import { createUnaryMethods } from './unary-methods.ts';
 
 interface ConnectOptions {
   readonly runner: RoutineRunner;
-  readonly surroundings: Surroundings;
+  readonly surroundings: GatewayContext;
   readonly admission: Admission;
   readonly sessions: Sessions;
   readonly operators: OperatorPort;
   readonly log: Logger;
   /** Called for each error that the edge does not send itself. If omitted, these errors are not counted. */
-  readonly refused?: (reason: Reason) => void;
+  readonly onRejected?: (reason: Reason) => void;
 }
 
 /** The handlers for one path. */
-interface Served {
+interface PathHandlers {
   readonly method: ServedMethod;
   readonly json: UniversalHandler;
   readonly protobuf: UniversalHandler;
@@ -63,61 +63,61 @@ interface Served {
 
 export class ConnectService implements HttpService {
   readonly #options: ConnectOptions;
-  readonly #served = new Map<string, Served>();
+  readonly #handlers = new Map<string, PathHandlers>();
 
   constructor(options: ConnectOptions) {
     this.#options = options;
     const calls = new UnaryCalls(options.runner, options.surroundings);
     const methods = [
-      ...unaryMethods(calls),
-      ...sessionMethods(options.sessions),
-      ...topicMethods(calls),
-      ...operatorMethods(options.operators),
+      ...createUnaryMethods(calls),
+      ...createSessionMethods(options.sessions),
+      ...createTopicMethods(calls),
+      ...createOperatorMethods(options.operators),
     ];
     for (const method of methods) {
-      const json = this.#handler(method, JSON_TEXT);
-      const protobuf = this.#handler(method, PROTOBUF);
-      this.#served.set(json.requestPath, { method, json, protobuf });
+      const json = this.#createHandler(method, JSON_TEXT);
+      const protobuf = this.#createHandler(method, PROTOBUF);
+      this.#handlers.set(json.requestPath, { method, json, protobuf });
     }
   }
 
-  methods(path: string): readonly string[] {
-    return this.#served.get(path)?.json.allowedMethods ?? [];
+  getMethods(path: string): readonly string[] {
+    return this.#handlers.get(path)?.json.allowedMethods ?? [];
   }
 
-  route(path: string): string {
+  getRoute(path: string): string {
     return path;
   }
 
-  async answer(exchange: HttpExchange): Promise<HttpResponse> {
-    const served = this.#served.get(exchange.request.path);
+  async handle(exchange: HttpExchange): Promise<HttpResponse> {
+    const served = this.#handlers.get(exchange.request.path);
     invariant(served !== undefined, 'connect.path-announced', { path: exchange.request.path });
     const { method } = served;
-    const passage = new Passage(exchange);
-    const handler = passage.isJson ? served.json : served.protobuf;
-    judgeForm(exchange, handler);
+    const state = new RequestState(exchange);
+    const handler = state.isJson ? served.json : served.protobuf;
+    validateProtocol(exchange, handler);
     const isStream = method.kind === 'bidi_streaming';
-    const body = isStream ? exchange.request.body : passage.body();
-    let response = await handler(requestOf(passage, body));
-    if (!passage.isReached && passage.refusal === undefined) {
-      const fault = passage.fault(codecOf(method.descriptor.input as GenMessage<Message>));
+    const body = isStream ? exchange.request.body : state.readBody();
+    let response = await handler(toUniversalRequest(state, body));
+    if (!state.isReached && state.refusal === undefined) {
+      const fault = state.diagnose(getCodec(method.descriptor.input as GenMessage<Message>));
       if (fault !== undefined) {
-        passage.refuse(fault);
-        response = await handler(requestOf(passage, NOTHING));
+        state.reject(fault);
+        response = await handler(toUniversalRequest(state, NOTHING));
       }
     }
-    const { refusal } = passage;
+    const { refusal: rejection } = state;
     // The edge sends the error, as it does for REST.
-    if (refusal !== undefined && passage.isPlain) throw refusal;
-    return responseOf(response, passage);
+    if (rejection !== undefined && state.isPlain) throw rejection;
+    return toHttpResponse(response, state);
   }
 
-  #handler(method: ServedMethod, encoding: Encoding): UniversalHandler {
+  #createHandler(method: ServedMethod, encoding: Encoding): UniversalHandler {
     const types = { input: encoding.type, output: encoding.type };
     const router = createConnectRouter(this.#routerOptions());
     const { descriptor } = method;
     const callOf = (context: HandlerContext): ServedCall => {
-      const passage = passageOf(context);
+      const passage = getRequestState(context);
       passage.isReached = true;
       return { encoding, passage, signal: context.signal };
     };
@@ -127,8 +127,8 @@ export class ConnectService implements HttpService {
           { ...descriptor, ...types, methodKind: method.kind },
           async (request, context) => {
             const call = callOf(context);
-            return inTime(method.answer(request, call), context).catch((error: unknown) => {
-              throw this.#refuse(call, error);
+            return withDeadline(method.handle(request, call), context).catch((error: unknown) => {
+              throw this.#reject(call, error);
             });
           },
         );
@@ -136,13 +136,13 @@ export class ConnectService implements HttpService {
       case 'server_streaming':
         router.rpc({ ...descriptor, ...types, methodKind: method.kind }, (request, context) => {
           const call = callOf(context);
-          return this.#refusing(call, method.answer(request, call));
+          return this.#mapErrors(call, method.handle(request, call));
         });
         break;
       case 'bidi_streaming':
         router.rpc({ ...descriptor, ...types, methodKind: method.kind }, (requests, context) => {
           const call = callOf(context);
-          return this.#refusing(call, method.answer(requests, call));
+          return this.#mapErrors(call, method.handle(requests, call));
         });
         break;
     }
@@ -151,23 +151,23 @@ export class ConnectService implements HttpService {
     return handler;
   }
 
-  async *#refusing(call: ServedCall, messages: AsyncIterable<Message>): AsyncIterable<Message> {
+  async *#mapErrors(call: ServedCall, messages: AsyncIterable<Message>): AsyncIterable<Message> {
     try {
       yield* messages;
     } catch (error) {
-      throw this.#refuse(call, error);
+      throw this.#reject(call, error);
     }
   }
 
   /** Converts the error for the library. The edge logs the errors that it sends itself. */
-  #refuse({ passage }: ServedCall, thrown: unknown): ConnectError {
-    const error = passage.refuse(thrown);
-    const { refusal, exchange } = passage;
-    this.#count(passage);
-    if (refusal?.reason === 'INVARIANT' && !passage.isPlain)
+  #reject({ passage }: ServedCall, thrown: unknown): ConnectError {
+    const error = passage.reject(thrown);
+    const { refusal: rejection, exchange } = passage;
+    this.#countRejection(passage);
+    if (rejection?.reason === 'INVARIANT' && !passage.isPlain)
       this.#options.log.error('a request failed', {
         requestId: exchange.requestId,
-        cause: String(refusal.cause),
+        cause: String(rejection.cause),
       });
     return error;
   }
@@ -179,37 +179,37 @@ export class ConnectService implements HttpService {
       compressMinBytes: Number.MAX_SAFE_INTEGER,
       readMaxBytes: FRAME_BYTES_MAX,
       jsonOptions: JSON_OPTIONS,
-      requestGate: (context) => this.#admit(passageOf(context)),
+      requestGate: (context) => this.#admit(getRequestState(context)),
     };
   }
 
   /** Runs before the body is read. */
-  async #admit(passage: Passage): Promise<void> {
-    const { exchange, refusal } = passage;
-    if (refusal !== undefined) throw passage.refuse(refusal);
+  async #admit(state: RequestState): Promise<void> {
+    const { exchange, refusal: rejection } = state;
+    if (rejection !== undefined) throw state.reject(rejection);
     const { admission } = this.#options;
-    const admits = this.#served.get(exchange.request.path)?.method.admits;
+    const admits = this.#handlers.get(exchange.request.path)?.method.admits;
     try {
-      if (admits === 'all') admission.anybody(exchange);
+      if (admits === 'all') admission.admitAnonymous(exchange);
       if (admits === 'services')
-        passage.context = {
+        state.context = {
           address: exchange.address,
-          ...(await admission.service(exchange)),
+          ...(await admission.admitService(exchange)),
         };
       if (admits === 'signed-in')
-        passage.context = {
-          caller: await admission.signedIn(exchange),
+        state.context = {
+          caller: await admission.admitUser(exchange),
           address: exchange.address,
         };
     } catch (error) {
-      const refusal = passage.refuse(error);
-      this.#count(passage);
+      const refusal = state.reject(error);
+      this.#countRejection(state);
       throw refusal;
     }
   }
 
-  #count({ refusal, isPlain }: Passage): void {
-    if (refusal !== undefined && !isPlain) this.#options.refused?.(refusal.reason);
+  #countRejection({ refusal: rejection, isPlain }: RequestState): void {
+    if (rejection !== undefined && !isPlain) this.#options.onRejected?.(rejection.reason);
   }
 }
 
@@ -219,21 +219,21 @@ const NOTHING: AsyncIterable<Uint8Array> = {
   }),
 };
 
-function passageOf(context: HandlerContext): Passage {
-  const passage = context.values.get(Passage.KEY);
+function getRequestState(context: HandlerContext): RequestState {
+  const passage = context.values.get(RequestState.KEY);
   invariant(passage !== undefined, 'connect.passage-given', {});
   return passage;
 }
 
 /** Rejects requests that do not match any of the protocols. */
-function judgeForm({ verb, request }: HttpExchange, handler: UniversalHandler): void {
-  const type = headerOf(request, 'content-type');
+function validateProtocol({ verb, request }: HttpExchange, handler: UniversalHandler): void {
+  const type = getHeader(request, 'content-type');
   if (handler.method.methodKind === 'bidi_streaming' && request.httpVersion.startsWith('1.'))
-    throw new HttpRefusal('PROTOCOL_UNSUPPORTED', 'bidirectional streaming requires HTTP/2', {
+    throw new HttpError('PROTOCOL_UNSUPPORTED', 'bidirectional streaming requires HTTP/2', {
       status: 505,
     });
   if (verb === 'POST' && !handler.supportedContentType(type))
-    throw new HttpRefusal(
+    throw new HttpError(
       'MEDIA_TYPE',
       'Content-Type must be application/json, application/proto or application/grpc',
       { headers: { 'accept-post': 'application/json, application/proto, application/grpc' } },
@@ -241,7 +241,7 @@ function judgeForm({ verb, request }: HttpExchange, handler: UniversalHandler): 
 }
 
 /** Rejects with DEADLINE once the client's timeout has expired. */
-function inTime<T>(call: Promise<T>, { signal, timeoutMs }: HandlerContext): Promise<T> {
+function withDeadline<T>(call: Promise<T>, { signal, timeoutMs }: HandlerContext): Promise<T> {
   if (timeoutMs() === undefined) return call;
   return new Promise((resolve, reject) => {
     const late = (): void => {
@@ -253,8 +253,11 @@ function inTime<T>(call: Promise<T>, { signal, timeoutMs }: HandlerContext): Pro
   });
 }
 
-function requestOf(passage: Passage, body: AsyncIterable<Uint8Array>): UniversalServerRequest {
-  const { request, verb } = passage.exchange;
+function toUniversalRequest(
+  state: RequestState,
+  body: AsyncIterable<Uint8Array>,
+): UniversalServerRequest {
+  const { request, verb } = state.exchange;
   return {
     httpVersion: request.httpVersion,
     url: `http://parley${request.path}?${request.query.toString()}`,
@@ -262,13 +265,13 @@ function requestOf(passage: Passage, body: AsyncIterable<Uint8Array>): Universal
     header: new Headers(request.headers as Record<string, string>),
     body,
     signal: request.signal,
-    contextValues: createContextValues().set(Passage.KEY, passage),
+    contextValues: createContextValues().set(RequestState.KEY, state),
   };
 }
 
-async function responseOf(
+async function toHttpResponse(
   { status, header, body, trailer }: UniversalServerResponse,
-  { isPlain }: Passage,
+  { isPlain }: RequestState,
 ): Promise<HttpResponse> {
   const headers = Object.fromEntries(header ?? []);
   if (body === undefined) return { status, headers };

@@ -7,20 +7,20 @@ import { createContextKey, type ConnectError, type ContextKey } from '@connectrp
 import type { Message } from '@bufbuild/protobuf';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Codec } from '../../proto/codec.ts';
-import { headerOf, type HttpExchange } from '../http/exchange.ts';
-import { jsonObjectOf } from '../http/json-body.ts';
-import { refusalOf } from '../methods.ts';
+import { getHeader, type HttpExchange } from '../http/exchange.ts';
+import { decodeJsonObject } from '../http/json-body.ts';
+import { toDecodeError } from '../methods.ts';
 import { FRAME_BYTES_MAX } from '../api/limits.ts';
 import type { CallerContext } from '../unary-calls.ts';
-import { connectErrorOf } from './connect-error.ts';
+import { toConnectError } from './connect-error.ts';
 
 /** The prefix of each message, except in unary Connect calls: one flags byte and a four-byte length. */
 const ENVELOPE_BYTES = 5;
 
-export class Passage {
-  static readonly KEY: ContextKey<Passage | undefined> = createContextKey<Passage | undefined>(
-    undefined,
-  );
+export class RequestState {
+  static readonly KEY: ContextKey<RequestState | undefined> = createContextKey<
+    RequestState | undefined
+  >(undefined);
 
   readonly exchange: HttpExchange;
   readonly isJson: boolean;
@@ -29,13 +29,13 @@ export class Passage {
   context: CallerContext;
   /** True once the library has parsed the request and dispatched it. */
   isReached = false;
-  #refusal: ParleyError | undefined;
+  #rejection: ParleyError | undefined;
   readonly #chunks: Uint8Array[] = [];
 
   constructor(exchange: HttpExchange) {
     this.exchange = exchange;
     const { request, address } = exchange;
-    const type = headerOf(request, 'content-type');
+    const type = getHeader(request, 'content-type');
     this.isPlain = exchange.verb === 'GET' || /^application\/(json|proto)\b/i.test(type);
     this.isJson =
       exchange.verb === 'GET' ? request.query.get('encoding') === 'json' : /[/+]json\b/i.test(type);
@@ -43,70 +43,73 @@ export class Passage {
   }
 
   get refusal(): ParleyError | undefined {
-    return this.#refusal;
+    return this.#rejection;
   }
 
   /** Records why the request is rejected, and returns the corresponding library error. */
-  refuse(thrown: unknown): ConnectError {
-    this.#refusal = toParleyError(thrown);
-    return connectErrorOf(this.#refusal, this.exchange.requestId);
+  reject(thrown: unknown): ConnectError {
+    this.#rejection = toParleyError(thrown);
+    return toConnectError(this.#rejection, this.exchange.requestId);
   }
 
   /** Yields the body of a single-message request. Throws PAYLOAD_TOO_LARGE if it exceeds the limit. */
-  async *body(): AsyncIterable<Uint8Array> {
+  async *readBody(): AsyncIterable<Uint8Array> {
     const { request } = this.exchange;
     let size = Number(request.headers['content-length'] ?? 0);
-    if (size > FRAME_BYTES_MAX + ENVELOPE_BYTES) throw this.refuse(tooLarge());
+    if (size > FRAME_BYTES_MAX + ENVELOPE_BYTES) throw this.reject(tooLargeError());
     size = 0;
     for await (const chunk of request.body) {
       size += chunk.length;
-      if (size > FRAME_BYTES_MAX + ENVELOPE_BYTES) throw this.refuse(tooLarge());
+      if (size > FRAME_BYTES_MAX + ENVELOPE_BYTES) throw this.reject(tooLargeError());
       this.#chunks.push(chunk);
       yield chunk;
     }
   }
 
   /** Diagnoses a message that the library could not parse. Returns undefined if no problem is found. */
-  fault(codec: Codec<Message>): ParleyError | undefined {
+  diagnose(codec: Codec<Message>): ParleyError | undefined {
     try {
-      const bytes = this.#message();
+      const bytes = this.#extractMessage();
       if (bytes === undefined) return undefined;
-      if (this.isJson) codec.fromJson(jsonObjectOf(bytes));
+      if (this.isJson) codec.fromJson(decodeJsonObject(bytes));
       else codec.decode(bytes);
       return undefined;
     } catch (error) {
-      return refusalOf(error);
+      return toDecodeError(error);
     }
   }
 
   /** Returns undefined if the message uses a compression that only the library can identify. */
-  #message(): Uint8Array | undefined {
+  #extractMessage(): Uint8Array | undefined {
     const { request, verb } = this.exchange;
     if (verb === 'GET') {
       const text = request.query.get('message') ?? '';
       return Buffer.from(text, request.query.get('base64') === '1' ? 'base64url' : 'utf8');
     }
     const bytes = Buffer.concat(this.#chunks);
-    if (this.isPlain) return opened(bytes, headerOf(request, 'content-encoding'));
+    if (this.isPlain) return decompress(bytes, getHeader(request, 'content-encoding'));
     if (bytes.length < ENVELOPE_BYTES) return bytes;
-    if (bytes.readUInt32BE(1) > FRAME_BYTES_MAX) throw tooLarge();
+    if (bytes.readUInt32BE(1) > FRAME_BYTES_MAX) throw tooLargeError();
     const message = bytes.subarray(ENVELOPE_BYTES);
     if (bytes[0] === 0) return message;
     const { headers } = request;
-    return opened(message, headers['grpc-encoding'] ?? headers['connect-content-encoding'] ?? '');
+    return decompress(
+      message,
+      headers['grpc-encoding'] ?? headers['connect-content-encoding'] ?? '',
+    );
   }
 }
 
-function opened(bytes: Uint8Array, encoding: string): Uint8Array | undefined {
+function decompress(bytes: Uint8Array, encoding: string): Uint8Array | undefined {
   if (/^(identity)?$/i.test(encoding)) return bytes;
   if (!/^gzip$/i.test(encoding)) return undefined;
   try {
     return gunzipSync(bytes, { maxOutputLength: FRAME_BYTES_MAX });
   } catch (error) {
-    throw error instanceof RangeError ? tooLarge() : error;
+    throw error instanceof RangeError ? tooLargeError() : error;
   }
 }
 
-function tooLarge(): ParleyError {
+function tooLargeError(): ParleyError {
   return new ParleyError('PAYLOAD_TOO_LARGE', 'the body is larger than 256 KiB');
 }

@@ -9,13 +9,13 @@ import {
   type ClientFrameSchema,
   type ServerFrame,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
-import { CLIENT_PROTOCOLS, refusalFrom } from '../testing/client-protocols.ts';
-import { ListeningHouse } from '../testing/listening-house.ts';
-import type { Person } from '../testing/tiny-identity.ts';
+import { CLIENT_PROTOCOLS, captureRejection } from '../testing/client-protocols.ts';
+import { ListeningFixture } from '../testing/listening-house.ts';
+import type { TestUser } from '../testing/tiny-identity.ts';
 
 type Frame = MessageInitShape<typeof ClientFrameSchema>;
 
-const sendTo = (id: number, { userId }: Person, body: string): Frame => ({
+const sendTo = (id: number, { userId }: TestUser, body: string): Frame => ({
   id: BigInt(id),
   send: { to: `direct:${userId}`, body: { message: { text: { body } } } },
 });
@@ -34,19 +34,19 @@ async function until(
 
 for (const protocol of CLIENT_PROTOCOLS)
   describe(`the live protocol over ${protocol.name}`, () => {
-    const house = new ListeningHouse();
+    const fixture = new ListeningFixture();
     let session: Http2SessionManager;
-    let ann: Person;
-    let bob: Person;
-    const clientOf = (person: Person): Client<typeof SessionService> =>
-      createClient(SessionService, protocol.transport(house.url, person.token, session));
+    let ann: TestUser;
+    let bob: TestUser;
+    const clientOf = (user: TestUser): Client<typeof SessionService> =>
+      createClient(SessionService, protocol.createTransport(fixture.url, user.token, session));
     before(async () => {
-      [ann, bob] = (await house.people(2)) as [Person, Person];
-      session = new Http2SessionManager(house.url);
+      [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
+      session = new Http2SessionManager(fixture.url);
     });
     after(async () => {
       session.abort();
-      await house.end();
+      await fixture.end();
     });
 
     it('delivers frames on a stream and accepts them through Submit', async () => {
@@ -79,30 +79,30 @@ for (const protocol of CLIENT_PROTOCOLS)
     it('rejects a stream the same way as a call', async () => {
       const stranger = { ...ann, token: 'none' };
       const stream = clientOf(stranger).stream({ hello: {} })[Symbol.asyncIterator]();
-      assert.equal((await refusalFrom(stream.next())).reason, 'TOKEN_INVALID');
+      assert.equal((await captureRejection(stream.next())).reason, 'TOKEN_INVALID');
       const poll = clientOf(ann).poll({ connectionId: 'con_1' });
-      assert.equal((await refusalFrom(poll)).reason, 'CONNECTION_UNKNOWN');
+      assert.equal((await captureRejection(poll)).reason, 'CONNECTION_UNKNOWN');
     });
   });
 
 describe('a bidirectional stream', () => {
-  const house = new ListeningHouse();
+  const fixture = new ListeningFixture();
   let session: Http2SessionManager;
-  let ann: Person;
-  let bob: Person;
+  let ann: TestUser;
+  let bob: TestUser;
   before(async () => {
-    [ann, bob] = (await house.people(2)) as [Person, Person];
-    session = new Http2SessionManager(house.url);
+    [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
+    session = new Http2SessionManager(fixture.url);
   });
   after(async () => {
     session.abort();
-    await house.end();
+    await fixture.end();
   });
 
   for (const protocol of CLIENT_PROTOCOLS.filter(({ name }) => !name.includes('1.1')))
     it(`carries the same exchange as a WebSocket over ${protocol.name}`, async () => {
       const up = new Upstream();
-      const transport = protocol.transport(house.url, ann.token, session);
+      const transport = protocol.createTransport(fixture.url, ann.token, session);
       const stream = createClient(SessionService, transport).connect(up.frames());
       const frames = stream[Symbol.asyncIterator]();
       up.send({ id: 1n, hello: {} });
@@ -118,7 +118,7 @@ describe('a bidirectional stream', () => {
     });
 
   it('closes like a WebSocket after an invalid frame', async () => {
-    const client = connectHttp2(house.url);
+    const client = connectHttp2(fixture.url);
     const stream = client.request({
       ':method': 'POST',
       ':path': '/parley.client.v1.SessionService/Connect',
@@ -132,14 +132,14 @@ describe('a bidirectional stream', () => {
   });
 
   it('reports that it requires HTTP/2', async () => {
-    const transport = createConnectTransport({ baseUrl: house.url, httpVersion: '1.1' });
+    const transport = createConnectTransport({ baseUrl: fixture.url, httpVersion: '1.1' });
     const up = new Upstream();
     up.send({ id: 1n, hello: {} });
     up.end();
     const stream = createClient(SessionService, transport).connect(up.frames());
     await assert.rejects(stream[Symbol.asyncIterator]().next());
     const path = 'POST /parley.client.v1.SessionService/Connect';
-    const { status, json } = await house.ask(path, { body: {} });
+    const { status, json } = await fixture.request(path, { body: {} });
     assert.deepEqual([status, json['reason']], [505, 'PROTOCOL_UNSUPPORTED']);
   });
 });

@@ -4,25 +4,25 @@
  */
 import type { Message } from '@bufbuild/protobuf';
 import { SessionService } from '../../proto/gen/parley/client/v1/session_pb.ts';
-import { bearerIn } from '../http/admission.ts';
+import { readBearer } from '../http/admission.ts';
 import * as messages from '../sessions/session-messages.ts';
-import type { Reader, SessionClaim } from '../sessions/session-requests.ts';
+import type { ResponseReader, SessionClaim } from '../sessions/session-requests.ts';
 import type { SessionPeer, Sessions } from '../sessions/sessions.ts';
 import type { ServedCall, ServedMethod } from './served-method.ts';
 
 const { method } = SessionService;
 
-export function sessionMethods(sessions: Sessions): readonly ServedMethod[] {
+export function createSessionMethods(sessions: Sessions): readonly ServedMethod[] {
   return [
     {
       kind: 'unary',
       descriptor: method.open,
       admits: 'itself',
-      answer: async (request, call) =>
-        call.encoding.carry(
+      handle: async (request, call) =>
+        call.encoding.wrap(
           await sessions.open(
-            messages.openRequestIn(given(request, call)),
-            peerOf(call),
+            messages.parseOpenRequest(toInput(request, call)),
+            toPeer(call),
             call.passage.exchange.request,
           ),
         ),
@@ -31,73 +31,76 @@ export function sessionMethods(sessions: Sessions): readonly ServedMethod[] {
       kind: 'unary',
       descriptor: method.poll,
       admits: 'itself',
-      answer: async (request, call) => {
-        const { connectionId, after, waitMs } = messages.pollRequestIn(given(request, call));
+      handle: async (request, call) => {
+        const { connectionId, after, waitMs } = messages.parsePollRequest(toInput(request, call));
         const { signal } = call;
-        const polled = await sessions.poll(claimOf(connectionId, call), { after, waitMs, signal });
-        return call.encoding.carry(messages.pollResponse(call.encoding.format, polled));
+        const polled = await sessions.poll(toClaim(connectionId, call), { after, waitMs, signal });
+        return call.encoding.wrap(messages.encodePollResponse(call.encoding.format, polled));
       },
     },
     {
       kind: 'unary',
       descriptor: method.submit,
       admits: 'itself',
-      answer: async (request, call) => {
-        const { connectionId, frames } = messages.submitRequestIn(given(request, call));
+      handle: async (request, call) => {
+        const { connectionId, frames } = messages.parseSubmitRequest(toInput(request, call));
         const replies = await sessions.submit(
-          claimOf(connectionId, call),
+          toClaim(connectionId, call),
           frames,
           call.passage.exchange.request,
         );
-        return call.encoding.carry(messages.submitResponse(call.encoding.format, replies));
+        return call.encoding.wrap(messages.encodeSubmitResponse(call.encoding.format, replies));
       },
     },
     {
       kind: 'server_streaming',
       descriptor: method.stream,
       admits: 'itself',
-      answer: async function* (request, call) {
-        const hello = messages.openRequestIn(given(request, call));
-        yield* carried(await sessions.stream(hello, peerOf(call), readerOf(call)), call);
+      handle: async function* (request, call) {
+        const hello = messages.parseOpenRequest(toInput(request, call));
+        yield* wrapFrames(await sessions.stream(hello, toPeer(call), toReader(call)), call);
       },
     },
     {
       kind: 'bidi_streaming',
       descriptor: method.connect,
       admits: 'itself',
-      answer: (requests, call) =>
-        carried(sessions.connect(opened(requests, call), peerOf(call), readerOf(call)), call),
+      handle: (requests, call) =>
+        wrapFrames(
+          sessions.connect(unwrapRequests(requests, call), toPeer(call), toReader(call)),
+          call,
+        ),
     },
   ];
 }
 
-function given(message: Message, { encoding }: ServedCall): messages.Given {
-  return { format: encoding.format, message: encoding.open(message) };
+function toInput(message: Message, { encoding }: ServedCall): messages.RawMessage {
+  return { format: encoding.format, message: encoding.unwrap(message) };
 }
 
-function peerOf({ encoding, passage }: ServedCall): SessionPeer {
+function toPeer({ encoding, passage }: ServedCall): SessionPeer {
   const { address, request } = passage.exchange;
-  return { format: encoding.format, address, token: bearerIn(request) };
+  return { format: encoding.format, address, token: readBearer(request) };
 }
 
 /** A stream also ends when the client's timeout expires. */
-function readerOf({ signal, passage }: ServedCall): Reader {
+function toReader({ signal, passage }: ServedCall): ResponseReader {
   const { request } = passage.exchange;
-  return { signal, cut: () => request.cut(), afterwards: (done) => request.afterwards(done) };
+  return { signal, abort: () => request.abort(), onFinished: (done) => request.onFinished(done) };
 }
 
-function claimOf(connectionId: string, { encoding, passage }: ServedCall): SessionClaim {
+function toClaim(connectionId: string, { encoding, passage }: ServedCall): SessionClaim {
   const { request, address } = passage.exchange;
-  return { connectionId, format: encoding.format, address, token: bearerIn(request) };
+  return { connectionId, format: encoding.format, address, token: readBearer(request) };
 }
 
 /** Unreadable input is passed on as an unreadable frame, so the session ends the same way as on a WebSocket. */
-async function* opened(
+async function* unwrapRequests(
   requests: AsyncIterable<Message>,
   { encoding }: ServedCall,
 ): AsyncIterable<unknown> {
   try {
-    for await (const request of requests) yield encoding.open(request);
+    for await (const request of requests) yield encoding.unwrap(request);
   } catch {
     yield encoding.format === 'json' ? undefined : NO_PROTOBUF;
   }
@@ -105,9 +108,9 @@ async function* opened(
 
 const NO_PROTOBUF = Uint8Array.of(0xff);
 
-async function* carried(
+async function* wrapFrames(
   groups: AsyncIterable<readonly Buffer[]>,
   { encoding }: ServedCall,
 ): AsyncIterable<Message> {
-  for await (const frames of groups) for (const frame of frames) yield encoding.carry(frame);
+  for await (const frames of groups) for (const frame of frames) yield encoding.wrap(frame);
 }

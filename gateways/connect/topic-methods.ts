@@ -1,6 +1,6 @@
 /** Streams topics to consuming services by issuing consecutive reads, each starting where the previous one ended. */
 import type { Message } from '@bufbuild/protobuf';
-import { codecOf, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Plain } from '../../proto/codec.ts';
 import {
   SubscribeTopicRequestSchema,
   SubscribeTopicResponseSchema,
@@ -8,7 +8,7 @@ import {
   type ReadTopicResponse,
   type SubscribeTopicRequest,
 } from '../../proto/gen/parley/events/v1/events_pb.ts';
-import { refusalOf } from '../methods.ts';
+import { toDecodeError } from '../methods.ts';
 import type { UnaryCalls } from '../unary-calls.ts';
 import type { ServedCall, ServedMethod } from './served-method.ts';
 
@@ -17,16 +17,16 @@ const WAIT_MS = 2_000;
 /** Proxies close connections that are idle for longer than this. */
 const QUIET_MS = 20_000;
 
-const requests = codecOf(SubscribeTopicRequestSchema);
-const responses = codecOf(SubscribeTopicResponseSchema);
+const requestCodec = getCodec(SubscribeTopicRequestSchema);
+const responseCodec = getCodec(SubscribeTopicResponseSchema);
 
-export function topicMethods(calls: UnaryCalls): readonly ServedMethod[] {
+export function createTopicMethods(calls: UnaryCalls): readonly ServedMethod[] {
   return [
     {
       kind: 'server_streaming',
       descriptor: TopicsService.method.subscribe,
       admits: 'services',
-      answer: (request, call) => subscribe(calls, request, call),
+      handle: (request, call) => subscribe(calls, request, call),
     },
   ];
 }
@@ -38,9 +38,9 @@ async function* subscribe(
 ): AsyncIterable<Message> {
   let asked: Plain<SubscribeTopicRequest>;
   try {
-    asked = encoding.read(requests, carried) as Plain<SubscribeTopicRequest>;
+    asked = encoding.read(requestCodec, carried) as Plain<SubscribeTopicRequest>;
   } catch (error) {
-    throw refusalOf(error);
+    throw toDecodeError(error);
   }
   const read = async (after: string): Promise<Plain<ReadTopicResponse>> => {
     const request = { ...asked, after, waitMs: WAIT_MS };
@@ -56,6 +56,6 @@ async function* subscribe(
     quietMs = page.events.length > 0 ? 0 : quietMs + WAIT_MS;
     if (quietMs > 0 && quietMs < QUIET_MS) continue;
     quietMs = 0;
-    yield encoding.write(responses, page);
+    yield encoding.write(responseCodec, page);
   }
 }

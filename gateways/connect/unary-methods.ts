@@ -1,20 +1,20 @@
 /** The unary methods, which are also available over REST and live connections. */
-import { METHOD_TABLE, refusalOf } from '../methods.ts';
-import { admittedBy } from '../api/method-names.ts';
+import { METHOD_TABLE, toDecodeError } from '../methods.ts';
+import { getAccessLevel } from '../api/method-names.ts';
 import type { UnaryCalls } from '../unary-calls.ts';
 import type { ServedMethod } from './served-method.ts';
 
-export function unaryMethods(calls: UnaryCalls): readonly ServedMethod[] {
+export function createUnaryMethods(calls: UnaryCalls): readonly ServedMethod[] {
   return [...METHOD_TABLE.values()].map(({ name, input, output, descriptor }) => ({
     kind: 'unary',
     descriptor,
-    admits: admittedBy(name),
-    answer: async (carried, { encoding, passage }) => {
+    admits: getAccessLevel(name),
+    handle: async (carried, { encoding, passage }) => {
       let request: object;
       try {
         request = encoding.read(input, carried);
       } catch (error) {
-        throw refusalOf(error);
+        throw toDecodeError(error);
       }
       const { response } = await calls.run(name, request, passage.context);
       return encoding.write(output, response as object);

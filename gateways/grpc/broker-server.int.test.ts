@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import { RequestRate } from '../request-rate.ts';
+import { RateLimiter } from '../request-rate.ts';
 import { TokenAttempts } from '../token-attempts.ts';
 import { BrokerServer, type BrokerServerOptions } from './broker-server.ts';
 
@@ -34,10 +34,10 @@ describe('broker.v1', () => {
       keepaliveMs: 30_000,
       protoDir: join(import.meta.dirname, '../../proto'),
       tokens: new TokenAttempts(
-        new RequestRate({ name: 'tokens', perMinute: () => 2 }),
+        new RateLimiter({ name: 'tokens', perMinute: () => 2 }),
         new VirtualTime(),
       ),
-      scopesOf: () => Promise.reject(new ParleyError('TOKEN_INVALID', `lookup ${++lookups}`)),
+      getScopes: () => Promise.reject(new ParleyError('TOKEN_INVALID', `lookup ${++lookups}`)),
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- no call gets past its token
     } as unknown as BrokerServerOptions);
     const url = `http://127.0.0.1:${await server.start()}`;

@@ -18,7 +18,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { parseId } from '../../core/ids.ts';
 import { counter, gauge, type Metered, type MetricSample } from '../../core/observe.ts';
 import { QUERY } from '../../core/query.ts';
-import { codecOf, type Fields } from '../../proto/codec.ts';
+import { getCodec, type Fields } from '../../proto/codec.ts';
 import type { ReadRequest, ReadResponse } from '../../proto/gen/parley/broker/v1/broker_pb.ts';
 import {
   ListRowsRequestSchema,
@@ -26,18 +26,18 @@ import {
 } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import {
   BROKER_SERVICE,
-  traceparentIn,
-  refusalOf,
-  RPC,
-  refuseStream,
-  serviceError,
+  readTraceparent,
+  toRejection,
+  RPC_ATTRIBUTES,
+  rejectStream,
+  toServiceError,
   type Received,
 } from './grpc-calls.ts';
 import { ClientAddresses } from '../client-addresses.ts';
-import { addressOf, cannotListen } from '../listening.ts';
-import { beginSpan, endSpan } from '../spans.ts';
+import { formatAddress, listenError } from '../listening.ts';
+import { startSpan, endSpan } from '../spans.ts';
 import type { TokenAttempts } from '../token-attempts.ts';
-import { publish, type PublishParts } from './publish.ts';
+import { publish, type PublishDependencies } from './publish.ts';
 import type { Subscriptions } from './subscribe.ts';
 import { TokenStreams } from './token-streams.ts';
 
@@ -48,10 +48,10 @@ const SHUTDOWN_MS = 2000;
 const TOKENS_CHECKED_MS = 1000;
 const SERVICE_NAME = 'parley.broker.v1.BrokerService';
 
-export interface BrokerServerOptions extends PublishParts {
+export interface BrokerServerOptions extends PublishDependencies {
   readonly subscriptions: Subscriptions;
   /** Returns the token's scopes, or rejects with TOKEN_INVALID. */
-  readonly scopesOf: (token: string) => Promise<readonly string[]>;
+  readonly getScopes: (token: string) => Promise<readonly string[]>;
   readonly tokens: TokenAttempts;
   readonly host: string;
   readonly port: number;
@@ -75,7 +75,7 @@ export class BrokerServer implements Metered {
   readonly #health = new HealthImplementation({ '': 'SERVING', [SERVICE_NAME]: 'SERVING' });
   readonly #addresses = new ClientAddresses([]);
   #calls = 0;
-  readonly #streams = new TokenStreams((token, needed) => this.#refusal(token, needed));
+  readonly #streams = new TokenStreams((token, needed) => this.#checkToken(token, needed));
   #tokensTimer: NodeJS.Timeout | undefined;
 
   constructor(options: BrokerServerOptions) {
@@ -92,17 +92,17 @@ export class BrokerServer implements Metered {
   async start(): Promise<number> {
     this.#server.addService(BROKER_SERVICE, {
       Publish: (stream: Parameters<typeof publish>[0]) =>
-        this.#open(stream, ['broker', 'act_as'], (scopes) =>
+        this.#openStream(stream, ['broker', 'act_as'], (scopes) =>
           publish(stream, this.#options, scopes),
         ),
       Subscribe: (stream: Parameters<Subscriptions['open']>[0]) =>
-        this.#open(stream, ['broker'], () => this.#options.subscriptions.open(stream)),
+        this.#openStream(stream, ['broker'], () => this.#options.subscriptions.open(stream)),
       Read: (
         call: ServerUnaryCall<Received<ReadRequest>, Fields<ReadResponse>>,
         done: sendUnaryData<Fields<ReadResponse>>,
       ) =>
         this.#admit(call, ['broker'], (error) =>
-          error === undefined ? this.#read(call, done) : done(serviceError(error)),
+          error === undefined ? this.#read(call, done) : done(toServiceError(error)),
         ),
     });
     this.#tokensTimer = setInterval(() => void this.#streams.check(), TOKENS_CHECKED_MS).unref();
@@ -114,19 +114,19 @@ export class BrokerServer implements Metered {
     const { host, port } = this.#options;
     return new Promise((done, fail) => {
       this.#server.bindAsync(
-        addressOf(host, port),
+        formatAddress(host, port),
         ServerCredentials.createInsecure(),
         (error, bound) => {
           if (error === null) done(bound);
           else
             fail(
-              cannotListen({
+              listenError({
                 what: 'gRPC',
                 host,
                 port,
                 hostSetting: 'PARLEY_GRPC_HOST',
                 portSetting: 'PARLEY_GRPC_PORT',
-                code: codeIn(error.message),
+                code: extractErrorCode(error.message),
               }),
             );
         },
@@ -156,14 +156,14 @@ export class BrokerServer implements Metered {
     ];
   }
 
-  #open(
+  #openStream(
     stream: EventEmitter & Call,
     needed: readonly string[],
     begin: (scopes: readonly string[]) => void,
   ): void {
     this.#admit(stream, needed, (error, scopes) => {
-      if (error !== undefined) return refuseStream(stream, error);
-      this.#streams.add(stream, tokenOf(stream.metadata), needed);
+      if (error !== undefined) return rejectStream(stream, error);
+      this.#streams.add(stream, readToken(stream.metadata), needed);
       begin(scopes);
     });
   }
@@ -175,29 +175,29 @@ export class BrokerServer implements Metered {
   ): void {
     this.#calls++;
     // The library formats the peer as host:port, without brackets around an IPv6 address.
-    const address = this.#addresses.of(call.getPeer().replace(/:\d+$/, ''), '');
-    const attempt = { token: tokenOf(call.metadata), address };
+    const address = this.#addresses.resolve(call.getPeer().replace(/:\d+$/, ''), '');
+    const attempt = { token: readToken(call.metadata), address };
     this.#options.tokens
-      .verify(attempt, (token) => this.#scopesWith(token, needed))
+      .verify(attempt, (token) => this.#requireScopes(token, needed))
       .then(
         (scopes) => done(undefined, scopes),
-        (error: unknown) => done(refusalOf(error), []),
+        (error: unknown) => done(toRejection(error), []),
       );
   }
 
   /** Returns undefined if the token is valid and has the required scopes. */
-  #refusal(token: string, needed: readonly string[]): Promise<ParleyError | undefined> {
-    return this.#scopesWith(token, needed).then(() => undefined, refusalOf);
+  #checkToken(token: string, needed: readonly string[]): Promise<ParleyError | undefined> {
+    return this.#requireScopes(token, needed).then(() => undefined, toRejection);
   }
 
   /** Returns all of the token's scopes. Rejects a token that is invalid or lacks a required scope. */
-  async #scopesWith(token: string, needed: readonly string[]): Promise<readonly string[]> {
+  async #requireScopes(token: string, needed: readonly string[]): Promise<readonly string[]> {
     if (token === '')
       throw new ParleyError(
         'TOKEN_INVALID',
         'a service token is required: send the metadata authorization: Bearer <service token>',
       );
-    const scopes = await this.#options.scopesOf(token);
+    const scopes = await this.#options.getScopes(token);
     const missing = needed.find((scope) => !scopes.includes(scope));
     if (missing === undefined) return scopes;
     throw new ParleyError('SCOPE_REQUIRED', `the token lacks the scope ${missing}`, {
@@ -209,39 +209,39 @@ export class BrokerServer implements Metered {
     { request, metadata }: ServerUnaryCall<Received<ReadRequest>, Fields<ReadResponse>>,
     done: sendUnaryData<Fields<ReadResponse>>,
   ): void {
-    const span = beginSpan(`${SERVICE_NAME}/Read`, traceparentIn(metadata), RPC);
+    const span = startSpan(`${SERVICE_NAME}/Read`, readTraceparent(metadata), RPC_ATTRIBUTES);
     const refuse = (error: ParleyError): void => {
       endSpan(span, error);
-      done(serviceError(error));
+      done(toServiceError(error));
     };
     try {
       if (request instanceof ParleyError) throw request;
       const { conversationId, cursor, limit } = request;
       const key = parseId('cnv', conversationId, 'conversationId');
-      const bytes = codecOf(ListRowsRequestSchema).encode({ conversationId, cursor, limit });
+      const bytes = getCodec(ListRowsRequestSchema).encode({ conversationId, cursor, limit });
       this.#options.stores.query(
         { number: QUERY['Messages.ListRows'], key, user: NO_ID, device: NO_ID },
         bytes,
         (outcome) => {
           if (outcome instanceof ParleyError) return refuse(outcome);
           endSpan(span, undefined);
-          done(null, codecOf(ListRowsResponseSchema).decode(outcome.bytes));
+          done(null, getCodec(ListRowsResponseSchema).decode(outcome.bytes));
         },
       );
     } catch (error) {
-      refuse(refusalOf(error));
+      refuse(toRejection(error));
     }
   }
 }
 
 /** Extracts the system error code, which the library exposes only inside the message. Returns undefined if there is none. */
-function codeIn(message: string): string | undefined {
+function extractErrorCode(message: string): string | undefined {
   if (message.startsWith('Name resolution failed')) return 'ENOTFOUND';
   return /\bE[A-Z]{3,}\b/.exec(message)?.[0];
 }
 
 /** Returns the call's token, or '' if there is none. */
-function tokenOf(metadata: Metadata): string {
+function readToken(metadata: Metadata): string {
   const [header] = metadata.get('authorization');
   const [, token = ''] =
     (typeof header === 'string' ? /^Bearer (\S+)$/i.exec(header) : undefined) ?? [];

@@ -11,14 +11,14 @@ describe('disabled senders', () => {
     const ann = newRawId(1);
     let disabledMs: number | undefined;
     let isDown = false;
-    const disabledSince = async (sinceMs: number): Promise<Uint8Array[]> => {
+    const listDisabledSince = async (sinceMs: number): Promise<Uint8Array[]> => {
       if (isDown) throw new ParleyError('BACKEND_UNAVAILABLE', 'no database');
       return disabledMs !== undefined && disabledMs >= sinceMs ? [ann] : [];
     };
-    const disabledAmong = (): Promise<Uint8Array[]> => disabledSince(0);
+    const findDisabled = (): Promise<Uint8Array[]> => listDisabledSince(0);
     const senders = new DisabledSenders({
-      disabledAmong,
-      disabledSince,
+      findDisabled,
+      listDisabledSince,
       clock: time,
       timers: time,
     });

@@ -8,8 +8,8 @@ import type { ParleyError } from '../../core/errors.ts';
 import { KnownUsers } from '../known-users.ts';
 
 interface DisabledSendersOptions {
-  readonly disabledAmong: (users: readonly Uint8Array[]) => Promise<readonly Uint8Array[]>;
-  readonly disabledSince: (timeMs: number) => Promise<readonly Uint8Array[]>;
+  readonly findDisabled: (users: readonly Uint8Array[]) => Promise<readonly Uint8Array[]>;
+  readonly listDisabledSince: (timeMs: number) => Promise<readonly Uint8Array[]>;
   readonly clock: Clock;
   readonly timers: Timers;
 }
@@ -27,7 +27,7 @@ export class DisabledSenders {
 
   constructor(options: DisabledSendersOptions) {
     this.#options = options;
-    this.#enabled = new KnownUsers({ unknownUsers: options.disabledAmong }, options.timers);
+    this.#enabled = new KnownUsers({ findUnknownUsers: options.findDisabled }, options.timers);
   }
 
   /** Calls back synchronously for a cached sender. Polling starts with the first call. */
@@ -48,10 +48,10 @@ export class DisabledSenders {
   async #poll(): Promise<void> {
     if (this.#isPolling) return;
     this.#isPolling = true;
-    const { disabledSince, clock } = this.#options;
+    const { listDisabledSince, clock } = this.#options;
     const nowMs = clock.nowMs();
     try {
-      for (const user of await disabledSince(this.#polledMs - OVERLAP_MS))
+      for (const user of await listDisabledSince(this.#polledMs - OVERLAP_MS))
         this.#enabled.remove(user);
       this.#polledMs = nowMs;
     } catch {

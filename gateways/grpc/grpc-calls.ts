@@ -8,7 +8,7 @@ import { Metadata, status, type ServiceDefinition, type ServiceError } from '@gr
 import type { Message } from '@bufbuild/protobuf';
 import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
 import { ParleyError, toParleyError, type Code } from '../../core/errors.ts';
-import { codecOf, type Fields, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Fields, type Plain } from '../../proto/codec.ts';
 import { DecodeError } from '../../proto/decode-error.ts';
 import * as broker from '../../proto/gen/parley/broker/v1/broker_pb.ts';
 import { ErrorInfoSchema } from '../../proto/gen/parley/v1/errors_pb.ts';
@@ -35,19 +35,19 @@ const STATUS: Readonly<Record<Code, status>> = {
 export type Received<T> = Plain<T> | ParleyError;
 
 /** Returns the error instead of throwing it, because grpc-js would respond with INTERNAL. */
-function reader<T extends Message>(type: GenMessage<T>): (bytes: Buffer) => Received<T> {
-  const codec = codecOf(type);
+function deserializer<T extends Message>(type: GenMessage<T>): (bytes: Buffer) => Received<T> {
+  const codec = getCodec(type);
   return (bytes) => {
     try {
       return codec.decode(bytes);
     } catch (error) {
-      return refusalOf(error);
+      return toRejection(error);
     }
   };
 }
 
-function writer<T extends Message>(type: GenMessage<T>): (message: Fields<T>) => Buffer {
-  const codec = codecOf(type);
+function serializer<T extends Message>(type: GenMessage<T>): (message: Fields<T>) => Buffer {
+  const codec = getCodec(type);
   return (message) => Buffer.from(codec.encode(message));
 }
 
@@ -58,33 +58,33 @@ export const BROKER_SERVICE: ServiceDefinition = {
     path: `${ROOT}/Publish`,
     requestStream: true,
     responseStream: true,
-    requestSerialize: writer(broker.PublishRequestSchema),
-    requestDeserialize: reader(broker.PublishRequestSchema),
-    responseSerialize: writer(broker.PublishResponseSchema),
-    responseDeserialize: reader(broker.PublishResponseSchema),
+    requestSerialize: serializer(broker.PublishRequestSchema),
+    requestDeserialize: deserializer(broker.PublishRequestSchema),
+    responseSerialize: serializer(broker.PublishResponseSchema),
+    responseDeserialize: deserializer(broker.PublishResponseSchema),
   },
   Subscribe: {
     path: `${ROOT}/Subscribe`,
     requestStream: false,
     responseStream: true,
-    requestSerialize: writer(broker.SubscribeRequestSchema),
-    requestDeserialize: reader(broker.SubscribeRequestSchema),
-    responseSerialize: writer(broker.SubscribeResponseSchema),
-    responseDeserialize: reader(broker.SubscribeResponseSchema),
+    requestSerialize: serializer(broker.SubscribeRequestSchema),
+    requestDeserialize: deserializer(broker.SubscribeRequestSchema),
+    responseSerialize: serializer(broker.SubscribeResponseSchema),
+    responseDeserialize: deserializer(broker.SubscribeResponseSchema),
   },
   Read: {
     path: `${ROOT}/Read`,
     requestStream: false,
     responseStream: false,
-    requestSerialize: writer(broker.ReadRequestSchema),
-    requestDeserialize: reader(broker.ReadRequestSchema),
-    responseSerialize: writer(broker.ReadResponseSchema),
-    responseDeserialize: reader(broker.ReadResponseSchema),
+    requestSerialize: serializer(broker.ReadRequestSchema),
+    requestDeserialize: deserializer(broker.ReadRequestSchema),
+    responseSerialize: serializer(broker.ReadResponseSchema),
+    responseDeserialize: deserializer(broker.ReadResponseSchema),
   },
 };
 
 /** Converts any thrown value to an error with a reason. */
-export function refusalOf(error: unknown): ParleyError {
+export function toRejection(error: unknown): ParleyError {
   if (!(error instanceof DecodeError)) return toParleyError(error);
   const reason =
     error.fault === 'unknown-field'
@@ -101,33 +101,36 @@ export function refusalOf(error: unknown): ParleyError {
  * Ends a streaming call with an error. grpc-js sends the status when `error` is emitted. If the stream were destroyed
  * instead, the caller would never see it end.
  */
-export function refuseStream(stream: EventEmitter, error: ParleyError): void {
-  stream.emit('error', serviceError(error));
+export function rejectStream(stream: EventEmitter, error: ParleyError): void {
+  stream.emit('error', toServiceError(error));
 }
 
 /** Builds the gRPC error that ends a call. */
-export function serviceError(error: ParleyError): ServiceError {
+export function toServiceError(error: ParleyError): ServiceError {
   const metadata = new Metadata();
   metadata.set('parley-reason', error.reason);
-  metadata.set('parley-error-bin', Buffer.from(codecOf(ErrorInfoSchema).encode(errorInfo(error))));
-  return new CallRefusal(error, metadata);
+  metadata.set(
+    'parley-error-bin',
+    Buffer.from(getCodec(ErrorInfoSchema).encode(toErrorInfo(error))),
+  );
+  return new CallError(error, metadata);
 }
 
-class CallRefusal extends Error implements ServiceError {
+class CallError extends Error implements ServiceError {
   readonly code: status;
   readonly details: string;
   readonly metadata: Metadata;
 
   constructor(error: ParleyError, metadata: Metadata) {
     super(error.message, { cause: error });
-    this.name = 'CallRefusal';
+    this.name = 'CallError';
     this.code = STATUS[error.code];
     this.details = `${error.reason}: ${error.message}`;
     this.metadata = metadata;
   }
 }
 
-function errorInfo(error: ParleyError): {
+function toErrorInfo(error: ParleyError): {
   reason: string;
   retryAfterMs: number;
   metadata: Record<string, string>;
@@ -139,14 +142,14 @@ function errorInfo(error: ParleyError): {
 }
 
 /** The attributes shared by all gRPC call spans. */
-export const RPC = { 'rpc.system': 'grpc' } as const;
+export const RPC_ATTRIBUTES = { 'rpc.system': 'grpc' } as const;
 
 /** Returns the caller's span, or '' if the caller did not send one. */
-export function traceparentIn(metadata: Metadata): string {
+export function readTraceparent(metadata: Metadata): string {
   return metadata.get('traceparent')[0]?.toString() ?? '';
 }
 
 /** Builds the error response for a single send on the stream. */
-export function publishError(error: ParleyError): Fields<broker.PublishResponse> {
-  return { error: { code: error.code, message: error.message, info: errorInfo(error) } };
+export function toPublishError(error: ParleyError): Fields<broker.PublishResponse> {
+  return { error: { code: error.code, message: error.message, info: toErrorInfo(error) } };
 }

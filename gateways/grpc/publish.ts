@@ -14,38 +14,44 @@ import type {
 } from '../../proto/gen/parley/broker/v1/broker_pb.ts';
 import type { ListMessagesResponse } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import type { KnownUsers } from '../known-users.ts';
-import { queryNamed } from '../methods.ts';
-import type { MediaPort, MediaTrouble } from '../ports.ts';
+import { getQuery } from '../methods.ts';
+import type { MediaPort, MediaProblem } from '../ports.ts';
 import { UNREADABLE } from '../api/one-message.ts';
-import { inFormOf } from '../api/reaction-forms.ts';
+import { matchExistingForm } from '../api/reaction-forms.ts';
 import { prepareSend, type PreparedSend } from '../api/send.ts';
 import type { Caller, Commit } from '../api/caller.ts';
-import type { Content, Surroundings } from '../api/contract.ts';
+import type { Content, GatewayContext } from '../api/contract.ts';
 import type { Stores } from '../stores.ts';
-import { beginSpan, endSpan } from '../spans.ts';
+import { startSpan, endSpan } from '../spans.ts';
 import type { DisabledSenders } from './disabled-senders.ts';
-import { traceparentIn, publishError, refusalOf, RPC, type Received } from './grpc-calls.ts';
+import {
+  readTraceparent,
+  toPublishError,
+  toRejection,
+  RPC_ATTRIBUTES,
+  type Received,
+} from './grpc-calls.ts';
 
 const PUBLISH_IN_FLIGHT = 1024;
-const UNKNOWN: MediaTrouble = { mediaId: '', trouble: 'unknown' };
+const UNKNOWN: MediaProblem = { mediaId: '', trouble: 'unknown' };
 
-export interface PublishParts {
+export interface PublishDependencies {
   readonly stores: Stores;
   readonly users: KnownUsers;
   readonly senders: Pick<DisabledSenders, 'isDisabled'>;
   readonly surroundings: Pick<
-    Surroundings,
-    'contentBytes' | 'payloadHash' | 'newUuid' | 'features'
+    GatewayContext,
+    'encodeContent' | 'hashPayload' | 'newUuid' | 'features'
   >;
   /** Rejects until all replicas of the conversation support imported messages. */
-  readonly mustKnowImports: (conversation: Uint8Array) => Promise<void>;
+  readonly requireImportSupport: (conversation: Uint8Array) => Promise<void>;
   /** Absent if this server does not accept files. */
   readonly media?: Pick<MediaPort, 'nameMedia'> | undefined;
 }
 
 type PublishStream = ServerDuplexStream<Received<PublishRequest>, Fields<PublishResponse>>;
 
-interface Place {
+interface ResponseSlot {
   answer: Fields<PublishResponse> | undefined;
 }
 
@@ -54,11 +60,11 @@ type Proposal = (() => void) | undefined;
 
 export function publish(
   stream: PublishStream,
-  parts: PublishParts,
+  deps: PublishDependencies,
   scopes: readonly string[],
 ): void {
   // Responses wait here until all earlier responses have been sent.
-  const order: Place[] = [];
+  const order: ResponseSlot[] = [];
   // The sends whose users are being looked up, and the sends queued behind them, in order.
   const lookups: { proposal: Proposal; isKnown: boolean }[] = [];
   let hasEnded = false;
@@ -75,26 +81,26 @@ export function publish(
   };
   stream.on('data', (request: Received<PublishRequest>) => {
     if (isRefused) return;
-    const place: Place = { answer: undefined };
-    order.push(place);
+    const slot: ResponseSlot = { answer: undefined };
+    order.push(slot);
     if (order.length >= PUBLISH_IN_FLIGHT) stream.pause();
     const lookup: (typeof lookups)[number] = { proposal: undefined, isKnown: false };
     lookups.push(lookup);
-    const span = beginSpan(
+    const span = startSpan(
       'parley.broker.v1.BrokerService/Publish',
-      traceparentIn(stream.metadata),
-      RPC,
+      readTraceparent(stream.metadata),
+      RPC_ATTRIBUTES,
     );
-    const answered = (answer: Fields<PublishResponse>, refusal?: ParleyError): void => {
-      endSpan(span, refusal);
-      place.answer = answer;
+    const answered = (answer: Fields<PublishResponse>, rejection?: ParleyError): void => {
+      endSpan(span, rejection);
+      slot.answer = answer;
       release();
     };
-    const looked = (proposal: Proposal): void => {
+    const onPrepared = (proposal: Proposal): void => {
       Object.assign(lookup, { proposal, isKnown: true });
       proposeKnown();
     };
-    one({ request, scopes }, parts, answered, looked);
+    publishOne({ request, scopes }, deps, answered, onPrepared);
   });
   stream.on('drain', release);
   stream.on('end', () => {
@@ -107,68 +113,69 @@ export function publish(
   });
 }
 
-interface Asked {
+interface PublishInput {
   readonly request: Received<PublishRequest>;
   /** The token's scopes. */
   readonly scopes: readonly string[];
 }
 
-function one(
-  { request, scopes }: Asked,
-  parts: PublishParts,
-  done: (answer: Fields<PublishResponse>, refusal?: ParleyError) => void,
-  looked: (proposal: Proposal) => void,
+function publishOne(
+  { request, scopes }: PublishInput,
+  deps: PublishDependencies,
+  done: (answer: Fields<PublishResponse>, rejection?: ParleyError) => void,
+  onPrepared: (proposal: Proposal) => void,
 ): void {
-  const refuse = (error: ParleyError): void => done(publishError(error), error);
+  const refuse = (error: ParleyError): void => done(toPublishError(error), error);
   const refuseUnasked = (error: ParleyError): void => {
-    looked(undefined);
+    onPrepared(undefined);
     refuse(error);
   };
   try {
     if (request instanceof ParleyError) return refuseUnasked(request);
     if (request.send === undefined)
       throw new ParleyError('BAD_FIELD', 'send is required', { field: 'send' });
-    const caller = serviceCaller(request.as, scopes);
-    const send = prepareSend(request.send, caller, parts.surroundings);
+    const caller = resolveCaller(request.as, scopes);
+    const send = prepareSend(request.send, caller, deps.surroundings);
     if (send.commit !== undefined)
       throw new ParleyError(
         'ENCRYPTION_MISMATCH',
         'services have no encryption keys and cannot send MLS commits',
       );
     const commit = (veto: Reason | undefined, changed?: Content): void =>
-      parts.stores.command(send.command(veto, changed), (outcome) =>
+      deps.stores.command(send.command(veto, changed), (outcome) =>
         outcome instanceof ParleyError
           ? refuse(outcome)
-          : done({ commit: commitOf(outcome, send) }),
+          : done({ commit: toCommitResponse(outcome, send) }),
       );
-    const asked = send.peer === undefined ? [caller.user] : [caller.user, send.peer];
-    parts.users.unknown(asked, (outcome) => {
+    const userIds = send.peer === undefined ? [caller.user] : [caller.user, send.peer];
+    deps.users.unknown(userIds, (outcome) => {
       if (outcome instanceof ParleyError) return refuseUnasked(outcome);
-      if (outcome.length > 0) return looked(() => commit('USER_UNKNOWN'));
-      parts.senders.isDisabled(caller.user, (isDisabled) => {
+      if (outcome.length > 0) return onPrepared(() => commit('USER_UNKNOWN'));
+      deps.senders.isDisabled(caller.user, (isDisabled) => {
         if (isDisabled instanceof ParleyError) return refuseUnasked(isDisabled);
         // Imported history may come from users who have since left.
-        if (isDisabled && !send.isImported) return looked(() => commit('ACCOUNT_SUSPENDED'));
+        if (isDisabled && !send.isImported) return onPrepared(() => commit('ACCOUNT_SUSPENDED'));
         if (send.isVariantReaction)
-          return storedReaction(send, caller, parts.stores, (changed) =>
+          return findStoredReaction(send, caller, deps.stores, (changed) =>
             changed instanceof ParleyError
               ? refuseUnasked(changed)
-              : looked(() => commit(undefined, changed)),
+              : onPrepared(() => commit(undefined, changed)),
           );
-        if (send.mediaIds.length === 0 && !send.isImported) return looked(() => commit(undefined));
-        vetoOf(send, caller, parts).then(
-          (veto) => looked(() => commit(veto)),
+        if (send.mediaIds.length === 0 && !send.isImported)
+          return onPrepared(() => commit(undefined));
+        computeVeto(send, caller, deps).then(
+          (veto) => onPrepared(() => commit(veto)),
           (error: unknown) => refuseUnasked(toParleyError(error)),
         );
       });
     });
   } catch (error) {
-    refuseUnasked(refusalOf(error));
+    refuseUnasked(toRejection(error));
   }
 }
 
 /** Looks up which variant of the reaction is stored on the target message, as the other gateways do. */
-function storedReaction(
+function findStoredReaction(
   { content, conversation: key, conversationId }: PreparedSend,
   { user, device }: Caller,
   stores: Stores,
@@ -176,40 +183,40 @@ function storedReaction(
 ): void {
   const sequence = content?.reaction?.target?.sequence ?? 0;
   if (sequence === 0) return done(undefined);
-  const { number, input, output } = queryNamed('Messages.List');
+  const { number, input, output } = getQuery('Messages.List');
   const request: object = { conversationId, sequence };
   stores.query({ number, key, user, device }, input.encode(request), (outcome) => {
     if (outcome instanceof ParleyError)
       return done(UNREADABLE.has(outcome.reason) ? undefined : outcome);
     const { messages } = output.decode(outcome.bytes) as Plain<ListMessagesResponse>;
-    done(inFormOf(content, messages[0]?.reactions ?? []));
+    done(matchExistingForm(content, messages[0]?.reactions ?? []));
   });
 }
 
-async function vetoOf(
+async function computeVeto(
   send: PreparedSend,
   caller: Caller,
-  { media, mustKnowImports }: PublishParts,
+  { media, requireImportSupport }: PublishDependencies,
 ): Promise<Reason | undefined> {
-  if (send.isImported) await mustKnowImports(send.conversation);
-  return nameFiles(send, caller, media);
+  if (send.isImported) await requireImportSupport(send.conversation);
+  return referenceFiles(send, caller, media);
 }
 
 /** A service may reference only files that its user uploaded. */
-export async function nameFiles(
+export async function referenceFiles(
   { conversation, clientMessageId, mediaIds, changes: sequence }: PreparedSend,
   caller: Caller,
-  media: PublishParts['media'],
+  media: PublishDependencies['media'],
 ): Promise<Reason | undefined> {
   if (mediaIds.length === 0) return undefined;
   const naming = { conversation, clientMessageId, mediaIds, sequence, readable: [] };
-  const troubles = (await media?.nameMedia(caller.userId, naming)) ?? [UNKNOWN];
-  if (troubles.length === 0) return undefined;
-  const isLate = troubles.every(({ trouble }) => trouble === 'not-ready');
+  const problems = (await media?.nameMedia(caller.userId, naming)) ?? [UNKNOWN];
+  if (problems.length === 0) return undefined;
+  const isLate = problems.every(({ trouble: problem }) => problem === 'not-ready');
   return isLate ? 'MEDIA_NOT_READY' : 'MEDIA_UNKNOWN';
 }
 
-function commitOf(
+function toCommitResponse(
   commit: Commit,
   send: { conversation: Uint8Array; conversationId: string },
 ): NonNullable<Fields<PublishResponse>['commit']> {
@@ -221,7 +228,7 @@ function commitOf(
 }
 
 /** Returns the user that a service is sending on behalf of. The returned caller does not have a device. */
-export function serviceCaller(as: string, scopes: readonly string[]): Caller {
+export function resolveCaller(as: string, scopes: readonly string[]): Caller {
   if (as === '')
     throw new ParleyError(
       'BAD_FIELD',

@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import {
   ListRowsRequestSchema,
   ListRowsResponseSchema,
@@ -30,7 +30,7 @@ class Script extends EventEmitter {
     const link = {
       subscribe: () => undefined,
       query: (_address: object, bytes: Uint8Array, answer: Answer) => {
-        const { cursor } = codecOf(ListRowsRequestSchema).decode(bytes);
+        const { cursor } = getCodec(ListRowsRequestSchema).decode(bytes);
         this.reads.push({ from: cursor?.sequence, answer });
       },
     };
@@ -44,7 +44,7 @@ class Script extends EventEmitter {
   }
 
   push(head: number): void {
-    this.subscriptions.pushed(RAW, head);
+    this.subscriptions.onPush(RAW, head);
   }
 
   /** Completes the oldest pending read with the state of the log at `head`. */
@@ -53,7 +53,7 @@ class Script extends EventEmitter {
     assert.ok(read !== undefined, 'nothing is being read');
     const { from: after = 0 } = read;
     const sequences = Array.from({ length: Math.max(0, head - after) }, (_, i) => i);
-    const bytes = codecOf(ListRowsResponseSchema).encode({
+    const bytes = getCodec(ListRowsResponseSchema).encode({
       rows: sequences.map((i) => ({ sequence: after + i + 1 })),
       cursor: { epoch: EPOCH, sequence: Math.max(head, after) },
       head,
@@ -91,10 +91,10 @@ describe('a service subscription', () => {
 
   it('emits an error, because a destroyed stream never ends for its caller', () => {
     const script = new Script([from(1)]);
-    const refusals: Error[] = [];
-    script.on('error', (error: Error) => refusals.push(error));
+    const rejections: Error[] = [];
+    script.on('error', (error: Error) => rejections.push(error));
     script.reads[0]?.answer(new ParleyError('SCOPE_REQUIRED', 'not yours', {}));
-    assert.match(refusals[0]?.message ?? '', /not yours/);
+    assert.match(rejections[0]?.message ?? '', /not yours/);
     assert.equal(script.subscriptions.count, 0);
   });
 

@@ -9,7 +9,7 @@ import { NO_ID } from '../../core/command.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { parseId } from '../../core/ids.ts';
 import { QUERY } from '../../core/query.ts';
-import { codecOf, type Fields, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Fields, type Plain } from '../../proto/codec.ts';
 import type {
   SubscribeRequest,
   SubscribeResponse,
@@ -21,7 +21,7 @@ import {
   type ListRowsResponse,
 } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import type { Stores } from '../stores.ts';
-import { refuseStream, type Received } from './grpc-calls.ts';
+import { rejectStream, type Received } from './grpc-calls.ts';
 
 const SUBSCRIPTIONS_MAX = 1000;
 const PAGE = 200;
@@ -29,7 +29,7 @@ const RETRY_MS = 200;
 
 type SubscribeStream = ServerWritableStream<Received<SubscribeRequest>, Fields<SubscribeResponse>>;
 
-interface Followed {
+interface FollowedConversation {
   readonly conversationId: string;
   readonly raw: Uint8Array;
   epoch: number;
@@ -45,14 +45,14 @@ interface Followed {
 /** All subscriptions in this process. They share one stream of pushes. */
 export class Subscriptions {
   readonly #stores: Stores;
-  readonly #followers = new Map<string, Set<Subscriber>>();
+  readonly #subscribers = new Map<string, Set<Subscriber>>();
 
   constructor(stores: Stores) {
     this.#stores = stores;
   }
 
   get count(): number {
-    return this.#followers.size;
+    return this.#subscribers.size;
   }
 
   open(stream: SubscribeStream): void {
@@ -61,26 +61,26 @@ export class Subscriptions {
     if (stream.cancelled) return;
     try {
       if (request instanceof ParleyError) throw request;
-      const subscriber = new Subscriber(stream, this.#stores, followedOf(request));
+      const subscriber = new Subscriber(stream, this.#stores, parseConversations(request));
       this.#add(subscriber);
       for (const event of ['cancelled', 'close', 'error'])
         stream.on(event, () => this.#remove(subscriber));
       subscriber.start();
     } catch (error) {
-      refuseStream(stream, toParleyError(error));
+      rejectStream(stream, toParleyError(error));
     }
   }
 
   /** Called when a row is pushed. Subscribers that do not have it yet read the log. */
-  pushed(conversation: Uint8Array, head: number): void {
-    for (const subscriber of this.#followers.get(hex(conversation)) ?? [])
-      subscriber.grew(conversation, head);
+  onPush(conversation: Uint8Array, head: number): void {
+    for (const subscriber of this.#subscribers.get(hex(conversation)) ?? [])
+      subscriber.advanceHead(conversation, head);
   }
 
   /** Called on a new Link. Resubscribes and reads anything that was missed. */
   resync(): void {
-    const subscribers = new Set([...this.#followers.values()].flatMap((set) => [...set]));
-    this.#stores.subscribe([...this.#followers.keys()].map(rawOf), true);
+    const subscribers = new Set([...this.#subscribers.values()].flatMap((set) => [...set]));
+    this.#stores.subscribe([...this.#subscribers.keys()].map(fromHex), true);
     for (const subscriber of subscribers) subscriber.readAll();
   }
 
@@ -88,9 +88,9 @@ export class Subscriptions {
     const fresh: Uint8Array[] = [];
     for (const { raw } of subscriber.followed) {
       const key = hex(raw);
-      const set = this.#followers.get(key) ?? new Set<Subscriber>();
+      const set = this.#subscribers.get(key) ?? new Set<Subscriber>();
       if (set.size === 0) fresh.push(raw);
-      this.#followers.set(key, set.add(subscriber));
+      this.#subscribers.set(key, set.add(subscriber));
     }
     this.#stores.subscribe(fresh, true);
   }
@@ -100,9 +100,9 @@ export class Subscriptions {
     const unused: Uint8Array[] = [];
     for (const { raw } of subscriber.followed) {
       const key = hex(raw);
-      const set = this.#followers.get(key);
+      const set = this.#subscribers.get(key);
       if (set?.delete(subscriber) === true && set.size === 0) {
-        this.#followers.delete(key);
+        this.#subscribers.delete(key);
         unused.push(raw);
       }
     }
@@ -113,18 +113,18 @@ export class Subscriptions {
 class Subscriber {
   readonly #stream: SubscribeStream;
   readonly #stores: Stores;
-  readonly #byKey: ReadonlyMap<string, Followed>;
+  readonly #byKey: ReadonlyMap<string, FollowedConversation>;
   #isStopped = false;
   #isFull = false;
-  #saidCaughtUp = false;
+  #sentCaughtUp = false;
 
-  constructor(stream: SubscribeStream, stores: Stores, followed: readonly Followed[]) {
+  constructor(stream: SubscribeStream, stores: Stores, followed: readonly FollowedConversation[]) {
     this.#stream = stream;
     this.#stores = stores;
     this.#byKey = new Map(followed.map((one) => [hex(one.raw), one]));
   }
 
-  get followed(): Iterable<Followed> {
+  get followed(): Iterable<FollowedConversation> {
     return this.#byKey.values();
   }
 
@@ -144,14 +144,14 @@ class Subscriber {
     for (const followed of this.#byKey.values()) this.#read(followed);
   }
 
-  grew(conversation: Uint8Array, head: number): void {
+  advanceHead(conversation: Uint8Array, head: number): void {
     const followed = this.#byKey.get(hex(conversation));
     if (followed === undefined) return;
     followed.head = Math.max(followed.head, head);
     if (followed.through !== undefined) this.#read(followed);
   }
 
-  #read(followed: Followed): void {
+  #read(followed: FollowedConversation): void {
     if (this.#isStopped || this.#isFull || followed.isReading) return;
     followed.isReading = true;
     const { through, epoch } = followed;
@@ -166,44 +166,44 @@ class Subscriber {
     };
     this.#stores.query(
       { number: QUERY['Messages.ListRows'], key: followed.raw, user: NO_ID, device: NO_ID },
-      codecOf(ListRowsRequestSchema).encode(request),
+      getCodec(ListRowsRequestSchema).encode(request),
       (outcome) => {
         followed.isReading = false;
         if (this.#isStopped) return;
-        if (outcome instanceof ParleyError) this.#failed(followed, outcome);
-        else this.#got(followed, codecOf(ListRowsResponseSchema).decode(outcome.bytes));
+        if (outcome instanceof ParleyError) this.#onError(followed, outcome);
+        else this.#onPage(followed, getCodec(ListRowsResponseSchema).decode(outcome.bytes));
       },
     );
   }
 
-  #got(followed: Followed, page: Plain<ListRowsResponse>): void {
+  #onPage(followed: FollowedConversation, page: Plain<ListRowsResponse>): void {
     followed.epoch = page.cursor?.epoch ?? followed.epoch;
     followed.head = Math.max(followed.head, page.head);
     if (followed.through === undefined) followed.through = page.head;
     else if (page.rows.length > 0) {
       followed.through = page.cursor?.sequence ?? followed.through;
       const { conversationId, epoch, head } = followed;
-      this.#say({ rows: { conversationId, epoch, head, rows: page.rows } });
+      this.#write({ rows: { conversationId, epoch, head, rows: page.rows } });
     }
     // The page may be missing a row that was pushed during the read.
     const isBehind = page.rows.length > 0 || followed.head > page.head;
     if (followed.through < followed.head && isBehind) return this.#read(followed);
-    this.#caughtUp(followed);
+    this.#markCaughtUp(followed);
   }
 
   /** Notifies the subscriber once, after all its conversations have been read for the first time. */
-  #caughtUp(followed: Followed): void {
+  #markCaughtUp(followed: FollowedConversation): void {
     followed.isCaughtUp = true;
-    if (this.#saidCaughtUp || [...this.#byKey.values()].some((one) => !one.isCaughtUp)) return;
-    this.#saidCaughtUp = true;
-    this.#say({ caughtUp: true });
+    if (this.#sentCaughtUp || [...this.#byKey.values()].some((one) => !one.isCaughtUp)) return;
+    this.#sentCaughtUp = true;
+    this.#write({ caughtUp: true });
   }
 
-  #failed(followed: Followed, error: ParleyError): void {
+  #onError(followed: FollowedConversation, error: ParleyError): void {
     const first = Number(error.details['first'] ?? 0);
     if (error.reason === 'CURSOR_TRUNCATED' && first > 0) {
       const { conversationId, through, head } = followed;
-      this.#say({ gap: { conversationId, from: (through ?? 0) + 1, head, reason: 'EXPIRED' } });
+      this.#write({ gap: { conversationId, from: (through ?? 0) + 1, head, reason: 'EXPIRED' } });
       followed.epoch = Number(error.details['epoch'] ?? 0);
       followed.through = first - 1;
       this.#read(followed);
@@ -214,16 +214,16 @@ class Subscriber {
       // read.
       followed.through ??= 0;
       if (followed.head > followed.through) return this.#read(followed);
-      this.#caughtUp(followed);
-    } else refuseStream(this.#stream, error);
+      this.#markCaughtUp(followed);
+    } else rejectStream(this.#stream, error);
   }
 
-  #say(response: Fields<SubscribeResponse>): void {
+  #write(response: Fields<SubscribeResponse>): void {
     this.#isFull = !this.#stream.write(response);
   }
 }
 
-function followedOf(request: Plain<SubscribeRequest>): Followed[] {
+function parseConversations(request: Plain<SubscribeRequest>): FollowedConversation[] {
   const { conversations } = request;
   if (conversations.length === 0 || conversations.length > SUBSCRIPTIONS_MAX)
     throw new ParleyError('BAD_FIELD', `specify 1 to ${SUBSCRIPTIONS_MAX} conversations`, {
@@ -240,6 +240,6 @@ function followedOf(request: Plain<SubscribeRequest>): Followed[] {
   }));
 }
 
-function rawOf(key: string): Uint8Array {
+function fromHex(key: string): Uint8Array {
   return Uint8Array.from(Buffer.from(key, 'hex'));
 }

@@ -4,12 +4,12 @@
  */
 import type { EventEmitter } from 'node:events';
 import { toParleyError, type ParleyError } from '../../core/errors.ts';
-import { refuseStream } from './grpc-calls.ts';
+import { rejectStream } from './grpc-calls.ts';
 
 /** Returns undefined if the token is valid and has the required scopes. */
-type Judge = (token: string, needed: readonly string[]) => Promise<ParleyError | undefined>;
+type TokenCheck = (token: string, needed: readonly string[]) => Promise<ParleyError | undefined>;
 
-interface Opened {
+interface StreamAuth {
   readonly token: string;
   readonly needed: readonly string[];
 }
@@ -17,12 +17,12 @@ interface Opened {
 const ENDINGS = ['cancelled', 'close', 'error', 'finish'];
 
 export class TokenStreams {
-  readonly #judge: Judge;
-  readonly #open = new Map<EventEmitter, Opened>();
+  readonly #checkToken: TokenCheck;
+  readonly #open = new Map<EventEmitter, StreamAuth>();
   #isChecking = false;
 
-  constructor(judge: Judge) {
-    this.#judge = judge;
+  constructor(checkToken: TokenCheck) {
+    this.#checkToken = checkToken;
   }
 
   get count(): number {
@@ -41,11 +41,11 @@ export class TokenStreams {
     const verdicts = new Map<string, Promise<ParleyError | undefined>>();
     for (const [stream, { token, needed }] of [...this.#open]) {
       const key = [token, ...needed].join(' ');
-      const verdict = verdicts.get(key) ?? this.#judge(token, needed).catch(toParleyError);
+      const verdict = verdicts.get(key) ?? this.#checkToken(token, needed).catch(toParleyError);
       verdicts.set(key, verdict);
       const error = await verdict;
       const isFinal = error?.code === 'unauthenticated' || error?.code === 'permission_denied';
-      if (error !== undefined && isFinal && this.#open.has(stream)) refuseStream(stream, error);
+      if (error !== undefined && isFinal && this.#open.has(stream)) rejectStream(stream, error);
     }
     this.#isChecking = false;
   }

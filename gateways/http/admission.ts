@@ -4,9 +4,9 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { TokenVerifier } from '../ports.ts';
 import type { Caller } from '../api/caller.ts';
-import { WINDOW_MS, type Granted, type RequestRate } from '../request-rate.ts';
+import { WINDOW_MS, type RateDecision, type RateLimiter } from '../request-rate.ts';
 import type { TokenAttempts } from '../token-attempts.ts';
-import { headerOf, type HttpExchange, type HttpRequest } from './exchange.ts';
+import { getHeader, type HttpExchange, type HttpRequest } from './exchange.ts';
 
 interface AdmissionOptions {
   readonly verifier: TokenVerifier;
@@ -15,9 +15,9 @@ interface AdmissionOptions {
   readonly tokens: TokenAttempts;
   readonly clock: Clock;
   /** Shared by all HTTP protocols and by sign-ins over live connections. */
-  readonly rate: RequestRate;
+  readonly rate: RateLimiter;
   /** Called with the caller of each request. */
-  readonly seen: (caller: Caller) => void;
+  readonly onCaller: (caller: Caller) => void;
 }
 
 /** The prefix of service tokens. Access tokens never start with it. */
@@ -32,11 +32,11 @@ export class Admission {
   }
 
   /** Rejects with a token error or with RATE_LIMITED. */
-  async signedIn(exchange: HttpExchange): Promise<Caller> {
+  async admitUser(exchange: HttpExchange): Promise<Caller> {
     const { verifier, tokens } = this.#options;
-    const attempt = { token: bearerOf(exchange.request), address: exchange.address };
+    const attempt = { token: requireBearer(exchange.request), address: exchange.address };
     const caller = await tokens.verify(attempt, (token) => verifier.verify(token));
-    this.#options.seen(caller);
+    this.#options.onCaller(caller);
     this.charge(exchange, caller.userId);
     return caller;
   }
@@ -45,11 +45,11 @@ export class Admission {
    * Returns the service token, for service-only methods. The method itself checks the token's scopes and revocation
    * status, and rejects users.
    */
-  async service(
+  async admitService(
     exchange: HttpExchange,
   ): Promise<{ readonly caller: Caller | undefined; readonly serviceToken?: string }> {
-    const token = bearerOf(exchange.request);
-    if (!token.startsWith(SERVICE_TOKEN)) return { caller: await this.signedIn(exchange) };
+    const token = requireBearer(exchange.request);
+    if (!token.startsWith(SERVICE_TOKEN)) return { caller: await this.admitUser(exchange) };
     const { tokens, verifyServiceToken } = this.#options;
     // Only a valid token gets its own rate limit.
     if (!tokens.wasValid(token))
@@ -60,12 +60,12 @@ export class Admission {
   }
 
   /** Verifies a signed link. An invalid link counts as an invalid token, and a valid link always passes. */
-  signedLink<T>({ address }: HttpExchange, check: () => Promise<T>): Promise<T> {
+  admitSignedLink<T>({ address }: HttpExchange, check: () => Promise<T>): Promise<T> {
     return this.#options.tokens.verify({ token: '', address }, check);
   }
 
   /** Rate-limits an unauthenticated request by its address. Throws RATE_LIMITED. */
-  anybody(exchange: HttpExchange): void {
+  admitAnonymous(exchange: HttpExchange): void {
     this.charge(exchange, `@${exchange.address}`);
   }
 
@@ -74,7 +74,7 @@ export class Admission {
     const { rate, clock } = this.#options;
     if (rate.quota === Infinity) return;
     const granted = rate.take(who, clock.monotonicMs());
-    for (const [name, value] of Object.entries(rateHeaders(rate.quota, granted)))
+    for (const [name, value] of Object.entries(buildRateHeaders(rate.quota, granted)))
       headers.set(name, value);
     if (!granted.isGranted)
       throw new ParleyError(
@@ -87,7 +87,7 @@ export class Admission {
 }
 
 /** Returns the RateLimit-Policy and RateLimit headers. */
-function rateHeaders(quota: number, granted: Granted): Record<string, string> {
+function buildRateHeaders(quota: number, granted: RateDecision): Record<string, string> {
   const seconds = Math.max(1, Math.ceil(granted.resetMs / 1000));
   return {
     'ratelimit-policy': `"user";q=${quota};w=${WINDOW_MS / 1000}`,
@@ -96,13 +96,13 @@ function rateHeaders(quota: number, granted: Granted): Record<string, string> {
 }
 
 /** Returns the token from the Authorization header, or '' if there is none. */
-export function bearerIn(request: HttpRequest): string {
-  return /^Bearer (\S+)$/i.exec(headerOf(request, 'authorization'))?.[1] ?? '';
+export function readBearer(request: HttpRequest): string {
+  return /^Bearer (\S+)$/i.exec(getHeader(request, 'authorization'))?.[1] ?? '';
 }
 
 /** Throws TOKEN_INVALID if there is no token. */
-function bearerOf(request: HttpRequest): string {
-  const token = bearerIn(request);
+function requireBearer(request: HttpRequest): string {
+  const token = readBearer(request);
   if (token === '')
     throw new ParleyError('TOKEN_INVALID', 'an access token is required: Authorization: Bearer …');
   return token;

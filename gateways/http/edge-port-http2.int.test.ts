@@ -7,52 +7,56 @@ import { afterEach, beforeEach, describe, it } from 'mocha';
 import { WebSocket } from 'ws';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { runGateway } from '../testing/running-gateway.ts';
-import { ANY_PORT, ListeningHouse } from '../testing/listening-house.ts';
-import { WsCarrier } from '../websocket/ws-socket.ts';
+import { ANY_PORT, ListeningFixture } from '../testing/listening-house.ts';
+import { WsTransport } from '../websocket/ws-socket.ts';
 import { EdgePort } from './edge-port.ts';
 import type { HttpHandler, HttpRequest } from './exchange.ts';
 
 describe('HTTP/2 on the edge port', () => {
-  const house = new ListeningHouse();
+  const fixture = new ListeningFixture();
   let session: ClientHttp2Session;
   beforeEach(async () => {
-    await house.open();
-    session = connectHttp2(house.url);
+    await fixture.open();
+    session = connectHttp2(fixture.url);
   });
   afterEach(async () => {
     session.close();
-    await house.end();
+    await fixture.end();
   });
 
   it('is served to clients with prior knowledge, alongside HTTP/1.1 and WebSockets', async () => {
-    const ann = house.running.identity.person('ann');
-    const meta = await ask(session, { ':path': '/v1/meta' });
+    const ann = fixture.running.identity.person('ann');
+    const meta = await sendRequest(session, { ':path': '/v1/meta' });
     assert.deepEqual([meta.status, meta.json['featureLevel']], [200, 1]);
     const headers = { authorization: `Bearer ${ann.token}`, 'x-request-id': 'mine' };
     const named = { ':method': 'PATCH', ':path': '/v1/users/me', ...headers };
-    const changed = await ask(session, named, '{"displayName":"Ann"}');
+    const changed = await sendRequest(session, named, '{"displayName":"Ann"}');
     assert.equal(changed.json['displayName'], 'Ann');
     assert.equal(changed.headers['x-request-id'], 'mine');
-    const head = await ask(session, { ':method': 'HEAD', ':path': '/v1/users/me', ...headers });
+    const head = await sendRequest(session, {
+      ':method': 'HEAD',
+      ':path': '/v1/users/me',
+      ...headers,
+    });
     assert.deepEqual([head.status, head.text], [200, '']);
     assert.equal(head.headers['content-length'], String(changed.text.length));
-    assert.equal((await house.ask('GET /v1/meta')).status, 200);
-    const socket = new WebSocket(`${house.url.replace('http', 'ws')}/v1/ws`, 'parley.v1.json');
+    assert.equal((await fixture.request('GET /v1/meta')).status, 200);
+    const socket = new WebSocket(`${fixture.url.replace('http', 'ws')}/v1/ws`, 'parley.v1.json');
     await once(socket, 'open');
     socket.terminate();
   });
 
   it('returns a coded error for a rejected request, even while the body is still arriving', async () => {
-    const unknown = await ask(session, { ':path': '/v1/ws' });
+    const unknown = await sendRequest(session, { ':path': '/v1/ws' });
     assert.deepEqual([unknown.status, unknown.json['reason']], [426, 'PROTOCOL_UNSUPPORTED']);
     const signUp = { ':method': 'POST', ':path': '/signup' };
-    const large = await ask(session, signUp, Buffer.alloc(1_000_000, ' '));
+    const large = await sendRequest(session, signUp, Buffer.alloc(1_000_000, ' '));
     assert.deepEqual([large.status, large.json['reason']], [413, 'PAYLOAD_TOO_LARGE']);
-    assert.equal((await ask(session, { ':path': '/v1/meta' })).status, 200);
+    assert.equal((await sendRequest(session, { ':path': '/v1/meta' })).status, 200);
   });
 
   it('immediately releases a health check that connects and sends nothing', async () => {
-    const peer = connect(Number(new URL(house.url).port), '127.0.0.1');
+    const peer = connect(Number(new URL(fixture.url).port), '127.0.0.1');
     await once(peer, 'connect');
     peer.end().resume();
     await once(peer, 'close');
@@ -66,7 +70,7 @@ describe('HTTP/2 on the edge port', () => {
         new RegExp(`^${Buffer.from('HTTP/1.1 405 ').toString('hex')}`),
       ],
     ] as const) {
-      const peer = connect(Number(new URL(house.url).port), '127.0.0.1').setNoDelay();
+      const peer = connect(Number(new URL(fixture.url).port), '127.0.0.1').setNoDelay();
       for (const byte of said.slice(0, 5)) {
         peer.write(byte);
         await new Promise((done) => setTimeout(done, 5));
@@ -83,10 +87,10 @@ describe('streams on the edge port', () => {
   let stop = (): Promise<void> => Promise.resolve();
   afterEach(() => stop());
 
-  async function serve(answer: HttpHandler): Promise<number> {
+  async function serve(handle: HttpHandler): Promise<number> {
     const { gateway, addresses } = runGateway();
-    const webSockets = new WsCarrier(gateway, addresses);
-    const port = new EdgePort({ answer, webSockets, idleTimeoutMs: 65_000 });
+    const webSockets = new WsTransport(gateway, addresses);
+    const port = new EdgePort({ handle, webSockets, idleTimeoutMs: 65_000 });
     stop = async () => {
       await gateway.stop();
       webSockets.stop();
@@ -163,7 +167,7 @@ interface Answered {
   readonly json: Record<string, unknown>;
 }
 
-async function ask(
+async function sendRequest(
   session: ClientHttp2Session,
   headers: Record<string, string>,
   body?: string | Buffer,

@@ -10,14 +10,14 @@ import { join } from 'node:path';
 import { connect, type TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { WebSocket } from 'ws';
-import { SILENT } from '../../core/observe.ts';
-import { nodeCertificates } from '../../server/links/node-certificates.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
+import { createNodeCertificates } from '../../server/links/node-certificates.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
-import { ListeningHouse } from '../testing/listening-house.ts';
+import { ListeningFixture } from '../testing/listening-house.ts';
 import { TlsCertificate } from './tls-certificate.ts';
 
 describe('TLS on the edge port (R114)', () => {
-  const house = new ListeningHouse();
+  const fixture = new ListeningFixture();
   let dir = '';
   let certificate: TlsCertificate;
   const warnings: string[] = [];
@@ -29,7 +29,7 @@ describe('TLS on the edge port (R114)', () => {
 
   /** Replaces the certificate and key with a new pair. */
   async function renew(parts: readonly ('cert' | 'key')[] = ['cert', 'key']): Promise<void> {
-    const made = await nodeCertificates(randomBytes(32), REAL_CLOCK);
+    const made = await createNodeCertificates(randomBytes(32), REAL_CLOCK);
     if (parts.includes('cert')) writeFileSync(files().certFile, made.cert);
     if (parts.includes('key')) writeFileSync(files().keyFile, made.key);
   }
@@ -38,19 +38,19 @@ describe('TLS on the edge port (R114)', () => {
     dir = mkdtempSync(join(tmpdir(), 'parley-tls-'));
     warnings.length = 0;
     await renew();
-    const log = { ...SILENT, warn: (message: string) => void warnings.push(message) };
+    const log = { ...NOOP_LOGGER, warn: (message: string) => void warnings.push(message) };
     certificate = new TlsCertificate(files(), log);
-    const answerInClear = (): Promise<{ status: number }> => Promise.resolve({ status: 308 });
-    house.tls = { certificate, answerInClear };
-    await house.open();
+    const handlePlaintext = (): Promise<{ status: number }> => Promise.resolve({ status: 308 });
+    fixture.tls = { certificate, handlePlaintext };
+    await fixture.open();
   });
   afterEach(async () => {
-    await house.end();
+    await fixture.end();
     rmSync(dir, { recursive: true });
   });
 
   function dial(more: object = {}): TLSSocket {
-    const { port } = new URL(house.url);
+    const { port } = new URL(fixture.url);
     const socket = connect({ port: Number(port), rejectUnauthorized: false, ...more });
     socket.on('error', () => undefined);
     return socket;
@@ -62,16 +62,19 @@ describe('TLS on the edge port (R114)', () => {
   }
 
   it('serves HTTP/2, HTTP/1.1 and WebSockets, but not TLS 1.1', async () => {
-    const session = connectHttp2(house.url, { rejectUnauthorized: false });
+    const session = connectHttp2(fixture.url, { rejectUnauthorized: false });
     const stream = session.request({ ':path': '/v1/meta' });
     const [headers] = (await once(stream, 'response')) as [Record<string, unknown>];
     assert.equal(headers[':status'], 200);
     assert.equal(session.alpnProtocol, 'h2');
     session.destroy();
-    const asked = httpsRequest(`${house.url}/v1/meta`, { rejectUnauthorized: false, agent: false });
+    const asked = httpsRequest(`${fixture.url}/v1/meta`, {
+      rejectUnauthorized: false,
+      agent: false,
+    });
     const [answer] = (await once(asked.end(), 'response')) as [{ statusCode: number }];
     assert.equal(answer.statusCode, 200);
-    const url = `${house.url.replace('http', 'ws')}/v1/ws`;
+    const url = `${fixture.url.replace('http', 'ws')}/v1/ws`;
     const socket = new WebSocket(url, 'parley.v1.json', { rejectUnauthorized: false });
     await once(socket, 'open');
     socket.terminate();
@@ -83,9 +86,9 @@ describe('TLS on the edge port (R114)', () => {
   it('presents a renewed certificate to new clients without dropping existing ones', async () => {
     const before = dial({ ALPNProtocols: ['http/1.1'] });
     const first = await presented(before);
-    certificate.look();
+    certificate.reload();
     await renew();
-    certificate.look();
+    certificate.reload();
     const after = dial();
     assert.notEqual(await presented(after), first);
     after.destroy();
@@ -97,13 +100,13 @@ describe('TLS on the edge port (R114)', () => {
   it('keeps the old certificate while the files do not match, and logs this once', async () => {
     const first = await presented(dial());
     await renew(['cert']);
-    certificate.look();
+    certificate.reload();
     assert.deepEqual(warnings, [], 'the key may be written the next moment');
-    for (let i = 0; i < 3; i++) certificate.look();
+    for (let i = 0; i < 3; i++) certificate.reload();
     assert.equal(warnings.length, 1);
     assert.equal(await presented(dial()), first);
     await renew();
-    certificate.look();
+    certificate.reload();
     assert.notEqual(await presented(dial()), first);
   });
 
@@ -113,10 +116,10 @@ describe('TLS on the edge port (R114)', () => {
     const { now } = Date;
     try {
       Date.now = () => validToDate.getTime() - weekAndDay;
-      certificate.look();
+      certificate.reload();
       assert.deepEqual(warnings, []);
       Date.now = () => validToDate.getTime() - weekAndDay / 2;
-      for (let i = 0; i < 3; i++) certificate.look();
+      for (let i = 0; i < 3; i++) certificate.reload();
       assert.deepEqual(warnings, ['the TLS certificate expires soon or has expired: renew it']);
     } finally {
       Date.now = now;
@@ -125,7 +128,7 @@ describe('TLS on the edge port (R114)', () => {
 
   it('returns an explanation to clients that connect without TLS, including WebSockets', async () => {
     for (const more of ['', 'upgrade: websocket\r\nconnection: upgrade\r\n']) {
-      const peer = connectTcp(Number(new URL(house.url).port), '127.0.0.1');
+      const peer = connectTcp(Number(new URL(fixture.url).port), '127.0.0.1');
       peer.write(`GET /v1/ws HTTP/1.1\r\nhost: a\r\n${more}\r\n`);
       assert.match(String(((await once(peer, 'data')) as [Buffer])[0]), /^HTTP\/1\.1 308/);
       peer.destroy();
@@ -135,12 +138,12 @@ describe('TLS on the edge port (R114)', () => {
   it('reports unusable files along with their setting', () => {
     const gone = { ...files(), keyFile: join(dir, 'gone.pem') };
     assert.throws(
-      () => new TlsCertificate(gone, SILENT),
+      () => new TlsCertificate(gone, NOOP_LOGGER),
       /PARLEY_TLS_KEY_FILE: .*gone.pem.*ENOENT/,
     );
     const swapped = { ...files(), certFile: files().keyFile, keyFile: files().certFile };
     assert.throws(
-      () => new TlsCertificate(swapped, SILENT),
+      () => new TlsCertificate(swapped, NOOP_LOGGER),
       /are not a valid certificate and key pair/,
     );
   });

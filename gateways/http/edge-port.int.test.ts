@@ -2,19 +2,19 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterEach, describe, it } from 'mocha';
-import { ListeningHouse } from '../testing/listening-house.ts';
+import { ListeningFixture } from '../testing/listening-house.ts';
 
 /** The headers as Java's HTTP client sends them. */
 const H2C =
   'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAEAAEAAAAIAAAAB\r\n';
 
 describe('requests that offer another protocol', () => {
-  const house = new ListeningHouse();
-  afterEach(() => house.end());
+  const fixture = new ListeningFixture();
+  afterEach(() => fixture.end());
 
   it('are served as HTTP/1.1 for a Java client: reads, writes with a body and unknown paths', async () => {
-    await house.open();
-    const peer = await connected(house.url);
+    await fixture.open();
+    const peer = await connected(fixture.url);
     const meta = await exchange(peer, `GET /v1/meta HTTP/1.1\r\nHost: a\r\n${H2C}\r\n`);
     assert.match(meta, /^HTTP\/1\.1 200 [\s\S]*"featureLevel"/);
     assert.match(meta, /^keep-alive: timeout=65\r$/im, 'longer than a load balancer’s minute');
@@ -31,11 +31,11 @@ describe('requests that offer another protocol', () => {
   });
 
   it('can reuse one connection, which closes on request', async () => {
-    await house.open();
+    await fixture.open();
     const warnings: Error[] = [];
     const hear = (warning: Error): void => void warnings.push(warning);
     process.on('warning', hear);
-    const peer = await connected(house.url);
+    const peer = await connected(fixture.url);
     for (let i = 0; i < 50; i++)
       await exchange(peer, `GET /v1/meta HTTP/1.1\r\nHost: a\r\n${H2C}\r\n`);
     const last = H2C.replace('Upgrade,', 'close, Upgrade,');

@@ -23,9 +23,9 @@ export interface HttpRequest {
   /** Aborted if the client disconnects before the response has ended. */
   readonly signal: AbortSignal;
   /** Calls back once the client has received its response or disconnected. */
-  afterwards(done: () => void): void;
+  onFinished(done: () => void): void;
   /** Aborts the response, discarding anything that the client has not received. Has no effect on a completed response. */
-  cut(): void;
+  abort(): void;
 }
 
 export type HttpHeaders = Readonly<Record<string, string>>;
@@ -64,17 +64,17 @@ export interface HttpService {
    * Returns the HTTP methods that this service accepts at a path, or an empty list if it does not own the path. The
    * edge adds HEAD wherever there is GET, and handles OPTIONS and all other methods itself.
    */
-  methods(path: string): readonly string[];
+  getMethods(path: string): readonly string[];
   /**
    * Returns the route pattern of a request that this service accepts, such as `/hooks/{secret}`. Traces show the
    * pattern instead of the path, which may contain secrets. If there is no pattern, traces show only the method.
    */
-  route?(path: string, verb: string): string | undefined;
+  getRoute?(path: string, verb: string): string | undefined;
   /** A thrown error is returned as JSON in Connect's error format. */
-  answer(exchange: HttpExchange): Promise<HttpResponse>;
+  handle(exchange: HttpExchange): Promise<HttpResponse>;
 }
 
 /** Returns '' if the header is absent. */
-export function headerOf(request: HttpRequest, name: string): string {
+export function getHeader(request: HttpRequest, name: string): string {
   return request.headers[name] ?? '';
 }

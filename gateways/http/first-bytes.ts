@@ -4,20 +4,20 @@ import type { Socket } from 'node:net';
 /** An HTTP/2 client starts with this preface (RFC 9113 §3.4). It cannot be confused with any HTTP/1.1 method. */
 const HTTP2_PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 /** Enough to distinguish the preface from PUT, POST and PATCH. */
-const TELLING_BYTES = 3;
+const SNIFF_BYTES = 3;
 /** The TLS record type for a handshake (RFC 8446 §5.1). */
 const TLS_HANDSHAKE = 22;
 
-export function protocolOf(first: Uint8Array): 'tls' | 'http1' | 'http2' {
+export function detectProtocol(first: Uint8Array): 'tls' | 'http1' | 'http2' {
   if (first[0] === TLS_HANDSHAKE) return 'tls';
-  return isPreface(first) && first.length >= TELLING_BYTES ? 'http2' : 'http1';
+  return isPreface(first) && first.length >= SNIFF_BYTES ? 'http2' : 'http1';
 }
 
 /**
  * Peeks at the first bytes, which remain available to the next reader. Returns undefined if the connection ends first.
  * If no data arrives within `silenceMs`, closes the connection and returns undefined.
  */
-export function firstBytes(socket: Socket, silenceMs: number): Promise<Uint8Array | undefined> {
+export function peekFirstBytes(socket: Socket, silenceMs: number): Promise<Uint8Array | undefined> {
   return new Promise((done) => {
     let first: Buffer = Buffer.alloc(0);
     const settle = (result: Uint8Array | undefined): void => {
@@ -33,7 +33,7 @@ export function firstBytes(socket: Socket, silenceMs: number): Promise<Uint8Arra
       const chunk = socket.read() as Buffer | null;
       if (chunk === null) return;
       first = first.length === 0 ? chunk : Buffer.concat([first, chunk]);
-      if (first.length >= TELLING_BYTES || !isPreface(first)) settle(first);
+      if (first.length >= SNIFF_BYTES || !isPreface(first)) settle(first);
     };
     socket.on('readable', read).on('end', end).on('error', end).on('close', end);
     socket.setTimeout(silenceMs, end);

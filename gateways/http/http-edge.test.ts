@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { trace, type Tracer } from '@opentelemetry/api';
 import { afterEach, describe, it } from 'mocha';
-import { HttpHouse } from '../testing/http-house.ts';
+import { HttpFixture } from '../testing/http-house.ts';
 
 describe('spans of HTTP requests', () => {
-  const house = new HttpHouse();
+  const fixture = new HttpFixture();
   afterEach(async () => {
     trace.disable();
-    await house.end();
+    await fixture.end();
   });
 
   it('show the route pattern, never a value from the path', async () => {
@@ -21,7 +21,7 @@ describe('spans of HTTP requests', () => {
       },
     };
     trace.setGlobalTracerProvider({ getTracer: () => tracer as Tracer });
-    await house.open();
+    await fixture.open();
     const patterns = {
       'POST /hooks/phk_SECRET': 'POST /hooks/{id}',
       'POST /hooks/mistyped/phk_SECRET': 'POST /hooks/{id}',
@@ -33,7 +33,7 @@ describe('spans of HTTP requests', () => {
       'POST /v1/session:poll': 'POST /v1/session:poll',
       'POST /parley.client.v1.UsersService/Get': 'POST /parley.client.v1.UsersService/Get',
     };
-    for (const line of Object.keys(patterns)) await house.ask(line);
+    for (const line of Object.keys(patterns)) await fixture.request(line);
     assert.deepEqual(names, Object.values(patterns));
     assert.doesNotMatch(recorded, /SECRET/);
   });

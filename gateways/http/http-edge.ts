@@ -8,16 +8,16 @@ import { newId } from '../../core/ids.ts';
 import { counter, type Logger, type Metered, type MetricSample } from '../../core/observe.ts';
 import type { ClientAddresses } from '../client-addresses.ts';
 import type { Origins } from '../origins.ts';
-import { beginSpan, within } from '../spans.ts';
+import { startSpan, endSpanAfter } from '../spans.ts';
 import { WEBSOCKET_PATH } from '../wire.ts';
 import {
-  headerOf,
+  getHeader,
   type HttpExchange,
   type HttpRequest,
   type HttpResponse,
   type HttpService,
 } from './exchange.ts';
-import { HttpRefusal, refusalResponse } from './refusal.ts';
+import { HttpError, errorResponse } from './refusal.ts';
 
 /** The interactive API documentation, which is the only page under the API's paths. */
 export const API_PAGE = '/v1/docs';
@@ -25,7 +25,7 @@ export const API_PAGE = '/v1/docs';
 /** The web client's public files and routes. */
 export interface HttpPages {
   /** Returns undefined if there is no such file. */
-  answer(request: HttpRequest): Promise<HttpResponse | undefined>;
+  handle(request: HttpRequest): Promise<HttpResponse | undefined>;
 }
 
 interface HttpEdgeOptions {
@@ -38,7 +38,7 @@ interface HttpEdgeOptions {
   readonly clock: Clock;
   readonly log: Logger;
   /** Called for each rejected request. If absent, rejections are not counted. */
-  readonly refused?: (reason: Reason) => void;
+  readonly onRejected?: (reason: Reason) => void;
 }
 
 /** API responses must not be cached or MIME-sniffed. */
@@ -52,25 +52,25 @@ const REQUEST_ID = /^[A-Za-z0-9_.:-]{1,128}$/;
 
 export class HttpEdge implements Metered {
   readonly #options: HttpEdgeOptions;
-  readonly #answered = new Map<number, number>();
+  readonly #responseCounts = new Map<number, number>();
 
   constructor(options: HttpEdgeOptions) {
     this.#options = options;
   }
 
   /** Responds to every request. Never rejects. */
-  async answer(request: HttpRequest): Promise<HttpResponse> {
-    const exchange = this.#exchange(request);
+  async handle(request: HttpRequest): Promise<HttpResponse> {
+    const exchange = this.#createExchange(request);
     const response = await this.#respond(exchange).catch((thrown: unknown) => {
       const error = toParleyError(thrown);
       const { requestId } = exchange;
-      this.#options.refused?.(error.reason);
+      this.#options.onRejected?.(error.reason);
       if (error.reason === 'INVARIANT')
         this.#options.log.error('a request failed', { requestId, cause: String(error.cause) });
-      return refusalResponse(error, requestId);
+      return errorResponse(error, requestId);
     });
     const { status } = response;
-    this.#answered.set(status, (this.#answered.get(status) ?? 0) + 1);
+    this.#responseCounts.set(status, (this.#responseCounts.get(status) ?? 0) + 1);
     return {
       ...response,
       headers: { ...Object.fromEntries(exchange.headers), ...response.headers },
@@ -78,22 +78,22 @@ export class HttpEdge implements Metered {
   }
 
   metrics(): readonly MetricSample[] {
-    return [...this.#answered].map(([status, value]) => ({
+    return [...this.#responseCounts].map(([status, value]) => ({
       ...counter('parley_gateway_http_requests_total', 'Completed HTTP requests, by status', value),
       labels: { status: String(status) },
     }));
   }
 
-  #exchange(request: HttpRequest): HttpExchange {
+  #createExchange(request: HttpRequest): HttpExchange {
     const { addresses, clock } = this.#options;
-    const given = headerOf(request, 'x-request-id');
+    const given = getHeader(request, 'x-request-id');
     const requestId = REQUEST_ID.test(given) ? given : newId('req', clock.nowMs());
     return {
       request,
       // HEAD is treated as GET, and the body is omitted when the response is written (RFC 9110 §9.3.2).
       verb: request.method === 'HEAD' ? 'GET' : request.method,
       requestId,
-      address: addresses.of(request.peerAddress, headerOf(request, 'x-forwarded-for')),
+      address: addresses.resolve(request.peerAddress, getHeader(request, 'x-forwarded-for')),
       headers: new Map([...Object.entries(ALWAYS), ['x-request-id', requestId]]),
     };
   }
@@ -102,35 +102,39 @@ export class HttpEdge implements Metered {
     const { request, verb } = exchange;
     const { path } = request;
     if (isHandshake(request) && path !== WEBSOCKET_PATH)
-      throw noSuch(404, `WebSocket connections must use ${WEBSOCKET_PATH}`);
+      throw unsupportedError(404, `WebSocket connections must use ${WEBSOCKET_PATH}`);
     const { services, pages } = this.#options;
-    const service = services.find((one) => one.methods(path).includes(verb));
-    const methods = new Set(services.flatMap((one) => one.methods(path)));
+    const service = services.find((one) => one.getMethods(path).includes(verb));
+    const methods = new Set(services.flatMap((one) => one.getMethods(path)));
     const isApi =
       service !== undefined || (verb === 'OPTIONS' && methods.size > 0) || /^\/v1(\/|$)/.test(path);
     if (isApi) {
-      const preflight = this.#judgeOrigin(exchange);
+      const preflight = this.#checkOrigin(exchange);
       if (preflight !== undefined) return preflight;
     }
-    if (service !== undefined) return traced(exchange, service);
-    const page = isApi && path !== API_PAGE ? undefined : await pages?.answer(request);
+    if (service !== undefined) return handleWithTrace(exchange, service);
+    const page = isApi && path !== API_PAGE ? undefined : await pages?.handle(request);
     if (page !== undefined) return page;
-    const refusal = unsupported(methods, path);
-    if (verb !== 'OPTIONS' || refusal.status === 404) throw refusal;
-    return { status: 204, headers: refusal.headers };
+    const error = noRouteError(methods, path);
+    if (verb !== 'OPTIONS' || error.status === 404) throw error;
+    return { status: 204, headers: error.headers };
   }
 
   /**
    * Adds CORS headers for allowed origins and rejects others with ORIGIN_DENIED. Returns the response for a preflight
    * request.
    */
-  #judgeOrigin({ request, headers }: HttpExchange): HttpResponse | undefined {
+  #checkOrigin({ request, headers }: HttpExchange): HttpResponse | undefined {
     const { origins } = this.#options;
-    const origin = headerOf(request, 'origin');
+    const origin = getHeader(request, 'origin');
     if (origin === '') return undefined;
-    const host = headerOf(request, 'host');
-    if (!origins.mayConnect(origin, host))
-      throw origins.denied({ origin, host, fetchSite: headerOf(request, 'sec-fetch-site') });
+    const host = getHeader(request, 'host');
+    if (!origins.canConnect(origin, host))
+      throw origins.createDeniedError({
+        origin,
+        host,
+        fetchSite: getHeader(request, 'sec-fetch-site'),
+      });
     headers.set('vary', 'Origin');
     if (origins.isListed(origin)) {
       headers.set('access-control-allow-origin', origin);
@@ -153,24 +157,24 @@ const PARAMETER = /\{\w+\}/g;
 /** These endpoints are polled automatically every few seconds. */
 const OPERATORS: ReadonlySet<string> = new Set(['/livez', '/readyz', '/metrics']);
 
-function traced(exchange: HttpExchange, service: HttpService): Promise<HttpResponse> {
+function handleWithTrace(exchange: HttpExchange, service: HttpService): Promise<HttpResponse> {
   const { request, verb, requestId } = exchange;
-  if (OPERATORS.has(request.path)) return service.answer(exchange);
-  const route = service.route?.(request.path, verb)?.replaceAll(PARAMETER, '{id}');
-  const span = beginSpan(
+  if (OPERATORS.has(request.path)) return service.handle(exchange);
+  const route = service.getRoute?.(request.path, verb)?.replaceAll(PARAMETER, '{id}');
+  const span = startSpan(
     route === undefined ? verb : `${verb} ${route}`,
-    headerOf(request, 'traceparent'),
+    getHeader(request, 'traceparent'),
     {
       'http.request.method': verb,
       'http.route': route,
       'parley.request_id': requestId,
     },
   );
-  const answer = service.answer(exchange).then((response) => {
+  const answer = service.handle(exchange).then((response) => {
     span.setAttribute('http.response.status_code', response.status);
     return response;
   });
-  return within(span, answer);
+  return endSpanAfter(span, answer);
 }
 
 /** Whether a request is a WebSocket handshake. Proxies forward this header because it is not hop-by-hop. */
@@ -179,15 +183,15 @@ export function isHandshake(request: HttpRequest): boolean {
 }
 
 /** Returns 404, or 405 with the path's allowed methods (RFC 9110 §15.5.5, §15.5.6). */
-function unsupported(methods: ReadonlySet<string>, path: string): HttpRefusal {
+function noRouteError(methods: ReadonlySet<string>, path: string): HttpError {
   if (methods.size === 0 && path.startsWith('/parley.broker.v1.'))
-    return noSuch(404, 'broker.v1 is served on the port set by PARLEY_GRPC_PORT');
-  if (methods.size === 0) return noSuch(404, 'path not found');
+    return unsupportedError(404, 'broker.v1 is served on the port set by PARLEY_GRPC_PORT');
+  if (methods.size === 0) return unsupportedError(404, 'path not found');
   const head = methods.has('GET') ? ['HEAD'] : [];
   const allow = [...new Set([...methods, ...head, 'OPTIONS'])].sort().join(', ');
-  return noSuch(405, `this path supports only ${allow}`, { allow });
+  return unsupportedError(405, `this path supports only ${allow}`, { allow });
 }
 
-function noSuch(status: number, message: string, headers = {}): HttpRefusal {
-  return new HttpRefusal('PROTOCOL_UNSUPPORTED', message, { status, headers });
+function unsupportedError(status: number, message: string, headers = {}): HttpError {
+  return new HttpError('PROTOCOL_UNSUPPORTED', message, { status, headers });
 }

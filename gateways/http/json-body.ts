@@ -1,22 +1,22 @@
 /** Parses JSON objects from request bodies and messages. */
 import { ParleyError } from '../../core/errors.ts';
-import { jsonFault } from '../json-fault.ts';
+import { describeJsonError } from '../json-fault.ts';
 
 // Strips a byte order mark, which some editors write.
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
 /** Throws BAD_TEXT or MALFORMED. */
-export function jsonObjectOf(bytes: Uint8Array): Record<string, unknown> {
-  return jsonObjectIn(textOf(bytes));
+export function decodeJsonObject(bytes: Uint8Array): Record<string, unknown> {
+  return parseJsonObject(decodeUtf8(bytes));
 }
 
 /** Throws MALFORMED. */
-export function jsonObjectIn(text: string): Record<string, unknown> {
+export function parseJsonObject(text: string): Record<string, unknown> {
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
-    throw new ParleyError('MALFORMED', `the body is not valid JSON: ${jsonFault(text)}`);
+    throw new ParleyError('MALFORMED', `the body is not valid JSON: ${describeJsonError(text)}`);
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw new ParleyError('MALFORMED', 'the body is not a JSON object');
@@ -24,7 +24,7 @@ export function jsonObjectIn(text: string): Record<string, unknown> {
 }
 
 /** Rejects invalid UTF-8, because replacing the bytes would store text that the user never wrote. */
-function textOf(bytes: Uint8Array): string {
+function decodeUtf8(bytes: Uint8Array): string {
   try {
     return UTF8.decode(bytes);
   } catch {

@@ -7,14 +7,14 @@ import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { HttpRequest, HttpResponse } from './exchange.ts';
-import { listenerOf } from './node-http.ts';
+import { createListener } from './node-http.ts';
 
 describe('a response and its client', () => {
   let server: Server;
   let answer: (request: HttpRequest) => HttpResponse;
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   beforeEach(async () => {
-    server = createServer(listenerOf((request) => Promise.resolve(answer(request))));
+    server = createServer(createListener((request) => Promise.resolve(answer(request))));
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
   });
@@ -47,12 +47,12 @@ describe('a response and its client', () => {
     let isOver = false;
     answer = (asked) => {
       request = asked;
-      asked.afterwards(() => (isOver = true));
+      asked.onFinished(() => (isOver = true));
       return { status: 200, body: endless() };
     };
     const response = await ask();
     assert.equal(isOver, false);
-    request?.cut();
+    request?.abort();
     await assert.rejects(text(response), /aborted/);
     assert.equal(isOver, true);
   });
@@ -61,9 +61,9 @@ describe('a response and its client', () => {
     let first: HttpRequest | undefined;
     const taken: string[] = [];
     answer = (asked) => {
-      first?.cut();
+      first?.abort();
       first ??= asked;
-      asked.afterwards(() => taken.push('taken'));
+      asked.onFinished(() => taken.push('taken'));
       return { status: 200, body: 'whole' };
     };
     assert.equal(await text(await ask()), 'whole');
@@ -76,7 +76,7 @@ describe('an HTTP/2 client that disconnects', () => {
   it('is detected, while a client that received its response does not count as disconnected', async () => {
     const left: string[] = [];
     const server = createHttp2Server(
-      listenerOf((request) => {
+      createListener((request) => {
         request.signal.addEventListener('abort', () => left.push(request.path));
         const isStream = request.path === '/stream';
         return Promise.resolve({ status: 200, body: isStream ? endless() : 'whole' });

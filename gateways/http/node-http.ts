@@ -20,12 +20,12 @@ const OF_THE_CONNECTION: ReadonlySet<string> = new Set([
 export type NodeListener = (incoming: Incoming, outgoing: Outgoing) => void;
 
 /** Returns a request listener for either server. The handler must never reject. */
-export function listenerOf(handler: HttpHandler): NodeListener {
+export function createListener(handler: HttpHandler): NodeListener {
   return (incoming, outgoing) => {
     handler(new NodeRequest(incoming, outgoing))
-      .then((response) => write(incoming, outgoing, response))
+      .then((response) => writeResponse(incoming, outgoing, response))
       // Aborting is the only way to tell the client that a stream failed partway.
-      .catch(() => cut(outgoing));
+      .catch(() => abortResponse(outgoing));
   };
 }
 
@@ -33,7 +33,7 @@ export function listenerOf(handler: HttpHandler): NodeListener {
  * Returns the path and query. Proxies send the full URL (RFC 9112 §3.2.2). Joining a path to a base URL that ends in a
  * slash gives two slashes, so `//readyz` means `/readyz` and must not be served by the web client.
  */
-export function targetOf({ url = '/' }: { readonly url?: string | undefined }): string {
+export function getRequestTarget({ url = '/' }: { readonly url?: string | undefined }): string {
   const [path = '', ...query] = url.replace(/^https?:\/\/[^/?]*/i, '').split('?');
   return [path.replaceAll(/\/{2,}/g, '/') || '/', ...query].join('?');
 }
@@ -64,14 +64,14 @@ class NodeRequest implements HttpRequest {
     this.#outgoing = outgoing;
     this.httpVersion = incoming.httpVersion;
     this.method = incoming.method ?? 'GET';
-    const target = targetOf(incoming);
+    const target = getRequestTarget(incoming);
     // An invalid URL does not match any path.
     const url = URL.canParse(target, 'http://parley')
       ? new URL(target, 'http://parley')
       : undefined;
     this.path = normalizePath(url?.pathname ?? '');
     this.query = url?.searchParams ?? new URLSearchParams();
-    this.headers = headersOf(incoming);
+    this.headers = readHeaders(incoming);
     this.peerAddress = incoming.socket.remoteAddress ?? '';
     this.body = {
       // The response still needs the connection even if the body is not read.
@@ -85,26 +85,26 @@ class NodeRequest implements HttpRequest {
     if (this.#signal !== undefined) return this.#signal;
     const controller = new AbortController();
     const outgoing = this.#outgoing;
-    if (isGone(outgoing)) controller.abort();
+    if (isDestroyed(outgoing)) controller.abort();
     outgoing.once('close', () => {
-      if (!isTaken(outgoing)) controller.abort();
+      if (!isFlushed(outgoing)) controller.abort();
     });
     this.#signal = controller.signal;
     return this.#signal;
   }
 
-  afterwards(done: () => void): void {
-    if (isGone(this.#outgoing)) done();
+  onFinished(done: () => void): void {
+    if (isDestroyed(this.#outgoing)) done();
     else this.#outgoing.once('close', done);
   }
 
-  cut(): void {
+  abort(): void {
     // The connection may already be carrying the next request.
-    if (!isTaken(this.#outgoing)) cut(this.#outgoing);
+    if (!isFlushed(this.#outgoing)) abortResponse(this.#outgoing);
   }
 }
 
-function headersOf(incoming: Incoming): Partial<Record<string, string>> {
+function readHeaders(incoming: Incoming): Partial<Record<string, string>> {
   const headers: Partial<Record<string, string>> = {};
   for (const [name, value] of Object.entries(incoming.headers))
     if (value !== undefined && !name.startsWith(':'))
@@ -115,7 +115,7 @@ function headersOf(incoming: Incoming): Partial<Record<string, string>> {
   return headers;
 }
 
-async function write(
+async function writeResponse(
   incoming: Incoming,
   outgoing: Outgoing,
   { status, headers = {}, body, trailers }: HttpResponse,
@@ -135,10 +135,10 @@ async function write(
   }
   if (!isHead) {
     // Send the headers now, because streaming clients wait for them and the first chunk may take a long time.
-    begin(outgoing);
+    flushHeaders(outgoing);
     for await (const chunk of body) {
-      if (isGone(outgoing)) return;
-      if (!writeTo(outgoing, chunk)) await drained(outgoing);
+      if (isDestroyed(outgoing)) return;
+      if (!writeChunk(outgoing, chunk)) await waitForDrain(outgoing);
     }
     if (trailers !== undefined) outgoing.addTrailers(trailers());
   }
@@ -146,29 +146,29 @@ async function write(
 }
 
 /** An HTTP/2 stream that the client canceled counts as finished even though it was never ended. */
-function isTaken(outgoing: Outgoing): boolean {
+function isFlushed(outgoing: Outgoing): boolean {
   return outgoing.writableEnded && outgoing.writableFinished;
 }
 
-function isGone(outgoing: Outgoing): boolean {
+function isDestroyed(outgoing: Outgoing): boolean {
   return 'stream' in outgoing ? outgoing.stream.destroyed : outgoing.destroyed;
 }
 
 /** Sends the status and the headers. */
-function begin(outgoing: Outgoing): void {
+function flushHeaders(outgoing: Outgoing): void {
   if ('stream' in outgoing) outgoing.writeHead(outgoing.statusCode);
   else outgoing.flushHeaders();
 }
 
 /** Returns false if the client must read before more is written. */
-function writeTo(outgoing: Outgoing, chunk: Uint8Array): boolean {
+function writeChunk(outgoing: Outgoing, chunk: Uint8Array): boolean {
   // Both response types accept this call, but their overload signatures are incompatible.
   return 'stream' in outgoing ? outgoing.write(chunk) : outgoing.write(chunk);
 }
 
-function drained(outgoing: Outgoing): Promise<void> {
+function waitForDrain(outgoing: Outgoing): Promise<void> {
   return new Promise((done) => {
-    if (isGone(outgoing)) {
+    if (isDestroyed(outgoing)) {
       done();
       return;
     }
@@ -201,8 +201,8 @@ function end(incoming: Incoming, outgoing: Outgoing, body?: Uint8Array): void {
     incoming.resume();
     return;
   }
-  if (body === undefined) begin(outgoing);
-  else writeTo(outgoing, body);
+  if (body === undefined) flushHeaders(outgoing);
+  else writeChunk(outgoing, body);
   const late = setTimeout(() => outgoing.end(), UNREAD_BODY_MS).unref();
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   finished(incoming.resume() as Readable, () => {
@@ -216,7 +216,7 @@ function finish(outgoing: Outgoing, body: Uint8Array | undefined): void {
   else outgoing.end(body);
 }
 
-function cut(outgoing: Outgoing): void {
+function abortResponse(outgoing: Outgoing): void {
   if ('stream' in outgoing) outgoing.stream.destroy();
   else outgoing.destroy();
 }

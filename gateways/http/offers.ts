@@ -10,20 +10,20 @@ const OFFERS: ReadonlySet<string> = new Set(['upgrade', 'http2-settings']);
  * Re-serializes the request without its upgrade offer. `head` contains the bytes after the headers: the body and
  * anything else that has arrived.
  */
-export function withoutOffer(request: IncomingMessage, head: Buffer): Buffer {
+export function withoutUpgrade(request: IncomingMessage, head: Buffer): Buffer {
   const { method = '', url = '', httpVersion, rawHeaders } = request;
   const lines = [`${method} ${url} HTTP/${httpVersion}`];
   for (let i = 0; i < rawHeaders.length; i += 2) {
     const [name = '', value = ''] = rawHeaders.slice(i, i + 2);
     const lowerName = name.toLowerCase();
-    if (lowerName === 'connection') lines.push(`${name}: ${otherWords(value)}`);
+    if (lowerName === 'connection') lines.push(`${name}: ${getOtherTokens(value)}`);
     else if (!OFFERS.has(lowerName)) lines.push(`${name}: ${value}`);
   }
   return Buffer.concat([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'), head]);
 }
 
 /** Returns the remaining tokens of the Connection header, such as `close`. */
-function otherWords(connection: string): string {
+function getOtherTokens(connection: string): string {
   const words = connection.split(',').map((word) => word.trim());
   return words.filter((word) => !OFFERS.has(word.toLowerCase())).join(', ');
 }

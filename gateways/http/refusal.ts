@@ -1,10 +1,10 @@
 /** Converts errors to HTTP responses in the format that all clients receive. */
-import { ParleyError, ruleOf, type ErrorDetails, type Reason } from '../../core/errors.ts';
-import { errorDetailsOf, metadataOf } from './error-details.ts';
+import { ParleyError, getReasonRule, type ErrorDetails, type Reason } from '../../core/errors.ts';
+import { toErrorDetails, toMetadata } from './error-details.ts';
 import type { HttpHeaders, HttpResponse } from './exchange.ts';
 
 /** An error with a custom status or headers, instead of those in the table of reasons. */
-export class HttpRefusal extends ParleyError {
+export class HttpError extends ParleyError {
   readonly status: number;
   readonly headers: HttpHeaders;
 
@@ -18,15 +18,15 @@ export class HttpRefusal extends ParleyError {
     },
   ) {
     super(reason, message, http.details);
-    this.status = http.status ?? ruleOf(reason).http;
+    this.status = http.status ?? getReasonRule(reason).http;
     this.headers = http.headers ?? {};
   }
 }
 
-export function refusalResponse(error: ParleyError, requestId: string): HttpResponse {
+export function errorResponse(error: ParleyError, requestId: string): HttpResponse {
   const { reason, code, message, retryAfterMs = 0 } = error;
-  const metadata = metadataOf(error);
-  const own = error instanceof HttpRefusal ? error : undefined;
+  const metadata = toMetadata(error);
+  const own = error instanceof HttpError ? error : undefined;
   const wait = retryAfterMs > 0 ? { 'retry-after': String(Math.ceil(retryAfterMs / 1000)) } : {};
   const json = {
     code,
@@ -35,12 +35,15 @@ export function refusalResponse(error: ParleyError, requestId: string): HttpResp
     requestId,
     ...(retryAfterMs > 0 ? { retryAfterMs } : {}),
     ...(Object.keys(metadata).length > 0 ? { metadata } : {}),
-    details: errorDetailsOf(error, requestId).map(({ type, value }) => ({
+    details: toErrorDetails(error, requestId).map(({ type, value }) => ({
       type,
       value: Buffer.from(value).toString('base64'),
     })),
   };
-  return jsonResponse(own?.status ?? ruleOf(reason).http, json, { ...wait, ...own?.headers });
+  return jsonResponse(own?.status ?? getReasonRule(reason).http, json, {
+    ...wait,
+    ...own?.headers,
+  });
 }
 
 export function jsonResponse(

@@ -1,14 +1,14 @@
 /** Reads a request's entire body. */
 import { ParleyError } from '../../core/errors.ts';
 import { FRAME_BYTES_MAX } from '../api/limits.ts';
-import { headerOf, type HttpRequest } from './exchange.ts';
-import { HttpRefusal } from './refusal.ts';
+import { getHeader, type HttpRequest } from './exchange.ts';
+import { HttpError } from './refusal.ts';
 
 /** Rejects with PAYLOAD_TOO_LARGE, MEDIA_TYPE or CANCELED. */
 export async function readBytes(request: HttpRequest): Promise<Buffer> {
-  const encoding = headerOf(request, 'content-encoding');
+  const encoding = getHeader(request, 'content-encoding');
   if (!/^(identity)?$/i.test(encoding))
-    throw new HttpRefusal(
+    throw new HttpError(
       'MEDIA_TYPE',
       'compressed bodies are not supported: send the body uncompressed',
       {

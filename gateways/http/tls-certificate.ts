@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
-import { codeOf, messageOf, ParleyError } from '../../core/errors.ts';
+import { getErrorCode, messageOf, ParleyError } from '../../core/errors.ts';
 import { gauge, type Logger, type Metered, type MetricSample } from '../../core/observe.ts';
 
 export interface CertificateFiles {
@@ -18,49 +18,49 @@ export interface CertificateFiles {
   /** The CAs that sign peer certificates, in PEM format. If absent, peers do not need a certificate. */
   readonly caFile?: string;
   /** An additional check for a certificate that matches its key. Returns the reason why it is unusable, or undefined if it is usable. */
-  readonly faultOf?: (found: Pems) => string | undefined;
+  readonly validate?: (found: PemBundle) => string | undefined;
 }
 
 /** The field names match Node's TLS options. */
-export interface Pems {
+export interface PemBundle {
   readonly cert: string;
   readonly key: string;
   /** Empty if peer certificates are not verified. */
   readonly ca: string;
 }
 
-const LOOK_MS = 5_000;
+const RELOAD_INTERVAL_MS = 5_000;
 const WARNED_BEFORE_MS = 7 * 24 * 3_600_000;
 
 export class TlsCertificate implements Metered {
   readonly files: CertificateFiles;
   readonly #log: Logger;
-  #current: Pems;
+  #current: PemBundle;
   /** The number of consecutive checks in which the certificate and key did not match. */
-  #faultyLooks = 0;
-  #changed: ((found: Pems) => void)[] = [];
-  #isEndTold = false;
-  #looks: NodeJS.Timeout | undefined;
+  #failedReloads = 0;
+  #listeners: ((found: PemBundle) => void)[] = [];
+  #isExpiryLogged = false;
+  #reloadTimer: NodeJS.Timeout | undefined;
 
   /** Throws BACKEND_UNAVAILABLE if the files cannot be read or do not match. */
   constructor(files: CertificateFiles, log: Logger) {
     this.files = files;
     this.#log = log;
-    this.#current = read(files);
-    this.#tellEnd();
+    this.#current = readPems(files);
+    this.#logExpiry();
   }
 
-  get current(): Pems {
+  get current(): PemBundle {
     return this.#current;
   }
 
-  onChange(changed: (found: Pems) => void): void {
-    this.#changed.push(changed);
+  onChange(changed: (found: PemBundle) => void): void {
+    this.#listeners.push(changed);
   }
 
   metrics(): readonly MetricSample[] {
     const help = 'Certificate expiry time, as a Unix timestamp in seconds';
-    const endS = endOf(this.#current.cert).getTime() / 1000;
+    const endS = getExpiry(this.#current.cert).getTime() / 1000;
     return [
       {
         ...gauge('parley_certificate_end_timestamp_seconds', help, endS),
@@ -70,85 +70,85 @@ export class TlsCertificate implements Metered {
   }
 
   start(): void {
-    this.#looks ??= setInterval(() => this.look(), LOOK_MS).unref();
+    this.#reloadTimer ??= setInterval(() => this.reload(), RELOAD_INTERVAL_MS).unref();
   }
 
   stop(): void {
-    clearInterval(this.#looks);
-    this.#looks = undefined;
+    clearInterval(this.#reloadTimer);
+    this.#reloadTimer = undefined;
   }
 
   /** Reloads the files. If the certificate and key do not match, the old certificate stays in use. */
-  look(): void {
-    let found: Pems;
+  reload(): void {
+    let found: PemBundle;
     try {
-      found = read(this.files);
+      found = readPems(this.files);
     } catch (error) {
       // The files are replaced one at a time, so a single check may see a mismatched pair.
-      this.#faultyLooks++;
-      if (this.#faultyLooks === 2)
+      this.#failedReloads++;
+      if (this.#failedReloads === 2)
         this.#log.warn('cannot reload the TLS certificate: keeping the previous one', {
           cause: messageOf(error),
         });
       return;
     }
-    this.#faultyLooks = 0;
+    this.#failedReloads = 0;
     const { cert, key, ca } = this.#current;
     if (found.cert === cert && found.key === key && found.ca === ca) {
-      if (!this.#isEndTold && endsSoon(cert)) this.#tellEnd();
+      if (!this.#isExpiryLogged && isExpiringSoon(cert)) this.#logExpiry();
       return;
     }
     this.#current = found;
-    for (const changed of this.#changed) changed(found);
-    this.#tellEnd();
+    for (const changed of this.#listeners) changed(found);
+    this.#logExpiry();
   }
 
-  #tellEnd(): void {
-    const until = endOf(this.#current.cert).toISOString();
-    this.#isEndTold = endsSoon(this.#current.cert);
-    if (this.#isEndTold)
+  #logExpiry(): void {
+    const until = getExpiry(this.#current.cert).toISOString();
+    this.#isExpiryLogged = isExpiringSoon(this.#current.cert);
+    if (this.#isExpiryLogged)
       this.#log.warn('the TLS certificate expires soon or has expired: renew it', { until });
     else this.#log.info('loaded a TLS certificate', { until });
   }
 }
 
-function endOf(cert: string): Date {
+function getExpiry(cert: string): Date {
   return new X509Certificate(cert).validToDate;
 }
 
-function endsSoon(cert: string): boolean {
-  return endOf(cert).getTime() - Date.now() < WARNED_BEFORE_MS;
+function isExpiringSoon(cert: string): boolean {
+  return getExpiry(cert).getTime() - Date.now() < WARNED_BEFORE_MS;
 }
 
-function read({ settings, certFile, keyFile, caFile, faultOf }: CertificateFiles): Pems {
+function readPems({ settings, certFile, keyFile, caFile, validate }: CertificateFiles): PemBundle {
   const found = {
-    cert: text(certFile, `${settings}_CERT_FILE`),
-    key: text(keyFile, `${settings}_KEY_FILE`),
-    ca: caFile === undefined ? '' : text(caFile, `${settings}_CA_FILE`),
+    cert: readPemFile(certFile, `${settings}_CERT_FILE`),
+    key: readPemFile(keyFile, `${settings}_KEY_FILE`),
+    ca: caFile === undefined ? '' : readPemFile(caFile, `${settings}_CA_FILE`),
   };
   try {
     createSecureContext(found);
   } catch (cause) {
     const why = messageOf(cause);
-    throw refusal(
+    throw certificateError(
       `${certFile} and ${keyFile} are not a valid certificate and key pair: ${why}`,
       cause,
     );
   }
-  const fault = faultOf?.(found);
-  if (fault !== undefined) throw refusal(`${certFile} is unusable: ${fault}`);
+  const fault = validate?.(found);
+  if (fault !== undefined) throw certificateError(`${certFile} is unusable: ${fault}`);
   return found;
 }
 
-function text(file: string, setting: string): string {
+function readPemFile(file: string, setting: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch (cause) {
-    const code = codeOf(cause) ?? 'error';
-    throw refusal(`${setting}: ${file} cannot be read (${code})`, cause);
+    const code = getErrorCode(cause) ?? 'error';
+    throw certificateError(`${setting}: ${file} cannot be read (${code})`, cause);
   }
 }
 
-function refusal(message: string, cause?: unknown): ParleyError {
+function certificateError(message: string, cause?: unknown): ParleyError {
   return new ParleyError('BACKEND_UNAVAILABLE', message, {}, { cause });
 }

@@ -1,28 +1,28 @@
 /** Redirects plaintext requests on a TLS port to the same URL with https. */
-import { headerOf, type HttpExchange, type HttpResponse, type HttpService } from './exchange.ts';
-import { HttpRefusal } from './refusal.ts';
+import { getHeader, type HttpExchange, type HttpResponse, type HttpService } from './exchange.ts';
+import { HttpError } from './refusal.ts';
 
 const ALL_METHODS = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'];
 
-export class ToTls implements HttpService {
-  readonly #urlOf: (host: string) => string;
+export class HttpsRedirect implements HttpService {
+  readonly #buildUrl: (host: string) => string;
 
   /** `urlOf` returns this server's URL for a client that reached it as `host` (a Host header). */
   constructor(urlOf: (host: string) => string) {
-    this.#urlOf = urlOf;
+    this.#buildUrl = urlOf;
   }
 
-  methods(): readonly string[] {
+  getMethods(): readonly string[] {
     return ALL_METHODS;
   }
 
-  answer({ request }: HttpExchange): Promise<HttpResponse> {
-    const base = this.#urlOf(headerOf(request, 'host')).replace(/\/$/, '');
+  handle({ request }: HttpExchange): Promise<HttpResponse> {
+    const base = this.#buildUrl(getHeader(request, 'host')).replace(/\/$/, '');
     const query = request.query.size === 0 ? '' : `?${request.query.toString()}`;
-    const refusal = new HttpRefusal('PROTOCOL_UNSUPPORTED', `this port requires TLS: use ${base}`, {
+    const error = new HttpError('PROTOCOL_UNSUPPORTED', `this port requires TLS: use ${base}`, {
       status: 308,
       headers: { location: `${base}${request.path}${query}` },
     });
-    return Promise.reject(refusal);
+    return Promise.reject(error);
   }
 }

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { HttpHouse, type Reply } from '../testing/http-house.ts';
-import type { Person } from '../testing/tiny-identity.ts';
+import { HttpFixture, type Reply } from '../testing/http-house.ts';
+import type { TestUser } from '../testing/tiny-identity.ts';
 
 interface Frames {
   readonly frames: readonly Readonly<Record<string, unknown>>[];
@@ -11,25 +11,28 @@ interface Frames {
 }
 
 describe('long-polling', () => {
-  const house = new HttpHouse();
-  afterEach(() => house.end());
+  const fixture = new HttpFixture();
+  afterEach(() => fixture.end());
 
   /** Opens a session using only the request's token, and returns the session ID. */
-  async function open({ token }: Person): Promise<string> {
-    const { status, json } = await house.ask('POST /v1/session:open', { token });
+  async function open({ token }: TestUser): Promise<string> {
+    const { status, json } = await fixture.request('POST /v1/session:open', { token });
     assert.equal(status, 200, JSON.stringify(json));
     return (json['ready'] as { connectionId: string }).connectionId;
   }
-  const poll = (person: Person, request: object): Promise<Reply> =>
-    house.ask('POST /v1/session:poll', { token: person.token, body: request });
-  const submit = (person: Person, connectionId: string, frames: unknown): Promise<Reply> =>
-    house.ask('POST /v1/session:submit', { token: person.token, body: { connectionId, frames } });
+  const poll = (user: TestUser, request: object): Promise<Reply> =>
+    fixture.request('POST /v1/session:poll', { token: user.token, body: request });
+  const submit = (user: TestUser, connectionId: string, frames: unknown): Promise<Reply> =>
+    fixture.request('POST /v1/session:submit', {
+      token: user.token,
+      body: { connectionId, frames },
+    });
   const framesOf = ({ json }: Reply): Frames => json as unknown as Frames;
 
   it('resends a lost response until the next poll acknowledges it (case 27)', async () => {
-    const [ann, bob] = (await house.people(2)) as [Person, Person];
+    const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
     const connectionId = await open(bob);
-    await house.direct(ann, bob, 'hi');
+    await fixture.sendDirect(ann, bob, 'hi');
     // The row reaches the reader one event loop iteration after the sender receives the response.
     await waitFor(async () =>
       (await poll(bob, { connectionId, waitMs: 1000 })).text.includes('"hi"'),
@@ -41,7 +44,7 @@ describe('long-polling', () => {
     assert.deepEqual(again.frames.slice(0, first.last), first.frames);
     const { last } = again;
     const next = poll(bob, { connectionId, after: last, waitMs: 5000 });
-    await house.direct(ann, bob, 'there');
+    await fixture.sendDirect(ann, bob, 'there');
     const { frames } = framesOf(await next);
     assert.match(JSON.stringify(frames), /"there"/);
     assert.doesNotMatch(JSON.stringify(frames), /"hi"/);
@@ -51,21 +54,21 @@ describe('long-polling', () => {
   });
 
   it('ends an older poll when a newer one arrives', async () => {
-    const [ann, bob] = (await house.people(2)) as [Person, Person];
+    const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
     // After this, the gateway is connected to its store and does not send any unrelated frames.
-    await house.direct(ann, bob, 'before');
+    await fixture.sendDirect(ann, bob, 'before');
     const connectionId = await open(bob);
     const { last: after } = framesOf(await poll(bob, { connectionId, waitMs: 100 }));
     const older = poll(bob, { connectionId, after, waitMs: 25_000 });
     await new Promise((resolve) => setTimeout(resolve, 20));
     const newer = poll(bob, { connectionId, after, waitMs: 25_000 });
     assert.deepEqual(framesOf(await older), { frames: [], last: after });
-    await house.direct(ann, bob, 'hi');
+    await fixture.sendDirect(ann, bob, 'hi');
     assert.match((await newer).text, /"hi"/);
   });
 
   it('accepts many frames in one request and responds to each', async () => {
-    const [ann, bob] = (await house.people(2)) as [Person, Person];
+    const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
     const connectionId = await open(ann);
     const body = { message: { text: { body: 'x' } } };
     const to = `direct:${bob.userId}`;
@@ -77,17 +80,17 @@ describe('long-polling', () => {
       commits.map((frame) => frame['id']),
       sends.map(({ id }) => id),
     );
-    const refusal = frames.find((frame) => frame['id'] === 77)?.['error'];
-    assert.equal((refusal as { reason: string }).reason, 'UNKNOWN_FIELD');
+    const rejection = frames.find((frame) => frame['id'] === 77)?.['error'];
+    assert.equal((rejection as { reason: string }).reason, 'UNKNOWN_FIELD');
     assert.equal(frames.length, 21);
     assert.equal((await submit(ann, connectionId, 'x')).json['reason'], 'BAD_FIELD');
   });
 
   it('closes a signed-out session with 4502 and rejects its token with 401 (case 32)', async () => {
-    const [ann, bob] = (await house.people(2)) as [Person, Person];
+    const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
     // After this, the gateway is connected to its store and does not send any unrelated frames.
-    await house.direct(ann, bob, 'before');
-    const { broker, identity } = house.running;
+    await fixture.sendDirect(ann, bob, 'before');
+    const { broker, identity } = fixture.running;
     const connectionId = await open(ann);
     const { last: after } = framesOf(await poll(ann, { connectionId, waitMs: 100 }));
     const waiting = poll(ann, { connectionId, after, waitMs: 25_000 });
@@ -98,15 +101,15 @@ describe('long-polling', () => {
     for (const refused of [
       await poll(ann, { connectionId, after }),
       await submit(ann, connectionId, []),
-      await house.ask('POST /v1/session:open', { token: ann.token }),
+      await fixture.request('POST /v1/session:open', { token: ann.token }),
     ])
       assert.deepEqual([refused.status, refused.json['reason']], [401, 'SESSION_REVOKED']);
   });
 
   it("does not let another device distinguish someone else's session from a nonexistent one", async () => {
-    const [ann, bob] = (await house.people(2)) as [Person, Person];
+    const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
     const connectionId = await open(ann);
-    const laptop = house.running.identity.deviceOf(ann.user);
+    const laptop = fixture.running.identity.addDevice(ann.user);
     for (const stranger of [bob, laptop]) {
       const real = await poll(stranger, { connectionId });
       const none = await poll(stranger, { connectionId: connectionId.replace(/.$/, '0') });
@@ -114,16 +117,19 @@ describe('long-polling', () => {
       assert.equal(real.json['message'], none.json['message']);
       assert.equal((await submit(stranger, connectionId, [])).status, 404);
     }
-    assert.equal((await house.ask('POST /v1/session:open')).json['reason'], 'TOKEN_INVALID');
-    assert.equal((await house.ask('GET /v1/session:poll')).status, 405);
+    assert.equal((await fixture.request('POST /v1/session:open')).json['reason'], 'TOKEN_INVALID');
+    assert.equal((await fixture.request('GET /v1/session:poll')).status, 405);
   });
 
   it('leaves no session behind if the client disconnects before it opens', async () => {
-    const [ann] = (await house.people(1)) as [Person];
-    const { gateway } = house.running;
+    const [ann] = (await fixture.createUsers(1)) as [TestUser];
+    const { gateway } = fixture.running;
     const first = await open(ann);
     const gone = new AbortController();
-    const opening = house.ask('POST /v1/session:open', { token: ann.token, signal: gone.signal });
+    const opening = fixture.request('POST /v1/session:open', {
+      token: ann.token,
+      signal: gone.signal,
+    });
     gone.abort();
     await opening;
     assert.equal(gateway.connectionCount, 1);
@@ -132,8 +138,8 @@ describe('long-polling', () => {
   });
 
   it('expires a session some time after the last request, but not while the client polls', async () => {
-    await house.open({ pingIntervalMs: 60_000, pingTimeoutMs: 90_000 });
-    const { identity, gateway } = house.running;
+    await fixture.open({ pingIntervalMs: 60_000, pingTimeoutMs: 90_000 });
+    const { identity, gateway } = fixture.running;
     const [ann, bob] = [identity.person('ann'), identity.person('bob')];
     const silent = await open(ann);
     const connectionId = await open(bob);
@@ -141,9 +147,9 @@ describe('long-polling', () => {
     // The ping and the timeout each take one tick of the timer wheel, even if the ticks are late.
     await waitFor(
       async () => {
-        house.aheadMs += 30_000;
+        fixture.aheadMs += 30_000;
         ({ last: after } = framesOf(await poll(bob, { connectionId, after, waitMs: 100 })));
-        return house.aheadMs >= 360_000 && gateway.connectionCount <= 1;
+        return fixture.aheadMs >= 360_000 && gateway.connectionCount <= 1;
       },
       'the silent connection to end',
       { intervalMs: 0 },
@@ -156,15 +162,15 @@ describe('long-polling', () => {
   });
 
   it('keeps a session alive when its requests use a newer token', async () => {
-    await house.open({ pingIntervalMs: 600_000 });
-    const { identity, gateway } = house.running;
+    await fixture.open({ pingIntervalMs: 600_000 });
+    const { identity, gateway } = fixture.running;
     const short = identity.person('ann', 60_000);
     const connectionId = await open(short);
     // This token is newer and is never renewed, so by the time its connection closes, the first token has expired too.
     await open(identity.person('bob', 60_000));
-    const fresh = { ...identity.tokenOf(short), user: short.user };
+    const fresh = { ...identity.issueToken(short), user: short.user };
     const { last: after } = framesOf(await poll(fresh, { connectionId, waitMs: 10 }));
-    house.aheadMs += 61_000;
+    fixture.aheadMs += 61_000;
     await waitFor(() => gateway.connectionCount < 2, 'the other connection to end');
     assert.equal((await poll(fresh, { connectionId, after })).status, 200);
     const { frames } = framesOf(await submit(fresh, connectionId, [{ id: 1, ping: {} }]));

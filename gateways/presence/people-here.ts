@@ -11,7 +11,7 @@ import type { PresenceReport } from '../../proto/gen/parley/broker/v1/link_pb.ts
 const HEARTBEAT_MS = 30_000;
 const GONE_MS = 60_000;
 
-interface Here {
+interface LocalUser {
   readonly user: Uint8Array;
   readonly shard: number;
   connections: number;
@@ -26,38 +26,38 @@ interface Here {
   lastHeardMs: number;
 }
 
-export class PeopleHere {
+export class LocalUsers {
   readonly #clock: Clock;
-  readonly #shardOf: (user: Uint8Array) => number;
-  readonly #people = new Map<string, Here>();
+  readonly #getShard: (user: Uint8Array) => number;
+  readonly #users = new Map<string, LocalUser>();
 
   constructor(clock: Clock, shardOf: (user: Uint8Array) => number) {
     this.#clock = clock;
-    this.#shardOf = shardOf;
+    this.#getShard = shardOf;
   }
 
   /** Returns whether the user's status has to be looked up. */
-  arrived(user: Uint8Array): boolean {
-    const here = this.#of(user);
+  onConnect(user: Uint8Array): boolean {
+    const here = this.#getOrCreate(user);
     if (here.connections++ === 0) here.dueMs = 0;
     here.endsMs = Infinity;
     here.lastHeardMs = 0;
     return here.status === undefined;
   }
 
-  left(user: Uint8Array, silentMs: number, isForGood: boolean): void {
-    const here = this.#people.get(hex(user));
+  onDisconnect(user: Uint8Array, silentMs: number, isForGood: boolean): void {
+    const here = this.#users.get(hex(user));
     if (here === undefined || --here.connections > 0) return;
     // The user was never reported, and the accounts service may never return a status for them.
-    if (here.status === undefined) this.#people.delete(hex(user));
+    if (here.status === undefined) this.#users.delete(hex(user));
     here.connections = 0;
     here.lastHeardMs = this.#clock.nowMs() - Math.round(silentMs);
     here.endsMs = this.#clock.monotonicMs() + (isForGood ? 0 : GONE_MS - silentMs);
   }
 
   /** Records a status read from the account, or reported by a session of the same account on another gateway. */
-  learn(user: Uint8Array, status: string, version: number): void {
-    const here = this.#people.get(hex(user));
+  applyStatus(user: Uint8Array, status: string, version: number): void {
+    const here = this.#users.get(hex(user));
     if (here === undefined || (here.status !== undefined && version <= here.version)) return;
     here.status = status;
     here.version = version;
@@ -65,26 +65,26 @@ export class PeopleHere {
   }
 
   /** Called when the status is changed through this gateway. The user may not have a connection to this gateway. */
-  expect(user: Uint8Array): void {
-    const here = this.#of(user);
+  expectStatus(user: Uint8Array): void {
+    const here = this.#getOrCreate(user);
     if (here.connections === 0 && here.endsMs === Infinity) here.endsMs = 0;
   }
 
   /** Called when these shards have new leaders. */
-  moved(isMoved: (shard: number) => boolean): void {
-    for (const here of this.#people.values()) if (isMoved(here.shard)) here.dueMs = 0;
+  onLeaderChange(isMoved: (shard: number) => boolean): void {
+    for (const here of this.#users.values()) if (isMoved(here.shard)) here.dueMs = 0;
   }
 
   /** Calls `tell` for each user whose report to the leader is due. */
-  eachDue(tell: (user: Uint8Array, shard: number) => void): void {
+  forEachDue(visit: (user: Uint8Array, shard: number) => void): void {
     const nowMs = this.#clock.monotonicMs();
-    for (const here of this.#people.values())
+    for (const here of this.#users.values())
       if (here.status !== undefined && (here.dueMs <= nowMs || here.endsMs <= nowMs))
-        tell(here.user, here.shard);
+        visit(here.user, here.shard);
   }
 
-  report(user: Uint8Array): Fields<PresenceReport> {
-    const here = this.#of(user);
+  buildReport(user: Uint8Array): Fields<PresenceReport> {
+    const here = this.#getOrCreate(user);
     const nowMs = this.#clock.monotonicMs();
     const isHere = here.endsMs > nowMs;
     here.dueMs = nowMs + HEARTBEAT_MS;
@@ -98,25 +98,25 @@ export class PeopleHere {
   }
 
   /** Records whether the leader received these reports. If not, they are sent again. */
-  reported(reports: readonly Fields<PresenceReport>[], isHeard: boolean): void {
+  onReported(reports: readonly Fields<PresenceReport>[], isReceived: boolean): void {
     for (const { user, here: wasHere, version } of reports) {
       const key = user instanceof Uint8Array ? hex(user) : '';
-      const here = this.#people.get(key);
+      const here = this.#users.get(key);
       if (here === undefined) continue;
-      if (!isHeard) here.dueMs = 0;
+      if (!isReceived) here.dueMs = 0;
       else if (wasHere !== true && here.connections === 0 && here.version === version)
-        this.#people.delete(key);
+        this.#users.delete(key);
     }
   }
 
-  #of(user: Uint8Array): Here {
+  #getOrCreate(user: Uint8Array): LocalUser {
     const key = hex(user);
-    let here = this.#people.get(key);
+    let here = this.#users.get(key);
     if (here === undefined) {
-      const shard = this.#shardOf(user);
+      const shard = this.#getShard(user);
       const [status, endsMs] = [undefined, Infinity];
       here = { user, shard, connections: 0, status, version: 0, dueMs: 0, endsMs, lastHeardMs: 0 };
-      this.#people.set(key, here);
+      this.#users.set(key, here);
     }
     return here;
   }

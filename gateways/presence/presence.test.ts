@@ -1,32 +1,32 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { PresenceBoard } from '../../broker/service/presence-board.ts';
+import { PresenceTracker } from '../../broker/service/presence-board.ts';
 import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { encodeId, newRawId, slotOf } from '../../core/ids.ts';
+import { encodeId, newRawId, getSlot } from '../../core/ids.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { PresenceQuery } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import { queryNamed } from '../methods.ts';
-import type { ChosenPresence } from '../ports.ts';
-import type { ShownPresence } from '../api/contract.ts';
+import { getQuery } from '../methods.ts';
+import type { PresenceSettings } from '../ports.ts';
+import type { VisiblePresence } from '../api/contract.ts';
 import type { Stores } from '../stores.ts';
 import { Presence } from './presence.ts';
 
-const { input, output } = queryNamed('Link.Presence');
+const { input, output } = getQuery('Link.Presence');
 const ANN = newRawId(1);
 const BOB = newRawId(2);
 const SHARDS = 4;
 const SEEN_MS = 1_600_000_000_000;
 
 function shardOf(user: Uint8Array): number {
-  return slotOf(user) % SHARDS;
+  return getSlot(user) % SHARDS;
 }
 
 class Watcher {
-  readonly heard: ShownPresence[] = [];
+  readonly heard: VisiblePresence[] = [];
   frames = 0;
-  presence(people: readonly ShownPresence[]): void {
+  onPresence(people: readonly VisiblePresence[]): void {
     this.frames++;
     this.heard.push(...people);
   }
@@ -38,15 +38,15 @@ class Watcher {
 /** The gateways and stores of one cluster, which communicate only through queries. */
 class Cluster {
   readonly time = new VirtualTime();
-  boards: (PresenceBoard | undefined)[] = [this.board(), this.board()];
+  boards: (PresenceTracker | undefined)[] = [this.board(), this.board()];
   leader = 0;
   /** Shards led by a store other than `leader`. */
   readonly apart = new Map<number, number>();
   questions = 0;
-  readonly accounts = new Map<string, ChosenPresence>();
+  readonly accounts = new Map<string, PresenceSettings>();
 
-  board(): PresenceBoard {
-    return new PresenceBoard(this.time);
+  board(): PresenceTracker {
+    return new PresenceTracker(this.time);
   }
 
   leaderOf(shard: number): number {
@@ -61,14 +61,14 @@ class Cluster {
         const board = this.boards[asked];
         if (board === undefined) return done(new ParleyError('PROTOCOL_UNSUPPORTED', 'old'));
         const question = input.decode(bytes) as unknown as Plain<PresenceQuery>;
-        const answer = output.encode(board.answer(question) as Uint8Array);
+        const answer = output.encode(board.respond(question) as Uint8Array);
         done({ bytes: answer.slice(), index: 0 });
       });
     };
     const presence = new Presence({
-      stores: { query, leaderOfShard: (shard) => this.leaderOf(shard) },
+      stores: { query, getShardLeader: (shard) => this.leaderOf(shard) },
       identity: {
-        presences: (users) =>
+        getPresenceSettings: (users) =>
           Promise.resolve(users.flatMap((user) => this.accounts.get(hex(user)) ?? [])),
       },
       clock: this.time,
@@ -81,13 +81,13 @@ class Cluster {
     return presence;
   }
 
-  set(user: Uint8Array, status: ChosenPresence['status'], version: number): void {
+  set(user: Uint8Array, status: PresenceSettings['status'], version: number): void {
     const lastSeenTimeMs = status === 'hidden' ? 0 : SEEN_MS;
     this.accounts.set(hex(user), { user, status, version, lastSeenTimeMs, friendsOnly: false });
   }
 }
 
-function house(): { cluster: Cluster; near: Presence; far: Presence; bob: Watcher } {
+function createFixture(): { cluster: Cluster; near: Presence; far: Presence; bob: Watcher } {
   const cluster = new Cluster();
   cluster.set(ANN, 'online', 1);
   return { cluster, near: cluster.gateway('1.0'), far: cluster.gateway('2.0'), bob: new Watcher() };
@@ -95,16 +95,16 @@ function house(): { cluster: Cluster; near: Presence; far: Presence; bob: Watche
 
 describe('presence (R050, R053, R054, R055)', () => {
   it('sends a snapshot first, then each change within 2 s, across two gateways', async () => {
-    const { cluster, near, far, bob } = house();
+    const { cluster, near, far, bob } = createFixture();
     far.watch(bob, [ANN]);
     await cluster.time.advance(600);
     const userId = encodeId('usr', ANN);
     assert.deepEqual(bob.heard, [{ userId, status: 'offline', lastSeenTimeMs: SEEN_MS }]);
-    near.arrived(ANN);
+    near.onUserConnect(ANN);
     await cluster.time.advance(1_900);
     assert.deepEqual(bob.heard.at(-1), { userId, status: 'online', lastSeenTimeMs: 0 });
     cluster.set(ANN, 'busy', 2);
-    far.changed(ANN);
+    far.onStatusChange(ANN);
     await cluster.time.advance(1_900);
     assert.equal(bob.last, 'busy');
     near.left(ANN, 0, true);
@@ -115,9 +115,9 @@ describe('presence (R050, R053, R054, R055)', () => {
   });
 
   it('counts a lost connection for 60 s after its last frame, and keeps a user online with heartbeats', async () => {
-    const { cluster, near, far, bob } = house();
+    const { cluster, near, far, bob } = createFixture();
     far.watch(bob, [ANN]);
-    near.arrived(ANN);
+    near.onUserConnect(ANN);
     await cluster.time.advance(300_000);
     assert.equal(bob.last, 'online');
     near.left(ANN, 10_000, false);
@@ -128,9 +128,9 @@ describe('presence (R050, R053, R054, R055)', () => {
   });
 
   it('shows a user as offline 60 s after the gateway dies', async () => {
-    const { cluster, near, far, bob } = house();
+    const { cluster, near, far, bob } = createFixture();
     far.watch(bob, [ANN]);
-    near.arrived(ANN);
+    near.onUserConnect(ANN);
     await cluster.time.advance(2_000);
     near.stop();
     await cluster.time.advance(62_000);
@@ -138,15 +138,15 @@ describe('presence (R050, R053, R054, R055)', () => {
   });
 
   it('is restored on a new leader or a restarted store without notifying watchers', async () => {
-    const { cluster, near, far, bob } = house();
+    const { cluster, near, far, bob } = createFixture();
     far.watch(bob, [ANN]);
-    near.arrived(ANN);
+    near.onUserConnect(ANN);
     await cluster.time.advance(2_000);
     const told = bob.heard.length;
     cluster.leader = 1;
     await cluster.time.advance(3_000);
     cluster.boards[1] = cluster.board();
-    for (const gateway of [near, far]) gateway.connected(1);
+    for (const gateway of [near, far]) gateway.onStoreConnect(1);
     await cluster.time.advance(3_000);
     assert.equal(bob.heard.length, told);
     near.left(ANN, 0, true);
@@ -155,14 +155,14 @@ describe('presence (R050, R053, R054, R055)', () => {
   });
 
   it('ignores missed heartbeats reported by a store that has handed off the shard', async () => {
-    const { cluster, near, far, bob } = house();
+    const { cluster, near, far, bob } = createFixture();
     // For this user's heartbeats, the gateway keeps querying the previous leader.
     let other = BOB;
     while (shardOf(other) === shardOf(ANN)) other = newRawId(2);
     cluster.set(other, 'online', 1);
-    far.arrived(other);
+    far.onUserConnect(other);
     far.watch(bob, [ANN]);
-    near.arrived(ANN);
+    near.onUserConnect(ANN);
     await cluster.time.advance(2_000);
     const told = bob.heard.length;
     cluster.apart.set(shardOf(ANN), 1);
@@ -172,18 +172,18 @@ describe('presence (R050, R053, R054, R055)', () => {
   });
 
   it('shows an invisible user as offline, regardless of later connects and disconnects', async () => {
-    const { cluster, near, far, bob } = house();
+    const { cluster, near, far, bob } = createFixture();
     far.watch(bob, [ANN]);
-    near.arrived(ANN);
+    near.onUserConnect(ANN);
     await cluster.time.advance(2_000);
     cluster.set(ANN, 'invisible', 2);
-    near.changed(ANN);
+    near.onStatusChange(ANN);
     await cluster.time.advance(2_000);
     assert.equal(bob.last, 'offline');
     const told = bob.frames;
     near.left(ANN, 0, true);
     await cluster.time.advance(2_000);
-    near.arrived(ANN);
+    near.onUserConnect(ANN);
     await cluster.time.advance(70_000);
     assert.equal(bob.frames, told);
     const late = new Watcher();
@@ -196,9 +196,9 @@ describe('presence (R050, R053, R054, R055)', () => {
   });
 
   it('never shows a user who hides last seen as online', async () => {
-    const { cluster, near, far, bob } = house();
+    const { cluster, near, far, bob } = createFixture();
     cluster.set(ANN, 'hidden', 2);
-    near.arrived(ANN);
+    near.onUserConnect(ANN);
     far.watch(bob, [ANN]);
     await cluster.time.advance(2_000);
     near.left(ANN, 0, true);
@@ -210,9 +210,9 @@ describe('presence (R050, R053, R054, R055)', () => {
   });
 
   it('shows users as offline on a store that runs the previous version', async () => {
-    const { cluster, near, far, bob } = house();
+    const { cluster, near, far, bob } = createFixture();
     cluster.boards[0] = undefined;
-    near.arrived(ANN);
+    near.onUserConnect(ANN);
     far.watch(bob, [ANN]);
     await cluster.time.advance(2_000);
     assert.equal(bob.last, 'offline');
@@ -222,10 +222,10 @@ describe('presence (R050, R053, R054, R055)', () => {
   });
 
   it('ends a read with all known users, and watches or queries nothing afterwards', async () => {
-    const { cluster, near, far } = house();
-    near.arrived(ANN);
+    const { cluster, near, far } = createFixture();
+    near.onUserConnect(ANN);
     await cluster.time.advance(2_000);
-    let people: readonly ShownPresence[] = [];
+    let people: readonly VisiblePresence[] = [];
     far.read([ANN, BOB], (found) => (people = found));
     await cluster.time.advance(6_000);
     assert.deepEqual(

@@ -6,44 +6,44 @@
 import { hex } from '../../core/bytes.ts';
 import type { Timers } from '../../core/clock.ts';
 import { encodeId } from '../../core/ids.ts';
-import type { Acquaintance, IdentityPort } from '../ports.ts';
-import type { ShownPresence } from '../api/contract.ts';
+import type { Relationship, IdentityPort } from '../ports.ts';
+import type { VisiblePresence } from '../api/contract.ts';
 import type { Presence } from './presence.ts';
-import type { PresentPerson, Watcher } from './watched-people.ts';
+import type { UserPresence, Watcher } from './watched-people.ts';
 
-interface ShownPeopleParts {
+interface PresenceFilterDependencies {
   readonly presence: Pick<Presence, 'watch' | 'read'>;
-  readonly identity: Pick<IdentityPort, 'acquaintances'>;
+  readonly identity: Pick<IdentityPort, 'getRelationships'>;
   readonly timers: Timers;
 }
 
 /** The recipient of a `View`'s updates. */
 interface Viewer {
-  presence(people: readonly ShownPresence[]): void;
+  onPresence(people: readonly VisiblePresence[]): void;
 }
 
 const AGAIN_MS = 5_000;
-const NOBODY: readonly Uint8Array[] = [];
+const NO_USERS: readonly Uint8Array[] = [];
 
-export class ShownPeople {
-  readonly #parts: ShownPeopleParts;
+export class PresenceFilter {
+  readonly #deps: PresenceFilterDependencies;
   readonly #views = new Map<Viewer, View>();
   readonly #byUser = new Map<string, Set<View>>();
 
-  constructor(parts: ShownPeopleParts) {
-    this.#parts = parts;
+  constructor(deps: PresenceFilterDependencies) {
+    this.#deps = deps;
   }
 
   /**
    * Replaces the list of users that this user's client watches. The client receives the state of newly added users (all
    * users if `isAnew` is set), followed by changes.
    */
-  watch(client: Viewer, user: Uint8Array, users: readonly Uint8Array[], isAnew = false): void {
+  watch(client: Viewer, user: Uint8Array, users: readonly Uint8Array[], isReset = false): void {
     const view = this.#views.get(client) ?? this.#open(client, user);
-    view.asked = { users, isAnew: isAnew || view.asked.isAnew };
-    view.tellOnly(users);
-    if (users.length > 0) return this.#learn(view, users);
-    this.#parts.presence.watch(view, NOBODY);
+    view.asked = { users, isAnew: isReset || view.asked.isAnew };
+    view.retainSent(users);
+    if (users.length > 0) return this.#loadRelationships(view, users);
+    this.#deps.presence.watch(view, NO_USERS);
     this.#views.delete(client);
     const others = this.#byUser.get(hex(user));
     others?.delete(view);
@@ -54,13 +54,13 @@ export class ShownPeople {
   read(
     user: Uint8Array,
     users: readonly Uint8Array[],
-    done: (people: readonly ShownPresence[]) => void,
+    done: (people: readonly VisiblePresence[]) => void,
   ): void {
-    this.#parts.identity.acquaintances(user, users).then(
+    this.#deps.identity.getRelationships(user, users).then(
       (known) => {
         const acquaintances = new Map(known.map((one) => [encodeId('usr', one.user), one]));
-        this.#parts.presence.read(users, (people) =>
-          done(people.map((person) => shownTo(acquaintances.get(person.userId), person))),
+        this.#deps.presence.read(users, (people) =>
+          done(people.map((person) => applyVisibility(acquaintances.get(person.userId), person))),
         );
       },
       () => done([]),
@@ -68,12 +68,13 @@ export class ShownPeople {
   }
 
   /** Called when one of the two users changes their contact entry for the other. */
-  changed(user: Uint8Array, other: Uint8Array): void {
+  onContactChange(user: Uint8Array, other: Uint8Array): void {
     for (const [viewer, watched] of [
       [user, other],
       [other, user],
     ] as const)
-      for (const view of this.#byUser.get(hex(viewer)) ?? []) this.#learn(view, [watched]);
+      for (const view of this.#byUser.get(hex(viewer)) ?? [])
+        this.#loadRelationships(view, [watched]);
   }
 
   #open(client: Viewer, user: Uint8Array): View {
@@ -85,26 +86,26 @@ export class ShownPeople {
   }
 
   /** No presence is shown for a user until its visibility is known. */
-  #learn(view: View, users: readonly Uint8Array[]): void {
-    this.#parts.identity.acquaintances(view.user, users).then(
-      (known) => this.#known(view, users, known),
+  #loadRelationships(view: View, users: readonly Uint8Array[]): void {
+    this.#deps.identity.getRelationships(view.user, users).then(
+      (known) => this.#onRelationships(view, users, known),
       () =>
-        this.#parts.timers.after(AGAIN_MS, () => {
-          if (this.#isOpen(view)) this.#learn(view, view.asked.users);
+        this.#deps.timers.after(AGAIN_MS, () => {
+          if (this.#isOpen(view)) this.#loadRelationships(view, view.asked.users);
         }),
     );
   }
 
-  #known(view: View, users: readonly Uint8Array[], known: readonly Acquaintance[]): void {
+  #onRelationships(view: View, users: readonly Uint8Array[], known: readonly Relationship[]): void {
     if (!this.#isOpen(view)) return;
-    view.learn(users, known);
-    const { asked } = view;
+    view.setRelationships(users, known);
+    const { asked: requested } = view;
     // The client has requested different users in the meantime, and a separate response will follow for them.
-    if (!asked.users.every((user) => view.knows(user))) return;
-    view.asked = { users: asked.users, isAnew: false };
-    if (asked.isAnew) view.forget();
-    view.watchOnly(asked.users);
-    this.#parts.presence.watch(view, asked.users, asked.isAnew);
+    if (!requested.users.every((user) => view.hasRelationship(user))) return;
+    view.asked = { users: requested.users, isAnew: false };
+    if (requested.isAnew) view.clearSent();
+    view.retainWatched(requested.users);
+    this.#deps.presence.watch(view, requested.users, requested.isAnew);
   }
 
   #isOpen(view: View): boolean {
@@ -117,76 +118,76 @@ class View implements Watcher {
   readonly client: Viewer;
   readonly user: Uint8Array;
   asked: { readonly users: readonly Uint8Array[]; readonly isAnew: boolean } = {
-    users: NOBODY,
+    users: NO_USERS,
     isAnew: false,
   };
   /** Keyed by user ID. Undefined if the two users have no relationship. */
-  readonly #acquaintances = new Map<string, Acquaintance | undefined>();
+  readonly #relationships = new Map<string, Relationship | undefined>();
   /** The unfiltered presence. */
-  readonly #people = new Map<string, PresentPerson>();
-  readonly #told = new Map<string, ShownPresence>();
+  readonly #unfiltered = new Map<string, UserPresence>();
+  readonly #sent = new Map<string, VisiblePresence>();
 
   constructor(client: Viewer, user: Uint8Array) {
     this.client = client;
     this.user = user;
   }
 
-  knows(user: Uint8Array): boolean {
-    return this.#acquaintances.has(encodeId('usr', user));
+  hasRelationship(user: Uint8Array): boolean {
+    return this.#relationships.has(encodeId('usr', user));
   }
 
-  learn(users: readonly Uint8Array[], known: readonly Acquaintance[]): void {
-    const asked = users.map((user) => encodeId('usr', user));
-    for (const userId of asked) this.#acquaintances.set(userId, undefined);
-    for (const one of known) this.#acquaintances.set(encodeId('usr', one.user), one);
-    this.#tell(asked.flatMap((userId) => this.#people.get(userId) ?? []));
+  setRelationships(users: readonly Uint8Array[], known: readonly Relationship[]): void {
+    const requested = users.map((user) => encodeId('usr', user));
+    for (const userId of requested) this.#relationships.set(userId, undefined);
+    for (const one of known) this.#relationships.set(encodeId('usr', one.user), one);
+    this.#sendChanges(requested.flatMap((userId) => this.#unfiltered.get(userId) ?? []));
   }
 
   /** Causes all users to be sent to the client again. */
-  forget(): void {
-    this.#told.clear();
+  clearSent(): void {
+    this.#sent.clear();
   }
 
   /** The client has discarded its state for all other users, so that state is resent if the client requests them again. */
-  tellOnly(users: readonly Uint8Array[]): void {
-    keepOnly(this.#told, users);
+  retainSent(users: readonly Uint8Array[]): void {
+    retainOnly(this.#sent, users);
   }
 
   /** Drops all other users. No more updates are sent for them. */
-  watchOnly(users: readonly Uint8Array[]): void {
-    keepOnly(this.#people, users);
-    keepOnly(this.#acquaintances, users);
+  retainWatched(users: readonly Uint8Array[]): void {
+    retainOnly(this.#unfiltered, users);
+    retainOnly(this.#relationships, users);
   }
 
-  presence(people: readonly PresentPerson[]): void {
-    for (const person of people) this.#people.set(person.userId, person);
-    this.#tell(people);
+  onPresence(people: readonly UserPresence[]): void {
+    for (const person of people) this.#unfiltered.set(person.userId, person);
+    this.#sendChanges(people);
   }
 
-  #tell(people: readonly PresentPerson[]): void {
-    const news = people
-      .map((person) => shownTo(this.#acquaintances.get(person.userId), person))
-      .filter((shown) => !isSame(this.#told.get(shown.userId), shown));
-    for (const shown of news) this.#told.set(shown.userId, shown);
-    if (news.length > 0) this.client.presence(news);
+  #sendChanges(people: readonly UserPresence[]): void {
+    const changes = people
+      .map((person) => applyVisibility(this.#relationships.get(person.userId), person))
+      .filter((shown) => !isSame(this.#sent.get(shown.userId), shown));
+    for (const shown of changes) this.#sent.set(shown.userId, shown);
+    if (changes.length > 0) this.client.onPresence(changes);
   }
 }
 
-function keepOnly(byUser: Map<string, unknown>, users: readonly Uint8Array[]): void {
+function retainOnly(byUser: Map<string, unknown>, users: readonly Uint8Array[]): void {
   const kept = new Set(users.map((user) => encodeId('usr', user)));
   for (const userId of byUser.keys()) if (!kept.has(userId)) byUser.delete(userId);
 }
 
-function shownTo(
-  acquaintance: Acquaintance | undefined,
-  { friendsOnly, ...person }: PresentPerson,
-): ShownPresence {
+function applyVisibility(
+  acquaintance: Relationship | undefined,
+  { friendsOnly, ...person }: UserPresence,
+): VisiblePresence {
   const isOpen = friendsOnly !== true || acquaintance?.isFriend === true;
   if (isOpen && acquaintance?.isBlocked !== true) return person;
   return { ...person, status: 'offline', lastSeenTimeMs: 0 };
 }
 
-function isSame(before: ShownPresence | undefined, now: ShownPresence): boolean {
+function isSame(before: VisiblePresence | undefined, now: VisiblePresence): boolean {
   return (
     before?.status === now.status &&
     before.lastSeenTimeMs === now.lastSeenTimeMs &&

@@ -1,37 +1,37 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { encodeId } from '../../core/ids.ts';
-import { startCarriers, type AllCarriers } from '../testing/carriers.ts';
-import { runGatewayOf, type RunningGateway } from '../testing/running-gateway.ts';
-import { TestClient, type Down } from '../testing/test-client.ts';
-import { TinyIdentity, type Person } from '../testing/tiny-identity.ts';
+import { startTransports, type AllTransports } from '../testing/carriers.ts';
+import { runGatewayNode, type RunningGateway } from '../testing/running-gateway.ts';
+import { TestClient, type ReceivedFrame } from '../testing/test-client.ts';
+import { FakeIdentity, type TestUser } from '../testing/tiny-identity.ts';
 
 describe('users visible to a client (case 50)', () => {
-  let identity: TinyIdentity;
+  let identity: FakeIdentity;
   let gateways: readonly RunningGateway[];
-  let carriers: readonly AllCarriers[];
-  let ann: Person;
-  let bob: Person;
+  let transports: readonly AllTransports[];
+  let ann: TestUser;
+  let bob: TestUser;
   beforeEach(async () => {
-    identity = new TinyIdentity();
+    identity = new FakeIdentity();
     const features = ['presence'];
-    gateways = [1, 2].map((node) => runGatewayOf(node, identity, { features }));
-    carriers = await Promise.all(gateways.map((running) => startCarriers(running)));
+    gateways = [1, 2].map((node) => runGatewayNode(node, identity, { features }));
+    transports = await Promise.all(gateways.map((running) => startTransports(running)));
     [ann, bob] = [identity.person('ann'), identity.person('bob')];
   });
   afterEach(async () => {
     for (const { gateway } of gateways) await gateway.stop();
-    for (const one of carriers) await one.stop();
+    for (const one of transports) await one.stop();
   });
 
-  async function connect(at: 0 | 1, { token }: Person): Promise<TestClient> {
-    const socket = carriers[at]?.dial('Connect', 'json');
+  async function connect(at: 0 | 1, { token }: TestUser): Promise<TestClient> {
+    const socket = transports[at]?.dial('Connect', 'json');
     const client = new TestClient({ url: '', format: 'json', socket });
     await client.hello(token);
     return client;
   }
 
-  function statusesOf({ userId }: Person, frames: readonly Down[]): string[] {
+  function statusesOf({ userId }: TestUser, frames: readonly ReceivedFrame[]): string[] {
     return frames
       .flatMap((frame) => frame.presence?.users ?? [])
       .filter((user) => user.userId === userId)
@@ -39,24 +39,24 @@ describe('users visible to a client (case 50)', () => {
   }
 
   const isOf =
-    ({ userId }: Person, status: string) =>
-    (frame: Down): boolean =>
+    ({ userId }: TestUser, status: string) =>
+    (frame: ReceivedFrame): boolean =>
       frame.presence?.users.some((user) => user.userId === userId && user.status === status) ===
       true;
 
   it('include nobody until they share a conversation, then the other user in a direct conversation', async () => {
     const [hers, his] = [await connect(0, ann), await connect(1, bob)];
     const focus = { conversations: [`direct:${ann.userId}`], users: [ann.userId] };
-    await his.ask({ focus });
+    await his.request({ focus });
     const asked = await his.call('Presence.Get', { userIds: [ann.userId] });
     assert.deepEqual(asked.result?.response, {});
     assert.deepEqual(statusesOf(ann, his.frames), []);
-    await hers.say(`direct:${bob.userId}`, 'hello');
-    await his.until(isOf(ann, 'online'));
+    await hers.sendText(`direct:${bob.userId}`, 'hello');
+    await his.waitFor(isOf(ann, 'online'));
     await hers.call('Presence.Set', { status: 'busy' });
-    await his.until(isOf(ann, 'busy'));
-    hers.tell({ bye: {} });
-    await his.until(isOf(ann, 'offline'));
+    await his.waitFor(isOf(ann, 'busy'));
+    hers.sendFrame({ bye: {} });
+    await his.waitFor(isOf(ann, 'offline'));
   });
 
   it('include a group’s members while the group is in focus and the client is a member', async () => {
@@ -72,8 +72,8 @@ describe('users visible to a client (case 50)', () => {
       const { users = [] } = (result?.response ?? {}) as { users?: { status: string }[] };
       return users[0]?.status;
     };
-    await his.ask({ focus: { conversations, users: userIds } });
-    await his.until(isOf(ann, 'online'));
+    await his.request({ focus: { conversations, users: userIds } });
+    await his.waitFor(isOf(ann, 'online'));
     assert.equal(await ask(his, { userIds, conversations }), 'online');
     assert.equal(await ask(his, { userIds }), undefined);
     assert.equal(await ask(others, { userIds, conversations }), undefined);

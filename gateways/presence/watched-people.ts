@@ -1,25 +1,25 @@
 /**
  * Tracks which of this gateway's clients watch which users, and what they have been sent. Changes accumulate until
- * `tell`, so each watcher is notified at most once per round, with only the latest state of each user.
+ * `flush`, so each watcher is notified at most once per round, with only the latest state of each user.
  */
 import { hex } from '../../core/bytes.ts';
 import type { Clock } from '../../core/clock.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { PresenceState } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { ShownPresence } from '../api/contract.ts';
+import type { VisiblePresence } from '../api/contract.ts';
 
 /** A user's presence before visibility rules are applied. */
-export interface PresentPerson extends ShownPresence {
+export interface UserPresence extends VisiblePresence {
   /** If set, the user appears offline to everyone except friends. */
   readonly friendsOnly?: true;
 }
 
 export interface Watcher {
-  presence(people: readonly PresentPerson[]): void;
+  onPresence(people: readonly UserPresence[]): void;
 }
 
-interface Watched {
+interface WatchedUser {
   readonly user: Uint8Array;
   readonly userId: string;
   readonly shard: number;
@@ -32,7 +32,7 @@ interface Watched {
   isKnown: boolean;
   /** Whether the user is online, according to the leader. */
   isThere: boolean;
-  shown: PresentPerson | undefined;
+  shown: UserPresence | undefined;
   /** The time of the last profile change, if it happened while the user was being watched. */
   updateTimeMs: number;
 }
@@ -44,27 +44,27 @@ const RETOLD_MS = 2_000;
 const THERE: ReadonlySet<string> = new Set(['online', 'away', 'busy']);
 
 /** Encodes a status for reporting to a leader. Older stores and gateways treat a prefixed status as offline. */
-export function statusTold(status: string, friendsOnly: boolean): string {
+export function encodeStatus(status: string, friendsOnly: boolean): string {
   return friendsOnly && THERE.has(status) ? `${FRIENDS}${status}` : status;
 }
 
-export class WatchedPeople {
+export class WatchedUsers {
   readonly #clock: Clock;
-  readonly #shardOf: (user: Uint8Array) => number;
-  readonly #people = new Map<string, Watched>();
+  readonly #getShard: (user: Uint8Array) => number;
+  readonly #users = new Map<string, WatchedUser>();
   readonly #watching = new Map<Watcher, ReadonlySet<string>>();
-  #news = new Map<Watcher, Map<string, PresentPerson>>();
+  #pending = new Map<Watcher, Map<string, UserPresence>>();
 
   constructor(clock: Clock, shardOf: (user: Uint8Array) => number) {
     this.#clock = clock;
-    this.#shardOf = shardOf;
+    this.#getShard = shardOf;
   }
 
   /**
    * Replaces the watcher's list of users. Returns the users whose last-seen time is not known yet. They are sent to the
    * watcher once `lastSeen` provides it.
    */
-  watch(watcher: Watcher, users: readonly Uint8Array[], isAnew: boolean): readonly Uint8Array[] {
+  watch(watcher: Watcher, users: readonly Uint8Array[], isReset: boolean): readonly Uint8Array[] {
     const before = this.#watching.get(watcher);
     const keys = new Set(users.map(hex));
     for (const key of before ?? []) if (!keys.has(key)) this.#unwatch(watcher, key);
@@ -72,11 +72,11 @@ export class WatchedPeople {
     else this.#watching.set(watcher, keys);
     const absent: Uint8Array[] = [];
     for (const user of users) {
-      const watched = this.#of(user);
-      if (watched.watchers.has(watcher) && !isAnew) continue;
+      const watched = this.#getOrCreate(user);
+      if (watched.watchers.has(watcher) && !isReset) continue;
       watched.watchers.add(watcher);
       if (watched.shown !== undefined && THERE.has(watched.shown.status))
-        this.#note(watcher, watched.shown);
+        this.#enqueue(watcher, watched.shown);
       else {
         watched.newcomers.add(watcher);
         if (watched.shown !== undefined) absent.push(user);
@@ -89,21 +89,22 @@ export class WatchedPeople {
    * Called when these shards have new leaders or their store has lost its state. The displayed presence is kept until
    * the users' gateways have had time to report again.
    */
-  moved(isMoved: (shard: number) => boolean): void {
+  onLeaderChange(isMoved: (shard: number) => boolean): void {
     const laterMs = this.#clock.monotonicMs() + RETOLD_MS;
-    for (const watched of this.#people.values())
+    for (const watched of this.#users.values())
       if (isMoved(watched.shard)) watched.askMs = watched.isKnown ? laterMs : 0;
   }
 
-  each(visit: (user: Uint8Array, shard: number, isDue: boolean) => void): void {
+  forEach(visit: (user: Uint8Array, shard: number, isDue: boolean) => void): void {
     const nowMs = this.#clock.monotonicMs();
-    for (const { user, shard, askMs } of this.#people.values()) visit(user, shard, askMs <= nowMs);
+    for (const { user, shard, askMs: queryDueMs } of this.#users.values())
+      visit(user, shard, queryDueMs <= nowMs);
   }
 
-  asked(users: readonly Uint8Array[], isAsked: boolean): void {
+  setQueried(users: readonly Uint8Array[], isQueried: boolean): void {
     for (const user of users) {
-      const watched = this.#people.get(hex(user));
-      if (watched !== undefined) watched.askMs = isAsked ? Infinity : 0;
+      const watched = this.#users.get(hex(user));
+      if (watched !== undefined) watched.askMs = isQueried ? Infinity : 0;
     }
   }
 
@@ -111,11 +112,11 @@ export class WatchedPeople {
    * Applies a user's state as reported by the leader. If `state` is undefined, the user is offline. Returns whether the
    * last-seen time must be looked up.
    */
-  state(
+  applyState(
     user: Uint8Array,
     state: Pick<Plain<PresenceState>, 'status' | 'timeMs'> | undefined,
   ): boolean {
-    const watched = this.#people.get(hex(user));
+    const watched = this.#users.get(hex(user));
     if (watched === undefined) return false;
     const { shown } = watched;
     const wasThere = shown !== undefined && THERE.has(shown.status);
@@ -124,12 +125,12 @@ export class WatchedPeople {
     watched.isKnown = true;
     watched.isThere = THERE.has(status);
     if (watched.isThere) {
-      this.#show(watched, { status, lastSeenTimeMs: 0, friendsOnly });
+      this.#update(watched, { status, lastSeenTimeMs: 0, friendsOnly });
       return false;
     }
     if (!wasThere || state === undefined) return wasThere || watched.newcomers.size > 0;
     const lastSeenTimeMs = status === 'hidden' ? 0 : state.timeMs;
-    this.#show(watched, {
+    this.#update(watched, {
       status: 'offline',
       lastSeenTimeMs,
       friendsOnly: shown.friendsOnly === true,
@@ -139,38 +140,38 @@ export class WatchedPeople {
 
   /** Records when an offline user was last seen. 0 means that the time is hidden. */
   lastSeen(user: Uint8Array, lastSeenTimeMs: number, friendsOnly: boolean): void {
-    const watched = this.#people.get(hex(user));
+    const watched = this.#users.get(hex(user));
     if (watched === undefined || !watched.isKnown || watched.isThere) return;
-    this.#show(watched, { status: 'offline', lastSeenTimeMs, friendsOnly });
+    this.#update(watched, { status: 'offline', lastSeenTimeMs, friendsOnly });
   }
 
   /** Called when the user's profile changes, so that watchers refetch it. */
-  renamed(user: Uint8Array, updateTimeMs: number): void {
-    const watched = this.#people.get(hex(user));
+  onProfileChange(user: Uint8Array, updateTimeMs: number): void {
+    const watched = this.#users.get(hex(user));
     if (watched === undefined) return;
     watched.updateTimeMs = updateTimeMs;
     const { shown } = watched;
     if (shown === undefined) return;
     watched.shown = { ...shown, updateTimeMs };
     for (const watcher of watched.watchers)
-      if (!watched.newcomers.has(watcher)) this.#note(watcher, watched.shown);
+      if (!watched.newcomers.has(watcher)) this.#enqueue(watcher, watched.shown);
   }
 
-  tell(): void {
-    const news = this.#news;
-    this.#news = new Map();
-    for (const [watcher, people] of news) watcher.presence([...people.values()]);
+  flush(): void {
+    const pending = this.#pending;
+    this.#pending = new Map();
+    for (const [watcher, people] of pending) watcher.onPresence([...people.values()]);
   }
 
-  #show(
-    watched: Watched,
+  #update(
+    watched: WatchedUser,
     {
       friendsOnly,
       ...state
-    }: Omit<PresentPerson, 'userId' | 'friendsOnly'> & { friendsOnly: boolean },
+    }: Omit<UserPresence, 'userId' | 'friendsOnly'> & { friendsOnly: boolean },
   ): void {
     const { shown: before, newcomers, userId, updateTimeMs } = watched;
-    const shown: PresentPerson = {
+    const shown: UserPresence = {
       userId,
       ...state,
       ...(friendsOnly && { friendsOnly }),
@@ -180,33 +181,33 @@ export class WatchedPeople {
       before?.status === shown.status &&
       before.lastSeenTimeMs === shown.lastSeenTimeMs &&
       before.friendsOnly === shown.friendsOnly;
-    for (const watcher of isSame ? newcomers : watched.watchers) this.#note(watcher, shown);
+    for (const watcher of isSame ? newcomers : watched.watchers) this.#enqueue(watcher, shown);
     watched.shown = shown;
     if (newcomers.size > 0) watched.newcomers = new Set();
   }
 
-  #note(watcher: Watcher, shown: PresentPerson): void {
-    const people = this.#news.get(watcher) ?? new Map<string, PresentPerson>();
-    this.#news.set(watcher, people.set(shown.userId, shown));
+  #enqueue(watcher: Watcher, shown: UserPresence): void {
+    const people = this.#pending.get(watcher) ?? new Map<string, UserPresence>();
+    this.#pending.set(watcher, people.set(shown.userId, shown));
   }
 
   #unwatch(watcher: Watcher, key: string): void {
-    const watched = this.#people.get(key);
+    const watched = this.#users.get(key);
     if (watched === undefined) return;
     watched.watchers.delete(watcher);
     watched.newcomers.delete(watcher);
-    this.#news.get(watcher)?.delete(watched.userId);
-    if (watched.watchers.size === 0) this.#people.delete(key);
+    this.#pending.get(watcher)?.delete(watched.userId);
+    if (watched.watchers.size === 0) this.#users.delete(key);
   }
 
-  #of(user: Uint8Array): Watched {
+  #getOrCreate(user: Uint8Array): WatchedUser {
     const key = hex(user);
-    let watched = this.#people.get(key);
+    let watched = this.#users.get(key);
     if (watched === undefined) {
       watched = {
         user,
         userId: encodeId('usr', user),
-        shard: this.#shardOf(user),
+        shard: this.#getShard(user),
         watchers: new Set(),
         newcomers: new Set(),
         askMs: 0,
@@ -215,7 +216,7 @@ export class WatchedPeople {
         shown: undefined,
         updateTimeMs: 0,
       };
-      this.#people.set(key, watched);
+      this.#users.set(key, watched);
     }
     return watched;
   }

@@ -3,19 +3,19 @@ import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { newRawId } from '../../core/ids.ts';
 import {
-  callerOf,
-  rowEvent,
+  createCaller,
+  createRowEvent,
   SCRIPT_EPOCH,
   ScriptedProtocol,
 } from '../testing/scripted-protocol.ts';
-import { ID, send } from '../testing/one-conversation.ts';
+import { ID, buildSendFrame } from '../testing/one-conversation.ts';
 
 describe('client protocol: hello', () => {
   it('closes the connection if no hello arrives within 5 s (case 20)', () => {
     const script = new ScriptedProtocol();
-    script.pass(4999);
+    script.advance(4999);
     assert.equal(script.closed, 0);
-    script.pass(2);
+    script.advance(2);
     assert.equal(script.closed, 4007);
     assert.deepEqual(script.frames.at(-1), { close: { code: 4007, reason: 'HELLO_TIMEOUT' } });
   });
@@ -31,18 +31,18 @@ describe('client protocol: hello', () => {
       const close = { code: 4500, reason: 'MALFORMED', message };
       assert.deepEqual(script.frames.at(-1), { close }, 'which says why');
     }
-    const twice = new ScriptedProtocol().live();
+    const twice = new ScriptedProtocol().connect();
     twice.frame({ hello: { token: 't' } });
     assert.equal(twice.closed, 4500);
   });
   it('lets a client report how long it was disconnected (R222)', () => {
-    const script = new ScriptedProtocol().live();
-    assert.deepEqual(script.ask({ outage: { ms: 1500 } })?.result, {});
+    const script = new ScriptedProtocol().connect();
+    assert.deepEqual(script.request({ outage: { ms: 1500 } })?.result, {});
     script.frame({ outage: { ms: 500 } });
     assert.equal(script.noticed.outageMs, 2000);
   });
   it('admits the client, sends its limits, and reports it caught up immediately if it resumes nothing', () => {
-    const script = new ScriptedProtocol().live();
+    const script = new ScriptedProtocol().connect();
     assert.deepEqual(script.kinds, ['ready', 'caughtUp']);
     const { ready } = script.frames[0] ?? {};
     assert.ok(ready !== undefined && !(ready instanceof Uint8Array));
@@ -53,12 +53,12 @@ describe('client protocol: hello', () => {
   it('queues later frames in order, and closes the connection if there are more than 64', () => {
     const script = new ScriptedProtocol();
     script.frame({ id: 1, hello: { token: 't' } });
-    script.frame({ id: 2, ...send(1) });
+    script.frame({ id: 2, ...buildSendFrame(1) });
     script.frame({ id: 3, ping: {} });
     assert.equal(script.count('send'), 0);
-    script.verified(script.caller);
+    script.completeVerify(script.caller);
     assert.equal(script.count('send'), 1);
-    assert.notEqual(script.reply(3), undefined);
+    assert.notEqual(script.findReply(3), undefined);
     const flood = new ScriptedProtocol();
     flood.frame({ id: 1, hello: { token: 't' } });
     for (let i = 0; i < 65; i++) flood.frame({ ping: {} });
@@ -76,7 +76,7 @@ describe('client protocol: hello', () => {
     ] as const) {
       const script = new ScriptedProtocol();
       script.frame({ id: 1, hello: { token: 't' } });
-      script.verified(new ParleyError(reason, 'no'));
+      script.completeVerify(new ParleyError(reason, 'no'));
       assert.equal(script.closed, code);
       const [frame] = script.frames;
       assert.ok(frame?.error !== undefined && !(frame.error instanceof Uint8Array));
@@ -93,9 +93,9 @@ describe('client protocol: hello', () => {
     ] as const) {
       const script = new ScriptedProtocol();
       script.frame({ id: 1, hello: { token: 't', ...hello } });
-      if (script.count('verify') > 0) script.verified(script.caller);
+      if (script.count('verify') > 0) script.completeVerify(script.caller);
       assert.equal(script.closed, 4500);
-      const { error } = script.reply(1) ?? {};
+      const { error } = script.findReply(1) ?? {};
       assert.ok(error !== undefined && !(error instanceof Uint8Array));
       assert.equal(error.reason, reason);
     }
@@ -104,62 +104,62 @@ describe('client protocol: hello', () => {
 
 describe('client protocol: connection lifecycle', () => {
   it('pings every 25 s and closes 10 s after an unanswered ping', () => {
-    const script = new ScriptedProtocol().live();
+    const script = new ScriptedProtocol().connect();
     for (let i = 0; i < 3; i++) {
-      script.pass(25_000);
+      script.advance(25_000);
       assert.deepEqual(script.frames.at(-1), { ping: {} });
       script.frame({ pong: {} });
     }
-    script.pass(25_000);
-    script.pass(10_001);
+    script.advance(25_000);
+    script.advance(10_001);
     assert.equal(script.closed, 4003);
   });
   it('does not postpone the close when pings are more frequent than the timeout', () => {
     const limits = { pingIntervalMs: 5_000, pingTimeoutMs: 10_000 };
-    const script = new ScriptedProtocol(limits).live();
-    for (let i = 0; i < 4; i++) script.pass(4_000);
+    const script = new ScriptedProtocol(limits).connect();
+    for (let i = 0; i < 4; i++) script.advance(4_000);
     assert.equal(script.closed, 4003);
   });
   it('warns 60 s before the token expires, capped at half its lifetime, and closes on expiry (case 22)', () => {
     const long = new ScriptedProtocol(
       { pingIntervalMs: 1e9 },
-      callerOf(newRawId(1), 600_000),
-    ).live();
-    long.pass(539_000);
+      createCaller(newRawId(1), 600_000),
+    ).connect();
+    long.advance(539_000);
     assert.ok(!long.kinds.includes('auth'));
-    long.pass(2000);
+    long.advance(2000);
     assert.deepEqual(long.frames.at(-1), { auth: { expiresInMs: 60_000 } });
-    long.pass(60_000);
+    long.advance(60_000);
     assert.equal(long.closed, 4005);
-    const short = new ScriptedProtocol({}, callerOf(newRawId(1), 10_000)).live();
-    short.pass(5100);
+    const short = new ScriptedProtocol({}, createCaller(newRawId(1), 10_000)).connect();
+    short.advance(5100);
     assert.ok(short.kinds.includes('auth'));
   });
   it('extends the connection with a new token for the same user and device, and closes it for any other', () => {
-    const script = new ScriptedProtocol({}, callerOf(newRawId(1), 10_000)).live();
+    const script = new ScriptedProtocol({}, createCaller(newRawId(1), 10_000)).connect();
     script.frame({ id: 9, auth: { token: 'fresh' } });
-    script.verified({ ...script.caller, expiresAtMs: script.wallMs + 20_000 });
-    assert.deepEqual(script.reply(9), { id: 9, result: {} });
-    script.pass(12_000);
+    script.completeVerify({ ...script.caller, expiresAtMs: script.wallMs + 20_000 });
+    assert.deepEqual(script.findReply(9), { id: 9, result: {} });
+    script.advance(12_000);
     assert.equal(script.closed, 0);
     script.frame({ id: 10, auth: { token: 'other' } });
-    script.verified(callerOf());
+    script.completeVerify(createCaller());
     assert.equal(script.closed, 4501);
   });
   it('lets a connection outlive its token for an hour while tokens cannot be verified', () => {
-    const script = new ScriptedProtocol({}, callerOf(newRawId(1), 10_000)).live();
+    const script = new ScriptedProtocol({}, createCaller(newRawId(1), 10_000)).connect();
     script.frame({ id: 9, auth: { token: 'fresh' } });
-    script.verified(new ParleyError('BACKEND_UNAVAILABLE', 'away'));
+    script.completeVerify(new ParleyError('BACKEND_UNAVAILABLE', 'away'));
     for (let i = 0; i < 144; i++) {
-      script.pass(25_000);
+      script.advance(25_000);
       script.frame({ pong: {} });
       assert.equal(script.closed, 0);
     }
-    script.pass(30_000);
+    script.advance(30_000);
     assert.equal(script.closed, 4005);
   });
   it('closes cleanly on bye and flushes pending markers', () => {
-    const script = new ScriptedProtocol().live();
+    const script = new ScriptedProtocol().connect();
     const mark = (sequence: number): object => ({
       receipt: { delivered: [{ conversationId: ID, epoch: SCRIPT_EPOCH, sequence }] },
     });
@@ -174,30 +174,30 @@ describe('client protocol: connection lifecycle', () => {
   });
   it('notifies a draining connection, sends its token first, and closes it if it stays (case 31)', () => {
     const script = new ScriptedProtocol();
-    script.live({ resume: { syncToken: script.resumeToken() } });
-    script.running[0]?.answer({
+    script.connect({ resume: { syncToken: script.createResumeToken() } });
+    script.running[0]?.respond({
       open: new Uint8Array(0),
       left: new Uint8Array(0),
       joined: new Uint8Array(0),
       accountSequence: 3,
     });
-    script.do((protocol) => protocol.deliver(rowEvent({ conversationId: ID })));
+    script.run((protocol) => protocol.deliver(createRowEvent({ conversationId: ID })));
     script.frames.length = 0;
-    script.do((protocol) => protocol.drain(700, script.nowMs));
-    script.pass(699);
+    script.run((protocol) => protocol.drain(700, script.nowMs));
+    script.advance(699);
     assert.deepEqual(script.kinds, []);
-    script.pass(1);
+    script.advance(1);
     assert.deepEqual(script.kinds, ['token', 'drain']);
-    script.pass(5100);
+    script.advance(5100);
     assert.equal(script.closed, 4001);
   });
   it('moves only the connections that were already notified when a drain is cancelled', () => {
-    const [told, other] = [new ScriptedProtocol().live(), new ScriptedProtocol().live()];
-    told.do((protocol) => protocol.drain(0, told.nowMs));
-    other.do((protocol) => protocol.drain(50, other.nowMs));
+    const [told, other] = [new ScriptedProtocol().connect(), new ScriptedProtocol().connect()];
+    told.run((protocol) => protocol.drain(0, told.nowMs));
+    other.run((protocol) => protocol.drain(50, other.nowMs));
     for (const script of [told, other]) {
-      script.do((protocol) => protocol.undrain());
-      script.pass(6000);
+      script.run((protocol) => protocol.cancelDrain());
+      script.advance(6000);
     }
     assert.deepEqual([told.closed, other.closed], [4001, 0]);
   });

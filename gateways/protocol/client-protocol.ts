@@ -10,24 +10,24 @@ import { EMPTY } from '../../core/bytes.ts';
 import { ParleyError, toParleyError, type Reason } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
 import { parseAddress } from '../api/address.ts';
-import { mayListen } from '../api/bots.ts';
-import { CLOSE_NORMAL, closeCode } from './close-codes.ts';
+import { authorizeConnect } from '../api/bots.ts';
+import { CLOSE_NORMAL, getCloseCode } from './close-codes.ts';
 import { Focus } from './focus.ts';
-import { kindOf, type FrameKind } from './frame-kind.ts';
+import { getFrameKind, type FrameKind } from './frame-kind.ts';
 import { errorFrame, readyFrame } from './frames-out.ts';
-import { Lifeline } from './lifeline.ts';
+import { ConnectionDeadlines } from './lifeline.ts';
 import * as bounds from '../api/limits.ts';
-import { mayType } from '../api/offered.ts';
-import { Outgoing } from './outgoing.ts';
-import { Progress } from './progress.ts';
+import { checkTypingEnabled } from '../api/offered.ts';
+import { GapTracker } from './outgoing.ts';
+import { SyncProgress } from './progress.ts';
 import { badField, oneOf } from '../api/refusals.ts';
 import { Requests } from './requests.ts';
 import { parseCursors, type ResumeCursor } from './resume.ts';
 import type { Caller } from '../api/caller.ts';
-import type { ClientFrame, ServerFrame, ShownPresence, Surroundings } from '../api/contract.ts';
+import type { ClientFrame, ServerFrame, VisiblePresence, GatewayContext } from '../api/contract.ts';
 import type { Effect, RowEvent, RowVerdict } from './contract.ts';
-import { usablePosition } from '../api/sync-token.ts';
-import { Typing } from './typing.ts';
+import { getUsablePosition } from '../api/sync-token.ts';
+import { TypingTracker } from './typing.ts';
 
 type Phase = 'new' | 'verifying' | 'live' | 'closed';
 type Hello = NonNullable<ClientFrame['hello']>;
@@ -38,41 +38,41 @@ const TYPING_STATES = ['typing', 'stopped'] as const;
 const REFUSED_FRAMES_MAX = 1000;
 
 interface ClientProtocolOptions {
-  readonly surroundings: Surroundings;
+  readonly surroundings: GatewayContext;
   readonly connectionId: string;
   readonly nowMs: number;
 }
 
 /** The connection state that exists only after the connection is admitted. */
-interface Admitted {
+interface AdmittedState {
   caller: Caller;
   readonly requests: Requests;
-  readonly progress: Progress;
+  readonly progress: SyncProgress;
 }
 
 export class ClientProtocol {
   readonly connectionId: string;
-  readonly #surroundings: Surroundings;
+  readonly #context: GatewayContext;
   readonly #frames: bounds.TokenBucket;
-  readonly #lifeline: Lifeline;
+  readonly #deadlines: ConnectionDeadlines;
   #effects: Effect[] = [];
   #phase: Phase = 'new';
-  #admitted: Admitted | undefined;
-  #early: ClientFrame[] = [];
+  #admitted: AdmittedState | undefined;
+  #earlyFrames: ClientFrame[] = [];
   #pushesHeads = false;
   #focus: Focus | undefined;
-  #typing: Typing | undefined;
-  #outgoing: Outgoing | undefined;
+  #typing: TypingTracker | undefined;
+  #outgoing: GapTracker | undefined;
   #isCongested = false;
-  #refusedFrames = 0;
-  #flowToldMs = -Infinity;
+  #rejectedFrames = 0;
+  #flowSentMs = -Infinity;
 
   constructor(options: ClientProtocolOptions) {
     const { limits } = options.surroundings;
-    this.#surroundings = options.surroundings;
+    this.#context = options.surroundings;
     this.connectionId = options.connectionId;
     this.#frames = new bounds.TokenBucket(limits.frameRate, limits.frameBurst, options.nowMs);
-    this.#lifeline = new Lifeline(limits, options.nowMs);
+    this.#deadlines = new ConnectionDeadlines(limits, options.nowMs);
   }
 
   /** Undefined until a hello is accepted. */
@@ -108,7 +108,7 @@ export class ClientProtocol {
   get wakeAtMs(): number {
     if (this.#phase === 'closed') return Infinity;
     return Math.min(
-      this.#lifeline.nextMs,
+      this.#deadlines.nextMs,
       this.#admitted?.progress.nextMs ?? Infinity,
       this.#admitted?.requests.nextMs ?? Infinity,
       this.#typing?.nextLapseMs ?? Infinity,
@@ -118,24 +118,24 @@ export class ClientProtocol {
   // ---- client input
 
   frame(frame: ClientFrame, nowMs: number): void {
-    if (this.#phase === 'closed' || !this.#admits(frame.id, nowMs)) return;
-    this.#lifeline.heard();
-    const kind = kindOf(frame);
+    if (this.#phase === 'closed' || !this.#checkRateLimit(frame.id, nowMs)) return;
+    this.#deadlines.onFrame();
+    const kind = getFrameKind(frame);
     if (kind === undefined)
       return this.close('MALFORMED', 'a frame needs exactly one field besides its id');
-    if (this.#phase === 'live') return this.#request(kind, frame, nowMs);
+    if (this.#phase === 'live') return this.#handleRequest(kind, frame, nowMs);
     if (this.#phase === 'new') {
       if (frame.hello === undefined) return this.close('MALFORMED', 'hello must come first');
-      return this.#hello(frame.id, frame.hello);
+      return this.#onHello(frame.id, frame.hello);
     }
-    if (kind === 'hello' || this.#early.length >= bounds.EARLY_FRAMES_MAX)
+    if (kind === 'hello' || this.#earlyFrames.length >= bounds.EARLY_FRAMES_MAX)
       return this.close('MALFORMED', 'send one hello, then wait for ready');
-    this.#early.push(frame);
+    this.#earlyFrames.push(frame);
   }
 
   /** Handles a frame that could not be parsed. `id` is 0 if the frame's ID could not be parsed either. */
-  unreadable(error: ParleyError, id: number, nowMs: number): void {
-    if (this.#phase === 'closed' || !this.#admits(id, nowMs)) return;
+  onMalformed(error: ParleyError, id: number, nowMs: number): void {
+    if (this.#phase === 'closed' || !this.#checkRateLimit(id, nowMs)) return;
     const isFatal = error.reason === 'MALFORMED' || error.reason === 'FRAME_TOO_LARGE';
     if (isFatal) return this.close(error.reason, error.message);
     this.push(errorFrame(id, error));
@@ -143,9 +143,9 @@ export class ClientProtocol {
   }
 
   /** Called when the socket has closed. Flushes pending marker updates, after which no more effects are emitted. */
-  disconnected(): void {
+  onDisconnect(): void {
     if (this.#phase === 'closed') return;
-    this.#admitted?.requests.flushMarks(Infinity);
+    this.#admitted?.requests.flushMarkers(Infinity);
     this.#phase = 'closed';
   }
 
@@ -156,22 +156,22 @@ export class ClientProtocol {
     if (this.#phase !== 'live') return 'none';
     const { progress, requests } = this.#parts();
     const { conversationId } = row;
-    if (progress.holds(conversationId, row.sequence)) return 'none';
+    if (progress.holdIfCatchingUp(conversationId, row.sequence)) return 'none';
     if (this.#isCongested) {
-      this.#outgoing ??= new Outgoing();
-      this.#outgoing.miss(row);
+      this.#outgoing ??= new GapTracker();
+      this.#outgoing.recordMiss(row);
       return 'none';
     }
-    progress.wrote();
+    progress.onWrite();
     if (this.#pushesHeads || (row.isLargeGroup && this.#focus?.has(conversationId) !== true))
       return 'head';
-    return requests.isOwn(row) ? 'stub' : 'full';
+    return requests.isOwnRow(row) ? 'stub' : 'full';
   }
 
   /** Pushes the user's current view of a conversation. If `bytes` is undefined, the user can no longer see the conversation. */
   conversation(conversationId: string, bytes: Uint8Array | undefined): void {
     if (this.#phase !== 'live') return;
-    this.#parts().progress.wrote();
+    this.#parts().progress.onWrite();
     const items = bytes === undefined ? {} : { items: [bytes] };
     const removed = bytes === undefined ? { removed: [conversationId] } : {};
     this.push({ conversations: { ...items, ...removed } });
@@ -179,16 +179,16 @@ export class ClientProtocol {
   }
 
   /** Called when users in focus come online, go offline or change their status. */
-  presence(users: readonly ShownPresence[]): void {
+  onPresence(users: readonly VisiblePresence[]): void {
     if (this.#phase !== 'live') return;
-    if (this.#isCongested) this.#focus?.missed();
+    if (this.#isCongested) this.#focus?.markMissed();
     else this.push({ presence: { users } });
   }
 
   /** Whether this connection receives receipts. Receipts are pushed in a frame that is shared by many connections. */
-  takesReceipts(): boolean {
+  acceptsReceipts(): boolean {
     if (this.#phase !== 'live') return false;
-    this.#parts().progress.wrote();
+    this.#parts().progress.onWrite();
     return true;
   }
 
@@ -196,8 +196,8 @@ export class ClientProtocol {
     if (this.#phase !== 'live' || this.#isCongested) return;
     if (this.#focus?.has(who.conversationId) !== true) return;
     if (who.userId === this.#parts().caller.userId) return;
-    this.#typing ??= new Typing();
-    if (this.#typing.heard(who, isTyping, nowMs))
+    this.#typing ??= new TypingTracker();
+    if (this.#typing.record(who, isTyping, nowMs))
       this.push({ typing: { ...who, state: isTyping ? 'typing' : 'stopped' } });
   }
 
@@ -206,14 +206,14 @@ export class ClientProtocol {
    * is the amount that was still buffered when the latest batch was queued. Only this amount is checked against the
    * hard limit, so a single large frame never causes the connection to close.
    */
-  pressure(bufferedBytes: number, untakenBytes: number = bufferedBytes): void {
+  onBackpressure(bufferedBytes: number, untakenBytes: number = bufferedBytes): void {
     if (this.#phase === 'closed') return;
-    const { socketBufferSoftBytes, socketBufferHardBytes } = this.#surroundings.limits;
+    const { socketBufferSoftBytes, socketBufferHardBytes } = this.#context.limits;
     if (untakenBytes > socketBufferHardBytes) return this.close('SLOW_CONSUMER');
     if (bufferedBytes > socketBufferSoftBytes) this.#isCongested = true;
     else if (this.#isCongested && bufferedBytes <= socketBufferSoftBytes / 2) {
       this.#isCongested = false;
-      this.#tellMissed();
+      this.#sendMissed();
       this.#focus?.caughtUp();
     }
   }
@@ -222,7 +222,7 @@ export class ClientProtocol {
   resync(nowMs: number): void {
     if (this.#phase !== 'live') return;
     const { progress, requests } = this.#parts();
-    requests.repeatMarks();
+    requests.resendMarkers();
     progress.resync(nowMs);
     this.#focus?.resync();
   }
@@ -231,19 +231,19 @@ export class ClientProtocol {
   drain(afterMs: number, nowMs: number): void {
     if (this.#phase === 'closed') return;
     if (this.#phase !== 'live') return this.close('DRAINING');
-    this.#lifeline.movesAt(nowMs + afterMs);
+    this.#deadlines.setMoveDeadline(nowMs + afterMs);
     this.tick(nowMs);
   }
 
   /** Cancels the drain. A client that was already instructed to reconnect still does so. */
-  undrain(): void {
-    this.#lifeline.movesAt(Infinity);
+  cancelDrain(): void {
+    this.#deadlines.setMoveDeadline(Infinity);
   }
 
   /** Sends the close frame and closes the connection. `message` adds human-readable detail to the reason. */
   close(reason: Reason, message = ''): void {
     if (this.#phase === 'closed') return;
-    const code = closeCode(reason);
+    const code = getCloseCode(reason);
     this.push({ close: { code, reason, ...(message === '' ? {} : { message }) } });
     this.#emit({ is: 'close', code, reason });
     this.#phase = 'closed';
@@ -251,22 +251,22 @@ export class ClientProtocol {
 
   tick(nowMs: number): void {
     if (this.#phase === 'closed') return;
-    for (const event of this.#lifeline.due(nowMs)) {
+    for (const event of this.#deadlines.takeDue(nowMs)) {
       if (event.is === 'close') return this.close(event.reason);
-      if (event.is === 'move') this.#tellToMove(nowMs);
+      if (event.is === 'move') this.#sendDrain(nowMs);
       else
         this.push(
           event.is === 'ping' ? { ping: {} } : { auth: { expiresInMs: event.expiresInMs } },
         );
     }
-    this.#admitted?.requests.flushMarks(nowMs);
-    this.#admitted?.requests.repeatMarksWhenDue(nowMs);
-    for (const who of this.#typing?.lapsed(nowMs) ?? [])
+    this.#admitted?.requests.flushMarkers(nowMs);
+    this.#admitted?.requests.resendMarkersIfDue(nowMs);
+    for (const who of this.#typing?.takeExpired(nowMs) ?? [])
       this.push({ typing: { ...who, state: 'stopped' } });
     this.#admitted?.progress.tick(nowMs);
   }
 
-  #tellToMove(nowMs: number): void {
+  #sendDrain(nowMs: number): void {
     this.#parts().progress.writeToken(nowMs);
     this.push({ drain: { reconnectAfterMs: bounds.DRAIN_STEP_MS } });
   }
@@ -277,30 +277,30 @@ export class ClientProtocol {
 
   // ---- hello and token
 
-  #hello(id: number, hello: Hello): void {
+  #onHello(id: number, hello: Hello): void {
     this.#phase = 'verifying';
     this.#emit({
       is: 'verify',
       token: hello.token,
-      done: (outcome, nowMs) => this.#verified(id, hello, outcome, nowMs),
+      done: (outcome, nowMs) => this.#onVerified(id, hello, outcome, nowMs),
     });
   }
 
-  #verified(id: number, hello: Hello, outcome: Caller | ParleyError, nowMs: number): void {
+  #onVerified(id: number, hello: Hello, outcome: Caller | ParleyError, nowMs: number): void {
     if (this.#phase !== 'verifying') return;
-    if (outcome instanceof ParleyError) return this.#refuseHello(id, outcome);
+    if (outcome instanceof ParleyError) return this.#rejectHello(id, outcome);
     let cursors: readonly ResumeCursor[] = [];
     try {
-      mayListen(outcome);
+      authorizeConnect(outcome);
       this.#pushesHeads = oneOf(hello.push, PUSHES, 'hello.push') === 'heads';
       if (hello.resume !== undefined) cursors = parseCursors(hello.resume, outcome);
     } catch (error) {
-      return this.#refuseHello(id, toParleyError(error));
+      return this.#rejectHello(id, toParleyError(error));
     }
     const { progress } = this.#admit(outcome, nowMs);
-    const since = usablePosition(hello.resume?.syncToken ?? '', outcome.user, this.#surroundings);
+    const since = getUsablePosition(hello.resume?.syncToken ?? '', outcome.user, this.#context);
     this.push(
-      readyFrame(id, this.#surroundings, outcome, {
+      readyFrame(id, this.#context, outcome, {
         connectionId: this.connectionId,
         resumed: since !== undefined,
       }),
@@ -308,27 +308,27 @@ export class ClientProtocol {
     if (since !== undefined) progress.resume(since, cursors);
     else {
       if (hello.resume !== undefined)
-        this.push({ gap: { scope: 'all', reason: 'EXPIRED', epoch: this.#surroundings.epoch() } });
+        this.push({ gap: { scope: 'all', reason: 'EXPIRED', epoch: this.#context.epoch() } });
       progress.caughtUp(nowMs);
     }
-    const early = this.#early;
-    this.#early = [];
+    const early = this.#earlyFrames;
+    this.#earlyFrames = [];
     for (const frame of early) this.#replay(frame, nowMs);
   }
 
-  #refuseHello(id: number, error: ParleyError): void {
+  #rejectHello(id: number, error: ParleyError): void {
     this.push(errorFrame(id, error));
     // An error that does not have its own close code indicates either an invalid frame or an outage.
     const isFault = error.code === 'invalid_argument';
     this.close(isFault ? 'MALFORMED' : error.reason);
   }
 
-  #admit(caller: Caller, nowMs: number): Admitted {
+  #admit(caller: Caller, nowMs: number): AdmittedState {
     this.#phase = 'live';
-    this.#lifeline.admitted(caller.expiresAtMs - this.#surroundings.wallMs(), nowMs);
+    this.#deadlines.onAdmitted(caller.expiresAtMs - this.#context.wallMs(), nowMs);
     const emit = (effect: Effect): void => this.#emit(effect);
-    const progress = new Progress({
-      surroundings: this.#surroundings,
+    const progress = new SyncProgress({
+      surroundings: this.#context,
       caller,
       nowMs,
       emit,
@@ -337,11 +337,11 @@ export class ClientProtocol {
       fail: (error) => this.close(error.code === 'internal' ? 'INVARIANT' : error.reason),
     });
     const requests = new Requests({
-      surroundings: this.#surroundings,
+      surroundings: this.#context,
       emit,
       caller: () => this.#parts().caller,
       isOpen: () => this.#phase === 'live',
-      listed: (position) => progress.listed(position),
+      onListed: (position) => progress.onListed(position),
     });
     this.#admitted = { caller, requests, progress };
     this.#emit({ is: 'admit', caller });
@@ -349,11 +349,11 @@ export class ClientProtocol {
   }
 
   #replay(frame: ClientFrame, nowMs: number): void {
-    const kind = kindOf(frame);
-    if (this.#phase === 'live' && kind !== undefined) this.#request(kind, frame, nowMs);
+    const kind = getFrameKind(frame);
+    if (this.#phase === 'live' && kind !== undefined) this.#handleRequest(kind, frame, nowMs);
   }
 
-  #parts(): Admitted {
+  #parts(): AdmittedState {
     invariant(this.#admitted !== undefined, 'protocol.admitted-when-live');
     return this.#admitted;
   }
@@ -368,15 +368,15 @@ export class ClientProtocol {
       is: 'verify',
       token,
       done: (outcome, nowMs) => {
-        if (this.#phase === 'live') this.#renewed(id, outcome, nowMs);
+        if (this.#phase === 'live') this.#onRenewed(id, outcome, nowMs);
       },
     });
   }
 
-  #renewed(id: number, outcome: Caller | ParleyError, nowMs: number): void {
+  #onRenewed(id: number, outcome: Caller | ParleyError, nowMs: number): void {
     if (outcome instanceof ParleyError) {
       this.push(errorFrame(id, outcome));
-      if (outcome.code === 'unavailable') this.#lifeline.excused();
+      if (outcome.code === 'unavailable') this.#deadlines.grantGrace();
       else if (outcome.reason !== 'TOKEN_EXPIRED') this.close(outcome.reason);
       return;
     }
@@ -385,39 +385,39 @@ export class ClientProtocol {
     if (outcome.userId !== before.userId || outcome.deviceId !== before.deviceId)
       return this.close('TOKEN_INVALID');
     parts.caller = outcome;
-    this.#lifeline.renewed(outcome.expiresAtMs - this.#surroundings.wallMs(), nowMs);
+    this.#deadlines.onRenewed(outcome.expiresAtMs - this.#context.wallMs(), nowMs);
     this.#acknowledge(id);
   }
 
   // ---- requests on a live connection
 
-  #request(kind: FrameKind, frame: ClientFrame, nowMs: number): void {
+  #handleRequest(kind: FrameKind, frame: ClientFrame, nowMs: number): void {
     const { requests } = this.#parts();
     try {
       if (frame.send !== undefined) requests.send(frame.id, frame.send);
-      else if (frame.receipt !== undefined) requests.report(frame.id, frame.receipt, nowMs);
+      else if (frame.receipt !== undefined) requests.reportReceipts(frame.id, frame.receipt, nowMs);
       else if (frame.call !== undefined) requests.call(frame.id, frame.call);
-      else this.#control(kind, frame, nowMs);
+      else this.#handleControl(kind, frame, nowMs);
     } catch (error) {
       this.push(errorFrame(frame.id, toParleyError(error)));
     }
   }
 
-  #control(kind: FrameKind, frame: ClientFrame, nowMs: number): void {
+  #handleControl(kind: FrameKind, frame: ClientFrame, nowMs: number): void {
     switch (kind) {
       case 'ping':
         return this.push({ id: frame.id, pong: {} });
       case 'typing':
-        return this.#tellTyping(frame, nowMs);
+        return this.#handleTyping(frame, nowMs);
       case 'focus':
         return this.#setFocus(frame);
       case 'auth':
         return this.#renew(frame.id, frame.auth?.token ?? '');
       case 'outage':
-        this.#surroundings.quality.outage(frame.outage?.ms ?? 0);
+        this.#context.quality.outage(frame.outage?.ms ?? 0);
         return this.#acknowledge(frame.id);
       case 'bye':
-        this.#admitted?.requests.flushMarks(Infinity);
+        this.#admitted?.requests.flushMarkers(Infinity);
         this.#emit({ is: 'close', code: CLOSE_NORMAL, reason: '' });
         this.#phase = 'closed';
         return;
@@ -427,22 +427,22 @@ export class ClientProtocol {
     }
   }
 
-  #tellTyping(frame: ClientFrame, nowMs: number): void {
+  #handleTyping(frame: ClientFrame, nowMs: number): void {
     const { caller } = this.#parts();
     const given = frame.typing;
     const address = parseAddress(given?.conversationId ?? '', caller.user, 'typing.conversationId');
     const isTyping = oneOf(given?.state ?? '', TYPING_STATES, 'typing.state') === 'typing';
     if ((given?.userId ?? '') !== '') throw badField('typing.userId', 'is set by the server');
-    if (!mayType(this.#surroundings, frame.id)) return;
-    this.#typing ??= new Typing();
-    if (this.#typing.mayTell(address.conversationId, isTyping, nowMs))
+    if (!checkTypingEnabled(this.#context, frame.id)) return;
+    this.#typing ??= new TypingTracker();
+    if (this.#typing.shouldSend(address.conversationId, isTyping, nowMs))
       this.#emit({ is: 'typing', conversation: address.conversation, user: caller.user, isTyping });
     this.#acknowledge(frame.id);
   }
 
   #setFocus(frame: ClientFrame): void {
     this.#focus ??= new Focus({
-      surroundings: this.#surroundings,
+      surroundings: this.#context,
       caller: this.#parts().caller,
       emit: (effect) => this.#emit(effect),
     });
@@ -455,14 +455,14 @@ export class ClientProtocol {
   }
 
   /** Counts a frame against the rate limit. A rejected frame is always reported to the client, never silently dropped. */
-  #admits(id: number, nowMs: number): boolean {
+  #checkRateLimit(id: number, nowMs: number): boolean {
     const waitMs = this.#frames.take(nowMs);
     if (waitMs === 0) {
-      this.#refusedFrames = Math.max(0, this.#refusedFrames - 1);
+      this.#rejectedFrames = Math.max(0, this.#rejectedFrames - 1);
       return true;
     }
-    this.#refusedFrames++;
-    if (this.#phase !== 'live' || this.#refusedFrames > REFUSED_FRAMES_MAX) {
+    this.#rejectedFrames++;
+    if (this.#phase !== 'live' || this.#rejectedFrames > REFUSED_FRAMES_MAX) {
       this.close('RATE_LIMITED');
       return false;
     }
@@ -474,17 +474,17 @@ export class ClientProtocol {
         { retryAfterMs: waitMs },
       );
       this.push(errorFrame(id, error));
-    } else if (nowMs - this.#flowToldMs >= bounds.FLOW_INTERVAL_MS) {
-      this.#flowToldMs = nowMs;
+    } else if (nowMs - this.#flowSentMs >= bounds.FLOW_INTERVAL_MS) {
+      this.#flowSentMs = nowMs;
       this.push({ flow: { scope: 'connection', retryAfterMs: waitMs } });
     }
     return false;
   }
 
-  #tellMissed(): void {
+  #sendMissed(): void {
     const missed = this.#outgoing?.hasMissed === true ? this.#outgoing.take() : [];
     if (missed === undefined) {
-      this.push({ gap: { scope: 'all', reason: 'BACKLOG', epoch: this.#surroundings.epoch() } });
+      this.push({ gap: { scope: 'all', reason: 'BACKLOG', epoch: this.#context.epoch() } });
       return;
     }
     for (const rows of missed)

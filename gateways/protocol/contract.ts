@@ -1,7 +1,7 @@
 /** The inputs and outputs of a `ClientProtocol`, which has no knowledge of timers, sockets or encodings. */
 import type { ParleyError, Reason } from '../../core/errors.ts';
 import type { Caller, Commit } from '../api/caller.ts';
-import type { ReportedMark, Response, ServerFrame } from '../api/contract.ts';
+import type { ReportedMarker, Response, ServerFrame } from '../api/contract.ts';
 import type { MethodName } from '../api/method-names.ts';
 import type { Routine } from '../api/routine.ts';
 
@@ -39,7 +39,7 @@ export type Effect =
     }
   | { readonly is: 'mark'; readonly command: Uint8Array }
   /** The device's acknowledgments. The resulting marker updates may be deferred. */
-  | { readonly is: 'reported'; readonly marks: readonly ReportedMark[] }
+  | { readonly is: 'reported'; readonly marks: readonly ReportedMarker[] }
   | {
       readonly is: 'typing';
       readonly conversation: Uint8Array;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
-import { callerOf } from '../testing/scripted-protocol.ts';
-import type { Surroundings } from '../api/contract.ts';
+import { createCaller } from '../testing/scripted-protocol.ts';
+import type { GatewayContext } from '../api/contract.ts';
 import type { Effect } from './contract.ts';
 import { Focus } from './focus.ts';
 
@@ -11,9 +11,9 @@ const ANN = newRawId(1);
 
 function focused(): { focus: Focus; answer(outcome: unknown): void; effects: Effect[] } {
   const effects: Effect[] = [];
-  const surroundings = { features: ['presence'], shardCount: 4 } as unknown as Surroundings;
+  const surroundings = { features: ['presence'], shardCount: 4 } as unknown as GatewayContext;
   const emit = (effect: Effect): void => void effects.push(effect);
-  const focus = new Focus({ surroundings, caller: callerOf(), emit });
+  const focus = new Focus({ surroundings, caller: createCaller(), emit });
   const answer = (outcome: unknown): void => {
     const effect = effects.shift();
     assert.ok(effect?.is === 'run');
@@ -60,7 +60,7 @@ describe('users in focus', () => {
     effects.length = 0;
     focus.caughtUp();
     assert.equal(effects.length, 0);
-    focus.missed();
+    focus.markMissed();
     focus.caughtUp();
     answer([ANN]);
     assert.deepEqual(effects, [{ is: 'watch', users: [ANN], isAnew: true }]);

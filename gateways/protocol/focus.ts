@@ -3,14 +3,14 @@
  * these conversations. It receives presence for these users, if permitted.
  */
 import { ParleyError } from '../../core/errors.ts';
-import { acquainted, parseUsers } from '../api/acquaintance.ts';
+import { findVisibleUsers, parseUsers } from '../api/acquaintance.ts';
 import { parseConversations } from '../api/address.ts';
 import type { Caller } from '../api/caller.ts';
-import type { ClientFrame, Surroundings } from '../api/contract.ts';
+import type { ClientFrame, GatewayContext } from '../api/contract.ts';
 import type { Effect } from './contract.ts';
 
-interface FocusParts {
-  readonly surroundings: Surroundings;
+interface FocusOptions {
+  readonly surroundings: GatewayContext;
   readonly caller: Caller;
   readonly emit: (effect: Effect) => void;
 }
@@ -18,7 +18,7 @@ interface FocusParts {
 const NOTHING = { conversations: [], users: [] } as const;
 
 export class Focus {
-  readonly #parts: FocusParts;
+  readonly #options: FocusOptions;
   #conversations: ReadonlySet<string> = new Set();
   #users: readonly Uint8Array[] = [];
   #isWatching = false;
@@ -29,8 +29,8 @@ export class Focus {
   /** True if the client missed changes and must be sent everyone's presence again. */
   #hasMissed = false;
 
-  constructor(parts: FocusParts) {
-    this.#parts = parts;
+  constructor(options: FocusOptions) {
+    this.#options = options;
   }
 
   has(conversationId: string): boolean {
@@ -39,7 +39,7 @@ export class Focus {
 
   /** Replaces the focus. Throws BAD_ID or BAD_FIELD. */
   set(frame: ClientFrame['focus']): void {
-    const { caller, surroundings } = this.#parts;
+    const { caller, surroundings } = this.#options;
     const { conversations, users } = frame ?? NOTHING;
     const ids = parseConversations(conversations, caller, 'focus.conversations');
     const people = parseUsers(users, 'focus.users');
@@ -59,12 +59,12 @@ export class Focus {
       return;
     }
     this.#isChecking = true;
-    const { caller, surroundings, emit } = this.#parts;
+    const { caller, surroundings, emit } = this.#options;
     const among = { users: this.#users, conversations: [...this.#conversations] };
     emit({
       is: 'run',
-      routine: acquainted(among, caller, surroundings),
-      done: (outcome) => this.#checked(outcome as readonly Uint8Array[] | ParleyError),
+      routine: findVisibleUsers(among, caller, surroundings),
+      done: (outcome) => this.#onChecked(outcome as readonly Uint8Array[] | ParleyError),
     });
   }
 
@@ -74,7 +74,7 @@ export class Focus {
   }
 
   /** Called when changes were dropped because the client is not reading. */
-  missed(): void {
+  markMissed(): void {
     this.#hasMissed = true;
   }
 
@@ -83,7 +83,7 @@ export class Focus {
     if (this.#hasMissed) this.check();
   }
 
-  #checked(users: readonly Uint8Array[] | ParleyError): void {
+  #onChecked(users: readonly Uint8Array[] | ParleyError): void {
     this.#isChecking = false;
     const isStale = this.#isStale;
     this.#isStale = false;
@@ -91,7 +91,7 @@ export class Focus {
     this.#hasFailed = users instanceof ParleyError;
     if (users instanceof ParleyError) return;
     this.#isWatching = users.length > 0;
-    this.#parts.emit({ is: 'watch', users, isAnew: this.#hasMissed });
+    this.#options.emit({ is: 'watch', users, isAnew: this.#hasMissed });
     this.#hasMissed = false;
   }
 }

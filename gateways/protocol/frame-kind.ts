@@ -18,7 +18,7 @@ const FRAME_KINDS: readonly FrameKind[] = [
 ];
 
 /** Returns the frame's kind, or undefined if it has none or more than one. */
-export function kindOf(frame: ClientFrame): FrameKind | undefined {
+export function getFrameKind(frame: ClientFrame): FrameKind | undefined {
   let found: FrameKind | undefined;
   for (const kind of FRAME_KINDS) {
     if (frame[kind] === undefined) continue;
@@ -29,7 +29,7 @@ export function kindOf(frame: ClientFrame): FrameKind | undefined {
 }
 
 /** Whether the frame results from a user action rather than automatic client activity. */
-export function isUse({ send, typing, focus, receipt }: ClientFrame): boolean {
+export function isUserActivity({ send, typing, focus, receipt }: ClientFrame): boolean {
   if (receipt !== undefined) return receipt.read.length > 0;
   return send !== undefined || typing !== undefined || focus !== undefined;
 }

@@ -7,11 +7,11 @@ import {
   RECONNECT,
 } from '../api/limits.ts';
 import type { Caller } from '../api/caller.ts';
-import type { ServerFrame, Surroundings } from '../api/contract.ts';
+import type { ServerFrame, GatewayContext } from '../api/contract.ts';
 
 export function readyFrame(
   id: number,
-  surroundings: Surroundings,
+  context: GatewayContext,
   caller: Caller,
   start: { readonly connectionId: string; readonly resumed: boolean },
 ): ServerFrame {
@@ -19,21 +19,21 @@ export function readyFrame(
     id,
     ready: {
       ...start,
-      featureLevel: surroundings.featureLevel,
-      features: [...surroundings.features],
-      serverTimeMs: surroundings.wallMs(),
-      pingIntervalMs: surroundings.limits.pingIntervalMs,
-      limits: limitsOf(surroundings),
+      featureLevel: context.featureLevel,
+      features: [...context.features],
+      serverTimeMs: context.wallMs(),
+      pingIntervalMs: context.limits.pingIntervalMs,
+      limits: getClientLimits(context),
       reconnect: RECONNECT,
       userId: caller.userId,
       deviceId: caller.deviceId,
-      epoch: surroundings.epoch(),
+      epoch: context.epoch(),
       takesOutage: true,
     },
   };
 }
 
-export function limitsOf(surroundings: Surroundings): {
+export function getClientLimits(context: GatewayContext): {
   readonly frameBytesMax: number;
   readonly contentBytesMax: number;
   readonly bodyCodePointsMax: number;
@@ -41,7 +41,7 @@ export function limitsOf(surroundings: Surroundings): {
   readonly sendsInFlightMax: number;
   readonly framesPerSecond: number;
 } {
-  const { limits } = surroundings;
+  const { limits } = context;
   return {
     frameBytesMax: FRAME_BYTES_MAX,
     contentBytesMax: CONTENT_BYTES_MAX,

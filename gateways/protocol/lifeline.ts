@@ -10,13 +10,13 @@ import {
   type ConnectionLimits,
 } from '../api/limits.ts';
 
-type LifelineEvent =
+type DeadlineEvent =
   | { readonly is: 'close'; readonly reason: Reason }
   | { readonly is: 'warn'; readonly expiresInMs: number }
   | { readonly is: 'ping' }
   | { readonly is: 'move' };
 
-export class Lifeline {
+export class ConnectionDeadlines {
   readonly #limits: ConnectionLimits;
   #helloDueMs: number;
   #pingDueMs = Infinity;
@@ -44,39 +44,39 @@ export class Lifeline {
     );
   }
 
-  admitted(lifeMs: number, nowMs: number): void {
+  onAdmitted(lifeMs: number, nowMs: number): void {
     this.#helloDueMs = Infinity;
     this.#pingDueMs = nowMs + this.#limits.pingIntervalMs;
-    this.renewed(lifeMs, nowMs);
+    this.onRenewed(lifeMs, nowMs);
   }
 
   /** The client is warned 60 s before its token expires, but never during the first half of the token's lifetime. */
-  renewed(lifeMs: number, nowMs: number): void {
+  onRenewed(lifeMs: number, nowMs: number): void {
     this.#expiryMs = nowMs + Math.max(0, lifeMs);
     this.#warnDueMs = this.#expiryMs - Math.min(AUTH_WARNING_MS, Math.max(0, lifeMs) / 2);
     this.#graceUntilMs = this.#expiryMs + AUTH_GRACE_MS;
   }
 
   /** Lets the connection outlive its token for a limited time while token verification is unavailable. */
-  excused(): void {
+  grantGrace(): void {
     this.#expiryMs = this.#graceUntilMs;
   }
 
   /** Any frame from the client shows that it is alive. */
-  heard(): void {
+  onFrame(): void {
     this.#pongDueMs = Infinity;
   }
 
   /** Sets the deadline by which the client must move to a new connection. Infinity means no deadline. */
-  movesAt(dueMs: number): void {
+  setMoveDeadline(dueMs: number): void {
     this.#moveDueMs = dueMs;
   }
 
   /** Returns the events that are due. A close is never combined with other events. */
-  due(nowMs: number): readonly LifelineEvent[] {
-    const reason = this.#endReason(nowMs);
+  takeDue(nowMs: number): readonly DeadlineEvent[] {
+    const reason = this.#getCloseReason(nowMs);
     if (reason !== undefined) return [{ is: 'close', reason }];
-    const events: LifelineEvent[] = [];
+    const events: DeadlineEvent[] = [];
     if (nowMs >= this.#moveDueMs) {
       this.#moveDueMs = Infinity;
       this.#drainDueMs = nowMs + DRAIN_CLOSE_MS;
@@ -95,7 +95,7 @@ export class Lifeline {
     return events;
   }
 
-  #endReason(nowMs: number): Reason | undefined {
+  #getCloseReason(nowMs: number): Reason | undefined {
     if (nowMs >= this.#helloDueMs) return 'HELLO_TIMEOUT';
     if (nowMs >= this.#pongDueMs) return 'PING_TIMEOUT';
     if (nowMs >= this.#expiryMs) return 'TOKEN_EXPIRED';

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { REASONS } from '../../core/reasons.ts';
 import type { Reason } from '../../core/errors.ts';
-import { closeCode } from './close-codes.ts';
+import { getCloseCode } from './close-codes.ts';
 import { TokenBucket } from '../api/limits.ts';
-import { MarkMerger } from './marks.ts';
+import { MarkerCoalescer } from './marks.ts';
 import { encodeId } from '../../core/ids.ts';
 import { newConversationRaw } from '../testing/new-conversation.ts';
 import { ScriptedProtocol } from '../testing/scripted-protocol.ts';
@@ -20,39 +20,39 @@ describe('limits', () => {
     assert.equal(granted, 200);
   });
   it('reject the 1,001st frame in a burst as RATE_LIMITED, in its response or otherwise once a second', () => {
-    const script = new ScriptedProtocol().live();
+    const script = new ScriptedProtocol().connect();
     for (let i = 0; i < 999; i++) script.frame({ pong: {} });
-    const refused = script.ask({ ping: {} });
+    const refused = script.request({ ping: {} });
     assert.ok(refused?.error !== undefined && !(refused.error instanceof Uint8Array));
     assert.equal(refused.error.reason, 'RATE_LIMITED');
     for (let i = 0; i < 10; i++) script.frame({ ping: {} });
     assert.equal(script.frames.filter((frame) => frame.flow !== undefined).length, 1);
-    script.pass(1000);
-    assert.notEqual(script.ask({ ping: {} })?.pong, undefined);
+    script.advance(1000);
+    assert.notEqual(script.request({ ping: {} })?.pong, undefined);
     for (let i = 0; i < 2000; i++) script.frame({ ping: {} });
     assert.equal(script.closed, 4008);
   });
   it('reject markers beyond one full report every 100 ms', () => {
-    const script = new ScriptedProtocol({ frameRate: 1e6, frameBurst: 1e6 }).live();
+    const script = new ScriptedProtocol({ frameRate: 1e6, frameBurst: 1e6 }).connect();
     let refused = 0;
     for (let i = 0; i < 40; i++) {
       const delivered = Array.from({ length: 1000 }, () => ({
         conversationId: encodeId('cnv', newConversationRaw()),
         sequence: 1,
       }));
-      if (script.ask({ receipt: { delivered } })?.error !== undefined) refused++;
+      if (script.request({ receipt: { delivered } })?.error !== undefined) refused++;
     }
     assert.equal(script.count('mark'), 20_000);
     assert.equal(refused, 20);
-    script.pass(1000);
-    script.ask({
+    script.advance(1000);
+    script.request({
       receipt: { read: [{ conversationId: encodeId('cnv', newConversationRaw()), sequence: 1 }] },
     });
     assert.equal(script.count('mark'), 20_001);
   });
   it('take each close code from the table, and forbid reconnecting only for 4500 to 4999', () => {
     for (const [reason, rule] of Object.entries(REASONS)) {
-      const code = closeCode(reason as Reason);
+      const code = getCloseCode(reason as Reason);
       assert.equal(code, rule.close === 0 ? 4000 : rule.close);
       assert.ok(code >= 4000 && code <= 4999);
       // If the client may retry automatically after an error, it may also do so after a close, and vice versa.
@@ -60,12 +60,12 @@ describe('limits', () => {
         assert.ok(code < 4500, reason);
     }
     for (const reason of ['TOKEN_EXPIRED', 'OVERLOADED', 'SLOW_CONSUMER', 'DRAINING'] as const)
-      assert.ok(closeCode(reason) < 4500);
+      assert.ok(getCloseCode(reason) < 4500);
     for (const reason of ['REPLACED', 'SESSION_REVOKED', 'MALFORMED', 'ORIGIN_DENIED'] as const)
-      assert.ok(closeCode(reason) >= 4500);
+      assert.ok(getCloseCode(reason) >= 4500);
   });
   it('bound the memory used for the markers of a thousand conversations', () => {
-    const merger = new MarkMerger();
+    const merger = new MarkerCoalescer();
     const user = new Uint8Array(16);
     for (let i = 0; i < 5000; i++) {
       const mark = {
@@ -77,7 +77,7 @@ describe('limits', () => {
       assert.equal(merger.offer(mark, 200, i * 10), true);
     }
     assert.deepEqual(
-      merger.due(Infinity, user, () => 200),
+      merger.takeDue(Infinity, user, () => 200),
       [],
     );
     assert.equal(merger.nextDueMs, Infinity);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { decodeCommand } from '../../core/command-codec.ts';
 import { newRawId } from '../../core/ids.ts';
-import { callerOf, SCRIPT_EPOCH, ScriptedProtocol } from '../testing/scripted-protocol.ts';
+import { createCaller, SCRIPT_EPOCH, ScriptedProtocol } from '../testing/scripted-protocol.ts';
 import { ID } from '../testing/one-conversation.ts';
 
 describe('client protocol: read and delivery markers', () => {
@@ -10,10 +10,10 @@ describe('client protocol: read and delivery markers', () => {
     receipt: { delivered: [{ conversationId: ID, epoch: SCRIPT_EPOCH, sequence, ...over }] },
   });
   it('are coalesced to the highest one every 200 ms, or every 2 s in large groups', () => {
-    const script = new ScriptedProtocol().live();
+    const script = new ScriptedProtocol().connect();
     for (const sequence of [1, 2, 5, 3]) script.frame(report(sequence));
     assert.equal(script.count('mark'), 1);
-    script.pass(201);
+    script.advance(201);
     assert.equal(script.count('mark'), 2);
     const marks = script.effects.flatMap((one) =>
       one.is === 'mark' ? [decodeCommand(one.command)] : [],
@@ -23,17 +23,17 @@ describe('client protocol: read and delivery markers', () => {
       [1, 5],
     );
     script.large.add(ID);
-    script.pass(3000);
+    script.advance(3000);
     script.frame(report(6));
     script.frame(report(7));
-    script.pass(1000);
+    script.advance(1000);
     assert.equal(script.count('mark'), 3);
-    script.pass(1100);
+    script.advance(1100);
     assert.equal(script.count('mark'), 4);
   });
   it('are resent after a gap and at the periodic check, so that a lost marker is recovered', () => {
-    const caller = callerOf(newRawId(1), 9_000_000);
-    const script = new ScriptedProtocol({ pingIntervalMs: 9_000_000 }, caller).live();
+    const caller = createCaller(newRawId(1), 9_000_000);
+    const script = new ScriptedProtocol({ pingIntervalMs: 9_000_000 }, caller).connect();
     script.frame(report(5));
     script.protocol.resync(script.nowMs);
     script.frame({ ping: {} });
@@ -43,7 +43,7 @@ describe('client protocol: read and delivery markers', () => {
     script.protocol.tick(script.nowMs);
     script.frame({ ping: {} });
     assert.equal(script.count('mark'), 3);
-    script.pass(700_000);
+    script.advance(700_000);
     assert.equal(script.count('mark'), 3);
   });
   it('are resent at a different time for each user, so that a busy store does not reject them again', () => {
@@ -51,12 +51,12 @@ describe('client protocol: read and delivery markers', () => {
     for (let user = 1; user <= 20; user++) {
       const id = new Uint8Array(16).fill(1);
       id[14] = 11 * user;
-      const caller = callerOf(id, 9_000_000);
-      const script = new ScriptedProtocol({ pingIntervalMs: 9_000_000 }, caller).live();
+      const caller = createCaller(id, 9_000_000);
+      const script = new ScriptedProtocol({ pingIntervalMs: 9_000_000 }, caller).connect();
       const fromMs = script.nowMs;
       script.frame(report(5));
       while (script.count('mark') < 2) {
-        script.pass(1000);
+        script.advance(1000);
         assert.ok(script.nowMs - fromMs <= 361_000);
       }
       assert.ok(script.nowMs - fromMs >= 300_000);
@@ -65,10 +65,10 @@ describe('client protocol: read and delivery markers', () => {
     assert.ok(times.size >= 10, `${times.size} times`);
   });
   it('are ignored for another epoch and rejected if invalid, and read implies delivered', () => {
-    const script = new ScriptedProtocol().live();
+    const script = new ScriptedProtocol().connect();
     script.frame(report(3, { epoch: 5 }));
     assert.equal(script.count('mark'), 0);
-    const bad = script.ask(report(-1));
+    const bad = script.request(report(-1));
     assert.ok(bad?.error !== undefined && !(bad.error instanceof Uint8Array));
     assert.equal(bad.error.reason, 'BAD_FIELD');
     script.frame({ receipt: { read: [{ conversationId: ID, sequence: 4 }] } });

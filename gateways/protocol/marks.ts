@@ -4,16 +4,16 @@
  * them is harmless. Markers are not acknowledged, so all recent markers are resent periodically in case they were lost
  * in a Link failure or rejected by a busy store.
  */
-import { markCommand } from '../api/mark-command.ts';
+import { encodeMarkerCommand } from '../api/mark-command.ts';
 
-export interface Mark {
+export interface Marker {
   readonly conversation: Uint8Array;
   readonly conversationId: string;
   readonly deliveredThrough: number;
   readonly readThrough: number;
 }
 
-interface Merged {
+interface MarkerState {
   readonly conversation: Uint8Array;
   delivered: number;
   read: number;
@@ -27,8 +27,8 @@ interface Merged {
 /** When more than this many conversations are tracked, those without a pending marker are dropped. */
 const REMEMBERED_MAX = 256;
 
-export class MarkMerger {
-  readonly #merged = new Map<string, Merged>();
+export class MarkerCoalescer {
+  readonly #markers = new Map<string, MarkerState>();
   #nextDueMs = Infinity;
   /** The size that triggers pruning, which is twice the size left after the last pruning. */
   #pruneAt = REMEMBERED_MAX;
@@ -39,11 +39,11 @@ export class MarkMerger {
   }
 
   /** Returns true if the marker may be sent immediately. Otherwise it is either queued or redundant. */
-  offer(mark: Mark, intervalMs: number, nowMs: number): boolean {
-    const known = this.#merged.get(mark.conversationId);
+  offer(mark: Marker, intervalMs: number, nowMs: number): boolean {
+    const known = this.#markers.get(mark.conversationId);
     if (known === undefined) {
       this.#prune(nowMs);
-      this.#merged.set(mark.conversationId, {
+      this.#markers.set(mark.conversationId, {
         conversation: mark.conversation,
         delivered: mark.deliveredThrough,
         read: mark.readThrough,
@@ -73,14 +73,14 @@ export class MarkMerger {
   }
 
   /** Returns the commands for all markers that are due. Pass Infinity as `nowMs` to take all pending markers. */
-  due(
+  takeDue(
     nowMs: number,
     caller: Uint8Array,
     intervalOf: (conversation: Uint8Array) => number,
   ): Uint8Array[] {
     const commands: Uint8Array[] = [];
     let next = Infinity;
-    for (const mark of this.#merged.values()) {
+    for (const mark of this.#markers.values()) {
       if (!mark.isPending) continue;
       if (mark.dueMs > nowMs) {
         next = Math.min(next, mark.dueMs);
@@ -89,7 +89,7 @@ export class MarkMerger {
       mark.isPending = false;
       mark.dueMs = nowMs + intervalOf(mark.conversation);
       mark.toldMs = nowMs;
-      commands.push(markCommand(caller, mark.conversation, mark.delivered, mark.read));
+      commands.push(encodeMarkerCommand(caller, mark.conversation, mark.delivered, mark.read));
     }
     this.#nextDueMs = next;
     return commands;
@@ -99,18 +99,18 @@ export class MarkMerger {
    * Returns commands that resend the markers sent since the given time. LIMIT: covers only conversations that are still
    * tracked.
    */
-  toldSince(sinceMs: number, caller: Uint8Array): Uint8Array[] {
+  getSentSince(sinceMs: number, caller: Uint8Array): Uint8Array[] {
     const commands: Uint8Array[] = [];
-    for (const mark of this.#merged.values())
+    for (const mark of this.#markers.values())
       if (mark.toldMs >= sinceMs)
-        commands.push(markCommand(caller, mark.conversation, mark.delivered, mark.read));
+        commands.push(encodeMarkerCommand(caller, mark.conversation, mark.delivered, mark.read));
     return commands;
   }
 
   #prune(nowMs: number): void {
-    if (this.#merged.size < this.#pruneAt) return;
-    for (const [conversationId, mark] of this.#merged)
-      if (!mark.isPending && mark.dueMs <= nowMs) this.#merged.delete(conversationId);
-    this.#pruneAt = Math.max(REMEMBERED_MAX, 2 * this.#merged.size);
+    if (this.#markers.size < this.#pruneAt) return;
+    for (const [conversationId, mark] of this.#markers)
+      if (!mark.isPending && mark.dueMs <= nowMs) this.#markers.delete(conversationId);
+    this.#pruneAt = Math.max(REMEMBERED_MAX, 2 * this.#markers.size);
   }
 }

@@ -11,22 +11,22 @@ interface MissedRows {
   head: number;
 }
 
-export class Outgoing {
+export class GapTracker {
   readonly #missed = new Map<string, MissedRows>();
-  #missedTooMany = false;
+  #hasOverflowed = false;
 
   get hasMissed(): boolean {
-    return this.#missedTooMany || this.#missed.size > 0;
+    return this.#hasOverflowed || this.#missed.size > 0;
   }
 
-  miss(row: { conversationId: string; epoch: number; sequence: number; head: number }): void {
+  recordMiss(row: { conversationId: string; epoch: number; sequence: number; head: number }): void {
     const known = this.#missed.get(row.conversationId);
     if (known !== undefined) {
       known.head = Math.max(known.head, row.head);
       return;
     }
     if (this.#missed.size >= GAPS_MAX) {
-      this.#missedTooMany = true;
+      this.#hasOverflowed = true;
       return;
     }
     const { conversationId, epoch, sequence, head } = row;
@@ -39,9 +39,9 @@ export class Outgoing {
    */
   take(): readonly MissedRows[] | undefined {
     const missed = [...this.#missed.values()];
-    const isTooMuch = this.#missedTooMany;
+    const isTooMuch = this.#hasOverflowed;
     this.#missed.clear();
-    this.#missedTooMany = false;
+    this.#hasOverflowed = false;
     return isTooMuch ? undefined : missed;
   }
 }

@@ -7,12 +7,17 @@ import { ParleyError } from '../../core/errors.ts';
 import { CHECK_INTERVAL_MS, TOKEN_INTERVAL_MS } from '../api/limits.ts';
 import { resume, verify, type ResumeCursor, type ResumeSink } from './resume.ts';
 import type { Caller } from '../api/caller.ts';
-import type { ServerFrame, Surroundings } from '../api/contract.ts';
+import type { ServerFrame, GatewayContext } from '../api/contract.ts';
 import type { Effect } from './contract.ts';
-import { encodeSyncToken, farther, NOWHERE, type Position } from '../api/sync-token.ts';
+import {
+  encodeSyncToken,
+  maxPosition,
+  EMPTY_POSITION,
+  type SyncPosition,
+} from '../api/sync-token.ts';
 
-interface ProgressOptions {
-  readonly surroundings: Surroundings;
+interface SyncProgressOptions {
+  readonly surroundings: GatewayContext;
   readonly caller: Caller;
   readonly nowMs: number;
   readonly emit: (effect: Effect) => void;
@@ -22,15 +27,15 @@ interface ProgressOptions {
   readonly fail: (error: ParleyError) => void;
 }
 
-export class Progress implements ResumeSink {
-  readonly #surroundings: Surroundings;
+export class SyncProgress implements ResumeSink {
+  readonly #context: GatewayContext;
   readonly #caller: Caller;
   readonly #emit: (effect: Effect) => void;
   readonly #fail: (error: ParleyError) => void;
   readonly #isCongested: () => boolean;
-  readonly #beganMs: number;
+  readonly #startedMs: number;
   /** Undefined until this device has resumed or listed everything. */
-  #base: Position | undefined;
+  #base: SyncPosition | undefined;
   /** The conversations that are catching up, each with the highest sequence held back. Their live rows are delayed. */
   #held: Map<string, number> | undefined;
   #isCaughtUp = false;
@@ -43,13 +48,13 @@ export class Progress implements ResumeSink {
   #tokenDueMs = Infinity;
   #checkDueMs: number;
 
-  constructor(options: ProgressOptions) {
-    this.#surroundings = options.surroundings;
+  constructor(options: SyncProgressOptions) {
+    this.#context = options.surroundings;
     this.#caller = options.caller;
     this.#emit = options.emit;
     this.#fail = options.fail;
     this.#isCongested = options.isCongested;
-    this.#beganMs = options.nowMs;
+    this.#startedMs = options.nowMs;
     this.#checkDueMs = options.nowMs + CHECK_INTERVAL_MS;
   }
 
@@ -58,20 +63,20 @@ export class Progress implements ResumeSink {
   }
 
   /** Catches up a device that has a token. */
-  resume(since: Position, cursors: readonly ResumeCursor[]): void {
+  resume(since: SyncPosition, cursors: readonly ResumeCursor[]): void {
     this.#base = since;
     if (cursors.length > 0)
       this.#held = new Map(cursors.map((cursor) => [cursor.conversationId, 0]));
     this.#isRunning = true;
     this.#emit({
       is: 'run',
-      routine: resume(this, this.#caller, this.#surroundings, { since, cursors }),
+      routine: resume(this, this.#caller, this.#context, { since, cursors }),
       done: (outcome, nowMs) => {
         this.#isRunning = false;
         this.#held = undefined;
         if (outcome instanceof ParleyError) return this.#fail(outcome);
-        this.#base = outcome as Position;
-        this.#surroundings.quality.synced(nowMs - this.#beganMs);
+        this.#base = outcome as SyncPosition;
+        this.#context.quality.onSynced(nowMs - this.#startedMs);
         this.caughtUp(nowMs);
         if (this.#hasHole) this.#check(nowMs);
       },
@@ -85,20 +90,20 @@ export class Progress implements ResumeSink {
     // Some pushes may have been missed since the resume started. In that case, the token covers only what the resume
     // itself sent.
     const isWhole = !this.#hasHole && !this.#isCongested();
-    this.push({ caughtUp: { syncToken: this.#token(isWhole) } });
+    this.push({ caughtUp: { syncToken: this.#buildToken(isWhole) } });
     this.#hasWritten = !isWhole;
-    if (!isWhole) this.#armToken();
+    if (!isWhole) this.#scheduleToken();
   }
 
   /** Called when the device has listed everything over this connection. Its tokens are valid from then on. */
-  listed(position: Position): void {
+  onListed(position: SyncPosition): void {
     if (this.#base !== undefined || this.#hasHole) return;
     this.#base = position;
-    this.#armToken();
+    this.#scheduleToken();
   }
 
   /** Returns true if the row must wait because its conversation is catching up. */
-  holds(conversationId: string, sequence: number): boolean {
+  holdIfCatchingUp(conversationId: string, sequence: number): boolean {
     const held = this.#held?.get(conversationId);
     if (held === undefined) return false;
     this.#held?.set(conversationId, Math.max(held, sequence));
@@ -106,16 +111,16 @@ export class Progress implements ResumeSink {
   }
 
   /** Called when sending a frame that the next token must cover. */
-  wrote(): void {
+  onWrite(): void {
     if (this.#hasWritten) return;
     this.#hasWritten = true;
-    this.#armToken();
+    this.#scheduleToken();
   }
 
   /** Called when the feed has a hole, so this connection may have missed data. */
   resync(nowMs: number): void {
     if (this.#base === undefined) {
-      this.push({ gap: { scope: 'all', reason: 'RESYNC', epoch: this.#surroundings.epoch() } });
+      this.push({ gap: { scope: 'all', reason: 'RESYNC', epoch: this.#context.epoch() } });
       return;
     }
     if (this.#isRunning) this.#hasNewHole = true;
@@ -138,7 +143,7 @@ export class Progress implements ResumeSink {
     if (!isSafe || !this.#hasWritten) return;
     this.#hasWritten = false;
     this.#lastTokenMs = nowMs;
-    this.push({ token: { syncToken: this.#token(true) } });
+    this.push({ token: { syncToken: this.#buildToken(true) } });
   }
 
   push(frame: ServerFrame): void {
@@ -162,34 +167,34 @@ export class Progress implements ResumeSink {
     const isTrusted = !this.#hasHole;
     this.#emit({
       is: 'run',
-      routine: verify(this, this.#caller, this.#surroundings, { since, isTrusted }),
+      routine: verify(this, this.#caller, this.#context, { since, isTrusted }),
       done: (outcome, endMs) => {
         this.#isRunning = false;
         if (outcome instanceof ParleyError) {
           if (!isTrusted || this.#hasNewHole) this.#fail(outcome);
           return;
         }
-        this.#base = outcome as Position;
+        this.#base = outcome as SyncPosition;
         this.#hasHole = this.#hasNewHole;
         this.#hasWritten = true;
-        this.#armToken();
+        this.#scheduleToken();
         if (this.#hasHole) this.#check(endMs);
       },
     });
   }
 
-  #armToken(): void {
+  #scheduleToken(): void {
     this.#tokenDueMs = this.#lastTokenMs + TOKEN_INTERVAL_MS;
   }
 
   /** Without a base position, the token does not cover anything, and a device that uses it receives everything again. */
-  #token(coversFeed: boolean): string {
-    const feed = { accountSequence: 0, indexes: this.#surroundings.feedPositions() };
-    const told = this.#base ?? NOWHERE;
-    const position = coversFeed && this.#base !== undefined ? farther(told, feed) : told;
+  #buildToken(coversFeed: boolean): string {
+    const feed = { accountSequence: 0, indexes: this.#context.feedPositions() };
+    const base = this.#base ?? EMPTY_POSITION;
+    const position = coversFeed && this.#base !== undefined ? maxPosition(base, feed) : base;
     const token = {
-      epoch: this.#surroundings.epoch(),
-      timeMs: this.#surroundings.wallMs(),
+      epoch: this.#context.epoch(),
+      timeMs: this.#context.wallMs(),
       position,
     };
     return encodeSyncToken(token, this.#caller.user);

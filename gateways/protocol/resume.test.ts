@@ -4,8 +4,8 @@ import { ParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { newConversationRaw } from '../testing/new-conversation.ts';
 import {
-  callerOf,
-  rowEvent,
+  createCaller,
+  createRowEvent,
   SCRIPT_EPOCH,
   ScriptedProtocol,
 } from '../testing/scripted-protocol.ts';
@@ -28,19 +28,19 @@ describe('client protocol: resume', () => {
   const catchingUp = (): ScriptedProtocol => {
     const script = new ScriptedProtocol();
     const cursors = [{ conversationId: ID, epoch: SCRIPT_EPOCH, sequence: 2 }];
-    script.live({ resume: { syncToken: script.resumeToken(), cursors } });
-    script.running[0]?.answer(directory([CONVERSATION]));
-    script.running[0]?.answer(changed(40));
-    script.running[0]?.answer({ conversations: [{ conversationId: ID }], recent: [] });
+    script.connect({ resume: { syncToken: script.createResumeToken(), cursors } });
+    script.running[0]?.respond(directory([CONVERSATION]));
+    script.running[0]?.respond(changed(40));
+    script.running[0]?.respond({ conversations: [{ conversationId: ID }], recent: [] });
     return script;
   };
 
   it('queries the directory, the shards and then the first views, and ends with a token covering both feed and response', () => {
     const script = new ScriptedProtocol();
-    script.live({ resume: { syncToken: script.resumeToken() } });
+    script.connect({ resume: { syncToken: script.createResumeToken() } });
     assert.deepEqual(script.kinds, ['ready']);
     script.positions[shard] = 50;
-    script.running[0]?.answer(directory([CONVERSATION]));
+    script.running[0]?.respond(directory([CONVERSATION]));
     const [ask] = script.running[0]?.asks ?? [];
     assert.ok(ask?.ask === 'query' && ask.method === 'Link.Changed');
     const { shards } = ask.request as { shards: { sinceIndex: number }[] };
@@ -48,8 +48,8 @@ describe('client protocol: resume', () => {
       shards.map((one) => one.sinceIndex),
       [[5, 0, 7, 0][shard]],
     );
-    script.running[0]?.answer(changed(40));
-    script.running[0]?.answer({ conversations: [{ conversationId: ID }], recent: [] });
+    script.running[0]?.respond(changed(40));
+    script.running[0]?.respond({ conversations: [{ conversationId: ID }], recent: [] });
     assert.deepEqual(script.kinds, ['ready', 'conversations', 'caughtUp']);
     const { caughtUp } = script.frames.at(-1) ?? {};
     assert.ok(caughtUp !== undefined && !(caughtUp instanceof Uint8Array));
@@ -60,10 +60,12 @@ describe('client protocol: resume', () => {
   it("holds back live rows for a cursor's conversation until the missing rows have been sent", () => {
     const script = catchingUp();
     assert.equal(
-      script.do((protocol) => protocol.deliver(rowEvent({ conversationId: ID, sequence: 5 }))),
+      script.run((protocol) =>
+        protocol.deliver(createRowEvent({ conversationId: ID, sequence: 5 })),
+      ),
       'none',
     );
-    script.running[0]?.answer({
+    script.running[0]?.respond({
       rows: [{ sequence: 3 }, { sequence: 4 }],
       head: 4,
       epoch: SCRIPT_EPOCH,
@@ -75,7 +77,7 @@ describe('client protocol: resume', () => {
       epoch: SCRIPT_EPOCH,
       sequence: 4,
     });
-    script.running[0]?.answer({
+    script.running[0]?.respond({
       rows: [{ sequence: 5 }],
       head: 5,
       epoch: SCRIPT_EPOCH,
@@ -83,7 +85,9 @@ describe('client protocol: resume', () => {
     });
     assert.deepEqual(script.kinds, ['ready', 'conversations', 'rows', 'rows', 'caughtUp']);
     assert.equal(
-      script.do((protocol) => protocol.deliver(rowEvent({ conversationId: ID, sequence: 6 }))),
+      script.run((protocol) =>
+        protocol.deliver(createRowEvent({ conversationId: ID, sequence: 6 })),
+      ),
       'full',
     );
   });
@@ -91,11 +95,11 @@ describe('client protocol: resume', () => {
     const script = catchingUp();
     const hidden = { rows: [], head: 0, epoch: SCRIPT_EPOCH, gapFrom: 0, notReadable: true };
     // The store read happened before the user was added, and the row that added the user overtook the response.
-    script.do((protocol) => protocol.deliver(rowEvent({ conversationId: ID, sequence: 9 })));
-    script.running[0]?.answer(hidden);
+    script.run((protocol) => protocol.deliver(createRowEvent({ conversationId: ID, sequence: 9 })));
+    script.running[0]?.respond(hidden);
     const [again] = script.running[0]?.asks ?? [];
     assert.ok(again?.ask === 'query' && again.method === 'Link.CatchUp');
-    script.running[0]?.answer({
+    script.running[0]?.respond({
       rows: [],
       head: 9,
       epoch: SCRIPT_EPOCH,
@@ -111,8 +115,8 @@ describe('client protocol: resume', () => {
     const script = catchingUp();
     const hidden = { rows: [], head: 0, epoch: SCRIPT_EPOCH, gapFrom: 0, notReadable: true };
     for (let sequence = 9; script.running.length > 0; sequence++) {
-      script.do((protocol) => protocol.deliver(rowEvent({ conversationId: ID, sequence })));
-      script.running[0]?.answer(hidden);
+      script.run((protocol) => protocol.deliver(createRowEvent({ conversationId: ID, sequence })));
+      script.running[0]?.respond(hidden);
     }
     assert.deepEqual(script.kinds, ['ready', 'conversations', 'gap', 'caughtUp']);
     const { gap } = script.frames.at(-2) ?? {};
@@ -122,16 +126,16 @@ describe('client protocol: resume', () => {
   it('drops the held-back rows if the response shows that the user was removed', () => {
     const script = new ScriptedProtocol();
     const cursors = [{ conversationId: ID, epoch: SCRIPT_EPOCH, sequence: 2 }];
-    script.live({ resume: { syncToken: script.resumeToken(), cursors } });
-    script.do((protocol) => protocol.deliver(rowEvent({ conversationId: ID, sequence: 9 })));
-    script.running[0]?.answer(directory([]));
+    script.connect({ resume: { syncToken: script.createResumeToken(), cursors } });
+    script.run((protocol) => protocol.deliver(createRowEvent({ conversationId: ID, sequence: 9 })));
+    script.running[0]?.respond(directory([]));
     const hidden = { rows: [], head: 0, epoch: SCRIPT_EPOCH, gapFrom: 0, notReadable: true };
-    script.running[0]?.answer(hidden);
+    script.running[0]?.respond(hidden);
     assert.deepEqual(script.kinds, ['ready', 'caughtUp']);
   });
   it('reports a gap when too many rows are missing', () => {
     const script = catchingUp();
-    script.running[0]?.answer({ rows: [], head: 900, epoch: SCRIPT_EPOCH, gapFrom: 3 });
+    script.running[0]?.respond({ rows: [], head: 900, epoch: SCRIPT_EPOCH, gapFrom: 3 });
     assert.deepEqual(script.frames.at(-2), {
       gap: {
         scope: 'conversation',
@@ -144,17 +148,18 @@ describe('client protocol: resume', () => {
     });
   });
   it('requires a full listing if the token is over 30 days old, malformed, or from another epoch or user (case 28)', () => {
-    const make = (over: object): string => new ScriptedProtocol().resumeToken(over);
+    const make = (over: object): string => new ScriptedProtocol().createResumeToken(over);
     const tokens = [
-      (script: ScriptedProtocol) => script.resumeToken({ timeMs: script.wallMs - 31 * 86_400_000 }),
-      (script: ScriptedProtocol) => script.resumeToken({ epoch: 5 }),
+      (script: ScriptedProtocol) =>
+        script.createResumeToken({ timeMs: script.wallMs - 31 * 86_400_000 }),
+      (script: ScriptedProtocol) => script.createResumeToken({ epoch: 5 }),
       () => make({}),
       () => 'nonsense',
       () => '',
     ];
     for (const tokenOf of tokens) {
       const script = new ScriptedProtocol();
-      script.live({ resume: { syncToken: tokenOf(script) } });
+      script.connect({ resume: { syncToken: tokenOf(script) } });
       assert.deepEqual(script.kinds, ['ready', 'gap', 'caughtUp']);
       assert.deepEqual(script.frames[1], {
         gap: { scope: 'all', reason: 'EXPIRED', epoch: SCRIPT_EPOCH },
@@ -162,20 +167,20 @@ describe('client protocol: resume', () => {
     }
   });
   it('issues a token without a position until the client has listed its conversations', () => {
-    const script = new ScriptedProtocol().live();
+    const script = new ScriptedProtocol().connect();
     script.positions[shard] = 50;
     const { caughtUp } = script.frames.at(-1) ?? {};
     assert.ok(caughtUp !== undefined && !(caughtUp instanceof Uint8Array));
     const token = decodeSyncToken(caughtUp.syncToken ?? '', script.caller.user);
     assert.deepEqual(token?.position, { accountSequence: 0, indexes: [] });
-    script.do((protocol) => protocol.deliver(rowEvent({ conversationId: ID })));
-    script.pass(11_000);
+    script.run((protocol) => protocol.deliver(createRowEvent({ conversationId: ID })));
+    script.advance(11_000);
     assert.ok(!script.kinds.includes('token'));
-    script.ask({ call: { method: 'Sync.ListConversations', request: {} } });
-    script.running[0]?.answer(directory([CONVERSATION]));
-    script.running[0]?.answer(changed(40));
-    script.running[0]?.answer({ conversations: [], recent: [] });
-    script.do((protocol) => protocol.drain(0, script.nowMs));
+    script.request({ call: { method: 'Sync.ListConversations', request: {} } });
+    script.running[0]?.respond(directory([CONVERSATION]));
+    script.running[0]?.respond(changed(40));
+    script.running[0]?.respond({ conversations: [], recent: [] });
+    script.run((protocol) => protocol.drain(0, script.nowMs));
     const { token: written } = script.frames.find((frame) => frame.token !== undefined) ?? {};
     assert.ok(written !== undefined && !(written instanceof Uint8Array));
     assert.equal(
@@ -186,54 +191,54 @@ describe('client protocol: resume', () => {
   it('records the resume duration and the rows that a device has but the log lacks (R223, R224)', () => {
     const script = new ScriptedProtocol();
     const cursors = [{ conversationId: ID, epoch: SCRIPT_EPOCH, sequence: 12 }];
-    script.live({ resume: { syncToken: script.resumeToken(), cursors } });
+    script.connect({ resume: { syncToken: script.createResumeToken(), cursors } });
     script.nowMs += 250;
-    script.running[0]?.answer(directory([CONVERSATION]));
-    script.running[0]?.answer(changed(40));
-    script.running[0]?.answer({ conversations: [{ conversationId: ID }], recent: [] });
-    script.running[0]?.answer({ rows: [], head: 9, epoch: SCRIPT_EPOCH, gapFrom: 0 });
+    script.running[0]?.respond(directory([CONVERSATION]));
+    script.running[0]?.respond(changed(40));
+    script.running[0]?.respond({ conversations: [{ conversationId: ID }], recent: [] });
+    script.running[0]?.respond({ rows: [], head: 9, epoch: SCRIPT_EPOCH, gapFrom: 0 });
     const { noticed } = script;
     assert.deepEqual([noticed.syncs, noticed.syncMs, noticed.lostMessages], [1, 250, 3]);
   });
   it('issues no token until a check has closed a hole in the feed, and announces what changed', () => {
     const script = new ScriptedProtocol();
-    script.live({ resume: { syncToken: script.resumeToken() } });
-    script.running[0]?.answer(directory([]));
-    script.do((protocol) => protocol.resync(script.nowMs));
-    script.do((protocol) => protocol.deliver(rowEvent({ conversationId: ID })));
-    script.pass(11_000);
+    script.connect({ resume: { syncToken: script.createResumeToken() } });
+    script.running[0]?.respond(directory([]));
+    script.run((protocol) => protocol.resync(script.nowMs));
+    script.run((protocol) => protocol.deliver(createRowEvent({ conversationId: ID })));
+    script.advance(11_000);
     assert.ok(!script.kinds.includes('token'));
-    script.do((protocol) => protocol.resync(script.nowMs));
-    script.running[0]?.answer(directory([CONVERSATION]));
-    script.running[0]?.answer(changed(60));
-    script.running[0]?.answer({ conversations: [{ conversationId: ID }], recent: [] });
+    script.run((protocol) => protocol.resync(script.nowMs));
+    script.running[0]?.respond(directory([CONVERSATION]));
+    script.running[0]?.respond(changed(60));
+    script.running[0]?.respond({ conversations: [{ conversationId: ID }], recent: [] });
     assert.deepEqual(script.frames.at(-1), {
       gap: { scope: 'conversation', conversationId: ID, reason: 'RESYNC', epoch: SCRIPT_EPOCH },
     });
     assert.equal(script.running.length, 1, 'the second hole is checked too');
-    script.running[0]?.answer(directory([]));
-    script.pass(11_000);
+    script.running[0]?.respond(directory([]));
+    script.advance(11_000);
     assert.ok(script.kinds.includes('token'));
   });
   it("issues a token covering only the resume's own results if it catches up with a hole or a full socket", () => {
     for (const isHole of [true, false]) {
       const script = new ScriptedProtocol();
-      script.live({ resume: { syncToken: script.resumeToken() } });
+      script.connect({ resume: { syncToken: script.createResumeToken() } });
       script.positions[shard] = 50;
-      script.do((protocol) =>
-        isHole ? protocol.resync(script.nowMs) : protocol.pressure(2 * 1024 * 1024),
+      script.run((protocol) =>
+        isHole ? protocol.resync(script.nowMs) : protocol.onBackpressure(2 * 1024 * 1024),
       );
-      script.running[0]?.answer(directory([CONVERSATION]));
-      script.running[0]?.answer(changed(40));
-      script.running[0]?.answer({ conversations: [{ conversationId: ID }], recent: [] });
+      script.running[0]?.respond(directory([CONVERSATION]));
+      script.running[0]?.respond(changed(40));
+      script.running[0]?.respond({ conversations: [{ conversationId: ID }], recent: [] });
       const told = script.frames.flatMap(({ caughtUp }) =>
         caughtUp === undefined || caughtUp instanceof Uint8Array ? [] : [caughtUp],
       );
       const token = decodeSyncToken(told[0]?.syncToken ?? '', script.caller.user);
       assert.equal(token?.position.indexes[shard], 40);
-      if (isHole) script.running[0]?.answer(directory([]));
-      else script.do((protocol) => protocol.pressure(0));
-      script.pass(11_000);
+      if (isHole) script.running[0]?.respond(directory([]));
+      else script.run((protocol) => protocol.onBackpressure(0));
+      script.advance(11_000);
       assert.ok(script.kinds.includes('token'), 'the next one covers the rest');
     }
   });
@@ -245,18 +250,20 @@ describe('client protocol: resume', () => {
       epoch: SCRIPT_EPOCH,
       sequence: 2,
     }));
-    script.live({ resume: { syncToken: script.resumeToken(), cursors } });
-    script.running[0]?.answer(directory([CONVERSATION]));
-    script.running[0]?.answer(changed(40));
-    script.running[0]?.answer({ conversations: [{ conversationId: ID }], recent: [] });
+    script.connect({ resume: { syncToken: script.createResumeToken(), cursors } });
+    script.running[0]?.respond(directory([CONVERSATION]));
+    script.running[0]?.respond(changed(40));
+    script.running[0]?.respond({ conversations: [{ conversationId: ID }], recent: [] });
     const entities = Array.from({ length: 6_000 }, () => ({ type: 'bold', length: 1 }));
     const row = (sequence: number): object => ({
       sequence,
       body: { message: { text: { body: 'x', entities } } },
     });
     const rows = [3, 4, 5, 6, 7].map(row);
-    script.do((protocol) => protocol.deliver(rowEvent({ conversationId: other, sequence: 5 })));
-    script.running[0]?.answer({ rows, head: 9, epoch: SCRIPT_EPOCH, gapFrom: 0 });
+    script.run((protocol) =>
+      protocol.deliver(createRowEvent({ conversationId: other, sequence: 5 })),
+    );
+    script.running[0]?.respond({ rows, head: 9, epoch: SCRIPT_EPOCH, gapFrom: 0 });
     assert.deepEqual(script.frames.at(-1), {
       gap: {
         scope: 'conversation',
@@ -270,23 +277,23 @@ describe('client protocol: resume', () => {
     assert.equal(script.running[0]?.asks[0]?.ask, 'space');
   });
   it('checks for lost pushes every five minutes, and reports only rows that it has not seen', () => {
-    const script = new ScriptedProtocol({ pingIntervalMs: 1e9 }, callerOf(newRawId(1), 1e9));
-    script.live({ resume: { syncToken: script.resumeToken() } });
-    script.running[0]?.answer(directory([]));
+    const script = new ScriptedProtocol({ pingIntervalMs: 1e9 }, createCaller(newRawId(1), 1e9));
+    script.connect({ resume: { syncToken: script.createResumeToken() } });
+    script.running[0]?.respond(directory([]));
     script.frames.length = 0;
     script.seen.set(ID, 9);
-    script.pass(301_000);
-    script.running[0]?.answer(directory([CONVERSATION]));
-    script.running[0]?.answer(changed(60));
+    script.advance(301_000);
+    script.running[0]?.respond(directory([CONVERSATION]));
+    script.running[0]?.respond(changed(60));
     assert.deepEqual(
       script.kinds.filter((kind) => kind !== 'token'),
       [],
     );
     script.seen.set(ID, 8);
-    script.pass(301_000);
-    script.running[0]?.answer(directory([CONVERSATION]));
-    script.running[0]?.answer(changed(70));
-    script.running[0]?.answer({ conversations: [{ conversationId: ID }], recent: [] });
+    script.advance(301_000);
+    script.running[0]?.respond(directory([CONVERSATION]));
+    script.running[0]?.respond(changed(70));
+    script.running[0]?.respond({ conversations: [{ conversationId: ID }], recent: [] });
     assert.ok(script.kinds.includes('gap'));
     assert.equal(script.noticed.missedPushes, 1);
   });
@@ -294,11 +301,11 @@ describe('client protocol: resume', () => {
     const [gone, back] = [newRawId(21), newRawId(22)];
     const [goneId, backId] = [encodeId('cnv', gone), encodeId('cnv', back)];
     const script = new ScriptedProtocol();
-    script.live({ resume: { syncToken: script.resumeToken() } });
-    script.running[0]?.answer(directory([], { left: Buffer.concat([gone, back]) }));
+    script.connect({ resume: { syncToken: script.createResumeToken() } });
+    script.running[0]?.respond(directory([], { left: Buffer.concat([gone, back]) }));
     // This live push arrives before the older state that the resume found in the directory.
-    script.do((protocol) => protocol.conversation(backId, new Uint8Array(1)));
-    script.running[0]?.answer({ conversations: [{ conversationId: backId }], recent: [] });
+    script.run((protocol) => protocol.conversation(backId, new Uint8Array(1)));
+    script.running[0]?.respond({ conversations: [{ conversationId: backId }], recent: [] });
     const removed = script.frames.flatMap(({ conversations }) =>
       conversations === undefined || conversations instanceof Uint8Array
         ? []
@@ -306,11 +313,11 @@ describe('client protocol: resume', () => {
     );
     assert.deepEqual(removed, [goneId]);
     // Listing with a `since` token gives the same result.
-    script.ask({
-      call: { method: 'Sync.ListConversations', request: { since: script.resumeToken() } },
+    script.request({
+      call: { method: 'Sync.ListConversations', request: { since: script.createResumeToken() } },
     });
-    script.running[0]?.answer(directory([], { left: Buffer.concat([gone, back]) }));
-    script.running[0]?.answer({ conversations: [{ conversationId: backId }], recent: [] });
+    script.running[0]?.respond(directory([], { left: Buffer.concat([gone, back]) }));
+    script.running[0]?.respond({ conversations: [{ conversationId: backId }], recent: [] });
     const listed = script.effects.find((effect) => effect.is === 'result');
     assert.ok(listed?.is === 'result');
     assert.deepEqual((listed.response as { removed: string[] }).removed, [goneId]);
@@ -320,32 +327,32 @@ describe('client protocol: resume', () => {
     const ids = others.map((raw) => encodeId('cnv', raw));
     const left = Buffer.concat(others);
     const script = new ScriptedProtocol();
-    script.live({ resume: { syncToken: script.resumeToken() } });
-    script.running[0]?.answer(directory([], { left }));
-    script.running[0]?.answer({ conversations: [], recent: [], answered: 2 });
+    script.connect({ resume: { syncToken: script.createResumeToken() } });
+    script.running[0]?.respond(directory([], { left }));
+    script.running[0]?.respond({ conversations: [], recent: [], answered: 2 });
     const [ask] = script.running[0]?.asks ?? [];
     assert.ok(ask?.ask === 'query' && ask.method === 'Link.Views');
     assert.deepEqual(
       Buffer.from((ask.request as { conversations: Uint8Array }).conversations),
       Buffer.from(others[2] ?? []),
     );
-    script.running[0]?.answer({ conversations: [{ conversationId: ids[2] }], recent: [] });
+    script.running[0]?.respond({ conversations: [{ conversationId: ids[2] }], recent: [] });
     const { conversations } = script.frames.find((frame) => 'conversations' in frame) ?? {};
     assert.deepEqual((conversations as { removed?: string[] }).removed, ids.slice(0, 2));
   });
   it('ends a listing page at the last conversation returned', () => {
-    const script = new ScriptedProtocol().live();
+    const script = new ScriptedProtocol().connect();
     const own = Array.from({ length: 3 }, (_, i) => {
       const raw = newRawId(41 + i);
       raw[15] = CONVERSATION[15] ?? 0;
       return raw;
     });
     const list = (pageToken: string): Uint8Array => {
-      script.ask({ call: { method: 'Sync.ListConversations', request: { pageToken } } });
-      script.running[0]?.answer(directory(own));
+      script.request({ call: { method: 'Sync.ListConversations', request: { pageToken } } });
+      script.running[0]?.respond(directory(own));
       const times = { askedAtIndex: 40, changeTimeMs: [9, 8, 7] };
       const all = { shard, changed: Buffer.concat(own), ...times };
-      script.running[0]?.answer({ shards: [all] });
+      script.running[0]?.respond({ shards: [all] });
       const [ask] = script.running[0]?.asks ?? [];
       assert.ok(ask?.ask === 'query' && ask.method === 'Link.Views');
       return (ask.request as { conversations: Uint8Array }).conversations;
@@ -356,24 +363,24 @@ describe('client protocol: resume', () => {
       return listed.response as { nextPageToken: string; syncToken: string };
     };
     assert.equal(list('').length, 3 * 16);
-    script.running[0]?.answer({ conversations: [], recent: [], answered: 1 });
+    script.running[0]?.respond({ conversations: [], recent: [], answered: 1 });
     assert.equal(page().syncToken, '');
     const rest = list(page().nextPageToken);
     assert.deepEqual(Buffer.from(rest), Buffer.concat(own.slice(1)));
-    script.running[0]?.answer({ conversations: [], recent: [], answered: 2 });
+    script.running[0]?.respond({ conversations: [], recent: [], answered: 2 });
     assert.deepEqual([page().nextPageToken, page().syncToken === ''], ['', false]);
   });
   it('reports a join that a courier delivered late, regardless of the rows seen since', () => {
-    const script = new ScriptedProtocol({ pingIntervalMs: 1e9 }, callerOf(newRawId(1), 1e9));
-    script.live({ resume: { syncToken: script.resumeToken() } });
-    script.running[0]?.answer(directory([]));
+    const script = new ScriptedProtocol({ pingIntervalMs: 1e9 }, createCaller(newRawId(1), 1e9));
+    script.connect({ resume: { syncToken: script.createResumeToken() } });
+    script.running[0]?.respond(directory([]));
     script.frames.length = 0;
     // The group's rows pass through this gateway to other members.
     script.seen.set(ID, 9);
-    script.pass(301_000);
-    script.running[0]?.answer(directory([CONVERSATION], { joined: CONVERSATION }));
-    script.running[0]?.answer(changed(60));
-    script.running[0]?.answer({ conversations: [{ conversationId: ID }], recent: [] });
+    script.advance(301_000);
+    script.running[0]?.respond(directory([CONVERSATION], { joined: CONVERSATION }));
+    script.running[0]?.respond(changed(60));
+    script.running[0]?.respond({ conversations: [{ conversationId: ID }], recent: [] });
     assert.deepEqual(
       script.kinds.filter((kind) => kind !== 'token'),
       ['conversations'],
@@ -381,8 +388,8 @@ describe('client protocol: resume', () => {
   });
   it('closes the connection with a reason if it cannot finish, so that the client can resume again', () => {
     const script = new ScriptedProtocol();
-    script.live({ resume: { syncToken: script.resumeToken() } });
-    script.running[0]?.refuse(new ParleyError('SHARD_UNAVAILABLE', 'away'));
+    script.connect({ resume: { syncToken: script.createResumeToken() } });
+    script.running[0]?.reject(new ParleyError('SHARD_UNAVAILABLE', 'away'));
     const close = { code: 4000, reason: 'SHARD_UNAVAILABLE' };
     assert.deepEqual([script.closed, script.frames.at(-1)], [close.code, { close }]);
   });

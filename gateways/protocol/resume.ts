@@ -4,7 +4,12 @@
  */
 import { encodeId } from '../../core/ids.ts';
 import { parseAddress } from '../api/address.ts';
-import { changesSince, stillLeft, viewsOf, type ChangedConversation } from '../api/changes.ts';
+import {
+  getChangesSince,
+  filterStillLeft,
+  fetchViews,
+  type ChangedConversation,
+} from '../api/changes.ts';
 import {
   CONVERSATIONS_PER_FRAME,
   RESUME_BYTES_MAX,
@@ -14,8 +19,8 @@ import {
 import { badField } from '../api/refusals.ts';
 import { query, waitForSpace, type Routine } from '../api/routine.ts';
 import type { Caller } from '../api/caller.ts';
-import type { ClientFrame, ServerFrame, Surroundings } from '../api/contract.ts';
-import type { Position } from '../api/sync-token.ts';
+import type { ClientFrame, ServerFrame, GatewayContext } from '../api/contract.ts';
+import type { SyncPosition } from '../api/sync-token.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { CatchUpAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 
@@ -58,11 +63,11 @@ export function parseCursors(resume: HelloResume, caller: Caller): ResumeCursor[
 export function* resume(
   sink: ResumeSink,
   caller: Caller,
-  surroundings: Surroundings,
-  from: { readonly since: Position; readonly cursors: readonly ResumeCursor[] },
-): Routine<Position> {
-  const changes = yield* changesSince(caller, surroundings, from.since);
-  yield* pushLeft(sink, caller, changes.left);
+  context: GatewayContext,
+  from: { readonly since: SyncPosition; readonly cursors: readonly ResumeCursor[] },
+): Routine<SyncPosition> {
+  const changes = yield* getChangesSince(caller, context, from.since);
+  yield* pushDepartures(sink, caller, changes.left);
   yield* pushViews(sink, caller, changes.changed);
   const changed = new Set(changes.changed.map((entry) => encodeId('cnv', entry.conversation)));
   const budget = { rows: RESUME_ROWS_MAX, bytes: RESUME_BYTES_MAX };
@@ -70,7 +75,7 @@ export function* resume(
     const { conversationId } = cursor;
     if (changed.has(conversationId) || sink.heldThrough(conversationId) > 0) {
       if (budget.bytes < RESUME_BYTES_MAX) yield* waitForSpace();
-      yield* catchUp(sink, caller, surroundings, { cursor, budget });
+      yield* catchUp(sink, caller, context, { cursor, budget });
     }
     sink.release(conversationId);
   }
@@ -84,33 +89,37 @@ export function* resume(
 export function* verify(
   sink: ResumeSink,
   caller: Caller,
-  surroundings: Surroundings,
-  from: { readonly since: Position; readonly isTrusted: boolean },
-): Routine<Position> {
-  const changes = yield* changesSince(caller, surroundings, from.since);
+  context: GatewayContext,
+  from: { readonly since: SyncPosition; readonly isTrusted: boolean },
+): Routine<SyncPosition> {
+  const changes = yield* getChangesSince(caller, context, from.since);
   const isMissed = ({ conversation, timeMs }: ChangedConversation): boolean =>
-    !from.isTrusted || timeMs > surroundings.lastSeenMs(conversation);
-  const told = changes.changed.filter((entry) => entry.isJoined || isMissed(entry));
-  const missed = told.filter(isMissed);
-  if (from.isTrusted) surroundings.quality.missedPushes(missed.length);
+    !from.isTrusted || timeMs > context.lastSeenMs(conversation);
+  const toPush = changes.changed.filter((entry) => entry.isJoined || isMissed(entry));
+  const missed = toPush.filter(isMissed);
+  if (from.isTrusted) context.quality.onMissedPushes(missed.length);
   // Joins and leaves are resent, because a late courier may have delivered a join after the device listed its
   // conversations.
-  yield* pushLeft(sink, caller, changes.left);
-  yield* pushViews(sink, caller, told);
+  yield* pushDepartures(sink, caller, changes.left);
+  yield* pushViews(sink, caller, toPush);
   for (const entry of missed)
     sink.push({
       gap: {
         scope: 'conversation',
         conversationId: encodeId('cnv', entry.conversation),
         reason: 'RESYNC',
-        epoch: surroundings.epoch(),
+        epoch: context.epoch(),
       },
     });
   return changes.position;
 }
 
-function* pushLeft(sink: ResumeSink, caller: Caller, left: readonly Uint8Array[]): Routine<void> {
-  const removed = yield* stillLeft(caller, left);
+function* pushDepartures(
+  sink: ResumeSink,
+  caller: Caller,
+  left: readonly Uint8Array[],
+): Routine<void> {
+  const removed = yield* filterStillLeft(caller, left);
   if (removed.length > 0) sink.push({ conversations: { removed } });
 }
 
@@ -122,7 +131,7 @@ function* pushViews(
   for (let at = 0; at < changed.length; ) {
     if (at > 0) yield* waitForSpace();
     const page = changed.slice(at, at + CONVERSATIONS_PER_FRAME);
-    const views = yield* viewsOf(caller, page, { each: 0, of: 0 });
+    const views = yield* fetchViews(caller, page, { each: 0, of: 0 });
     sink.push({ conversations: { items: views.conversations } });
     at += views.answered;
   }
@@ -137,7 +146,7 @@ interface Budget {
 function* catchUp(
   sink: ResumeSink,
   caller: Caller,
-  surroundings: Surroundings,
+  context: GatewayContext,
   at: { readonly cursor: ResumeCursor; readonly budget: Budget },
 ): Routine<void> {
   const { cursor, budget } = at;
@@ -145,7 +154,7 @@ function* catchUp(
   let through = cursor.sequence;
   let epoch = cursor.epoch;
   for (let round = 0; round < ROUNDS_MAX; round++) {
-    const askedBehind = sink.heldThrough(conversationId);
+    const heldBeforeQuery = sink.heldThrough(conversationId);
     const answer: Plain<CatchUpAnswer> = yield* query<Plain<CatchUpAnswer>>({
       method: 'Link.CatchUp',
       key: conversation,
@@ -159,17 +168,17 @@ function* catchUp(
     });
     const isLast = round === ROUNDS_MAX - 1;
     const isLost = answer.epoch === epoch && answer.head < through;
-    if (isLost && !answer.notReadable) surroundings.quality.lostMessages(through - answer.head);
+    if (isLost && !answer.notReadable) context.quality.onLostMessages(through - answer.head);
     if (answer.notReadable) {
       const head = sink.heldThrough(conversationId);
-      if (head <= askedBehind) return;
+      if (head <= heldBeforeQuery) return;
       // A row arrived after the query was sent. It may be the row that re-added the user.
       if (isLast) pushGap(sink, { conversationId, from: through + 1, head, epoch: answer.epoch });
       continue;
     }
     budget.rows -= answer.rows.length;
     for (const { body } of answer.rows)
-      budget.bytes -= ROW_BYTES + (body === undefined ? 0 : surroundings.contentBytes(body).length);
+      budget.bytes -= ROW_BYTES + (body === undefined ? 0 : context.encodeContent(body).length);
     if (answer.rows.length > 0)
       sink.push({
         rows: {

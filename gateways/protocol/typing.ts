@@ -2,9 +2,9 @@
  * Typing notices. A client may send one every 3 s per conversation. It is delivered to clients that have the
  * conversation in focus, and expires 6 s after the last notice.
  */
-import { TYPING_INTERVAL_MS, TYPING_LAPSE_MS } from '../api/limits.ts';
+import { TYPING_INTERVAL_MS, TYPING_EXPIRY_MS } from '../api/limits.ts';
 
-interface Typer {
+interface TypingUser {
   readonly conversationId: string;
   readonly userId: string;
   lapseMs: number;
@@ -17,64 +17,64 @@ const TYPERS_MAX = 64;
  */
 const SENT_MAX = 32;
 
-export class Typing {
+export class TypingTracker {
   /** In the order they were sent. */
-  readonly #told = new Map<string, { atMs: number; isTyping: boolean }>();
-  readonly #typers = new Map<string, Typer>();
+  readonly #sent = new Map<string, { atMs: number; isTyping: boolean }>();
+  readonly #typingUsers = new Map<string, TypingUser>();
 
   /** Whether the client's own notice may be sent. */
-  mayTell(conversationId: string, isTyping: boolean, nowMs: number): boolean {
-    const last = this.#told.get(conversationId);
+  shouldSend(conversationId: string, isTyping: boolean, nowMs: number): boolean {
+    const last = this.#sent.get(conversationId);
     if (!isTyping) {
       if (last?.isTyping !== true) return false;
       last.isTyping = false;
       return true;
     }
     if (last !== undefined && nowMs - last.atMs < TYPING_INTERVAL_MS) return false;
-    this.#told.delete(conversationId);
-    if (this.#told.size >= SENT_MAX && !this.#forgetOldest(nowMs)) return false;
-    this.#told.set(conversationId, { atMs: nowMs, isTyping: true });
+    this.#sent.delete(conversationId);
+    if (this.#sent.size >= SENT_MAX && !this.#evictOldest(nowMs)) return false;
+    this.#sent.set(conversationId, { atMs: nowMs, isTyping: true });
     return true;
   }
 
-  #forgetOldest(nowMs: number): boolean {
-    const [oldest] = this.#told;
+  #evictOldest(nowMs: number): boolean {
+    const [oldest] = this.#sent;
     if (oldest === undefined || nowMs - oldest[1].atMs < TYPING_INTERVAL_MS) return false;
-    return this.#told.delete(oldest[0]);
+    return this.#sent.delete(oldest[0]);
   }
 
   /** Records that a user started or stopped typing. Returns false if the client does not need to be notified. */
-  heard(
+  record(
     who: { conversationId: string; userId: string },
     isTyping: boolean,
     nowMs: number,
   ): boolean {
     const key = `${who.conversationId} ${who.userId}`;
-    const known = this.#typers.get(key);
-    if (!isTyping) return this.#typers.delete(key);
+    const known = this.#typingUsers.get(key);
+    if (!isTyping) return this.#typingUsers.delete(key);
     if (known !== undefined) {
-      known.lapseMs = nowMs + TYPING_LAPSE_MS;
+      known.lapseMs = nowMs + TYPING_EXPIRY_MS;
       return true;
     }
-    if (this.#typers.size >= TYPERS_MAX) return false;
-    this.#typers.set(key, { ...who, lapseMs: nowMs + TYPING_LAPSE_MS });
+    if (this.#typingUsers.size >= TYPERS_MAX) return false;
+    this.#typingUsers.set(key, { ...who, lapseMs: nowMs + TYPING_EXPIRY_MS });
     return true;
   }
 
   /** Removes and returns the users whose notice has expired. */
-  lapsed(nowMs: number): readonly { conversationId: string; userId: string }[] {
+  takeExpired(nowMs: number): readonly { conversationId: string; userId: string }[] {
     const gone: { conversationId: string; userId: string }[] = [];
-    for (const [key, typer] of this.#typers) {
+    for (const [key, typer] of this.#typingUsers) {
       if (typer.lapseMs > nowMs) continue;
       gone.push({ conversationId: typer.conversationId, userId: typer.userId });
-      this.#typers.delete(key);
+      this.#typingUsers.delete(key);
     }
     return gone;
   }
 
   get nextLapseMs(): number {
     let next = Infinity;
-    for (const typer of this.#typers.values()) next = Math.min(next, typer.lapseMs);
+    for (const typer of this.#typingUsers.values()) next = Math.min(next, typer.lapseMs);
     return next;
   }
 }

@@ -12,10 +12,10 @@ export interface Recipient {
   readonly isOver: boolean;
   /** True if the device has acknowledged anything. */
   acknowledges: boolean;
-  awaited: Awaited | undefined;
+  awaited: PendingAck | undefined;
 }
 
-interface Awaited {
+interface PendingAck {
   readonly recipient: Recipient;
   readonly conversation: Uint8Array;
   readonly sequence: number;
@@ -25,13 +25,13 @@ interface Awaited {
   readonly dueMs: number;
 }
 
-interface Delivered {
+interface DeliveredRow {
   readonly conversation: Uint8Array;
   readonly sequence: number;
   readonly timeMs: number;
 }
 
-interface Acknowledged {
+interface AckMarker {
   readonly conversation: Uint8Array;
   readonly deliveredThrough: number;
 }
@@ -42,20 +42,20 @@ const RECIPIENTS_MAX = 16;
 /** If a connected device does not acknowledge a message within this time, the message counts as undelivered. */
 export const OVERDUE_MS = 30_000;
 
-export class Acknowledgements {
+export class AckSampler {
   /** Ordered by due time. Holds at most RECIPIENTS_MAX entries per EVERY_MS over a period of OVERDUE_MS. */
-  #waiting: Awaited[] = [];
+  #pending: PendingAck[] = [];
   #lastMs = -Infinity;
-  #row: (Delivered & { left: number; readonly dueMs: number }) | undefined;
+  #row: (DeliveredRow & { left: number; readonly dueMs: number }) | undefined;
   acknowledged = 0;
   overdue = 0;
 
-  /** Called when a row's fan-out starts. Returns true if its recipients should be reported through `reached`. */
-  begins(row: Delivered, nowMs: number): boolean {
+  /** Called when a row's fan-out starts. Returns true if its recipients should be reported through `recordPush`. */
+  beginFanOut(row: DeliveredRow, nowMs: number): boolean {
     this.#row = undefined;
     if (nowMs - this.#lastMs < EVERY_MS) return false;
     this.#lastMs = nowMs;
-    this.look(nowMs);
+    this.expireOverdue(nowMs);
     const { sequence, timeMs } = row;
     const conversation = row.conversation.slice();
     const dueMs = nowMs + OVERDUE_MS;
@@ -63,20 +63,20 @@ export class Acknowledgements {
     return true;
   }
 
-  reached(recipient: Recipient): void {
+  recordPush(recipient: Recipient): void {
     const row = this.#row;
     if (row === undefined || row.left === 0 || recipient.awaited !== undefined) return;
     row.left--;
     const { conversation, sequence, timeMs, dueMs } = row;
     recipient.awaited = { recipient, conversation, sequence, timeMs, dueMs };
-    this.#waiting.push(recipient.awaited);
+    this.#pending.push(recipient.awaited);
   }
 
   /**
    * Records that the device has received a conversation up to a given row. Returns the timestamp of the sampled message
    * that this acknowledges.
    */
-  reported(recipient: Recipient, mark: Acknowledged): number | undefined {
+  recordAck(recipient: Recipient, mark: AckMarker): number | undefined {
     recipient.acknowledges = true;
     const { awaited } = recipient;
     if (awaited === undefined || mark.deliveredThrough < awaited.sequence) return undefined;
@@ -87,10 +87,10 @@ export class Acknowledgements {
   }
 
   /** Expires sampled deliveries whose acknowledgment is overdue. */
-  look(nowMs: number): void {
-    const isOpen = ({ dueMs }: Awaited): boolean => dueMs > nowMs;
-    const open = this.#waiting.findIndex(isOpen);
-    const over = this.#waiting.splice(0, open < 0 ? this.#waiting.length : open);
+  expireOverdue(nowMs: number): void {
+    const isOpen = ({ dueMs }: PendingAck): boolean => dueMs > nowMs;
+    const open = this.#pending.findIndex(isOpen);
+    const over = this.#pending.splice(0, open < 0 ? this.#pending.length : open);
     for (const awaited of over) {
       const { recipient } = awaited;
       if (recipient.awaited !== awaited) continue;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { newRawId } from '../../core/ids.ts';
 import { OVERDUE_MS, type Recipient } from './acknowledgements.ts';
-import { Quality } from './quality.ts';
+import { QualityMetrics } from './quality.ts';
 
 const START_MS = 1_800_000_000_000;
 const CONVERSATION = newRawId(1);
@@ -21,11 +21,11 @@ class VirtualClock {
 }
 
 let clock: VirtualClock;
-let quality: Quality;
+let quality: QualityMetrics;
 
 function at(ms: number): void {
   clock.ms = ms;
-  quality.turned();
+  quality.endLoopIteration();
 }
 
 function pass(ms: number): void {
@@ -53,7 +53,7 @@ function recipient(more: Partial<Recipient> = {}): Recipient {
 function deliver(sequence: number, afterMs: number, to: readonly Recipient[]): void {
   const row = { sequence, timeMs: clock.nowMs() };
   pass(afterMs);
-  if (quality.begins(CONVERSATION, row)) for (const one of to) quality.reached(one);
+  if (quality.beginFanOut(CONVERSATION, row)) for (const one of to) quality.recordPush(one);
   quality.arrived(CONVERSATION, row, to.length);
 }
 
@@ -65,7 +65,7 @@ function acknowledge(by: Recipient, deliveredThrough: number, conversation = CON
 describe('quality of service', () => {
   beforeEach(() => {
     clock = new VirtualClock();
-    quality = new Quality(clock);
+    quality = new QualityMetrics(clock);
   });
 
   it('measures message latency to the log, the gateway and the device (R220)', () => {
@@ -112,9 +112,9 @@ describe('quality of service', () => {
   });
 
   it('measures connected time against the outages that clients report (R222)', () => {
-    quality.joined(0);
+    quality.recordConnect(0);
     at(10_000);
-    quality.joined(clock.ms);
+    quality.recordConnect(clock.ms);
     at(30_000);
     quality.left(0, clock.ms);
     quality.outage(2500);
@@ -127,11 +127,12 @@ describe('quality of service', () => {
   });
 
   it('counts syncs, losses and rejections by reason (R223, R224, R225)', () => {
-    quality.synced(300);
-    quality.synced(1700);
-    quality.missedPushes(2);
-    quality.lostMessages(3);
-    for (const reason of ['RATE_LIMITED', 'RATE_LIMITED', 'OVERLOADED']) quality.refused(reason);
+    quality.onSynced(300);
+    quality.onSynced(1700);
+    quality.onMissedPushes(2);
+    quality.onLostMessages(3);
+    for (const reason of ['RATE_LIMITED', 'RATE_LIMITED', 'OVERLOADED'])
+      quality.recordRejection(reason);
     assert.equal(value('parley_gateway_sync_seconds_bucket', { le: '0.5' }), 1);
     assert.equal(value('parley_gateway_sync_seconds_bucket', { le: '2' }), 2);
     assert.equal(value('parley_gateway_missed_pushes_total'), 2);
@@ -150,12 +151,12 @@ describe('quality of service', () => {
   });
 
   it('reports an event loop stall once, and records it for latency diagnosis', () => {
-    quality.delayed(12);
-    quality.delayed(800);
+    quality.recordLoopDelay(12);
+    quality.recordLoopDelay(800);
     assert.equal(value('parley_gateway_loop_delay_longest_ms'), 800);
     assert.equal(value('parley_gateway_loop_delay_longest_ms'), 0);
     const slow = { what: 'gateway', endTimeMs: START_MS, tookMs: 800 };
-    assert.deepEqual(quality.slow.between(START_MS - 900, START_MS - 700), [slow]);
-    assert.deepEqual(quality.slow.between(START_MS + 1, START_MS + 2), []);
+    assert.deepEqual(quality.slow.findBetween(START_MS - 900, START_MS - 700), [slow]);
+    assert.deepEqual(quality.slow.findBetween(START_MS + 1, START_MS + 2), []);
   });
 });

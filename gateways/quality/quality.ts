@@ -6,10 +6,10 @@ import type { Clock } from '../../core/clock.ts';
 import { NO_ID } from '../../core/command.ts';
 import { DELAY_BOUNDS_S, Histogram } from '../../core/histogram.ts';
 import { counter, gauge, type Metered, type MetricSample } from '../../core/observe.ts';
-import { SlowMoments } from '../../core/slow-moments.ts';
+import { SlowLog } from '../../core/slow-moments.ts';
 import type { Caller, Commit } from '../api/caller.ts';
-import type { ServiceSeen, ReportedMark } from '../api/contract.ts';
-import { Acknowledgements, type Recipient } from './acknowledgements.ts';
+import type { QualityObserver, ReportedMarker } from '../api/contract.ts';
+import { AckSampler, type Recipient } from './acknowledgements.ts';
 import { RecentHops } from './recent-hops.ts';
 
 interface PushedRow {
@@ -25,25 +25,25 @@ const DELIVERY_HELP =
 /** Longer offline periods are not counted as connection outages. */
 const OUTAGE_MS_MAX = 600_000;
 
-export class Quality implements Metered, ServiceSeen {
+export class QualityMetrics implements Metered, QualityObserver {
   readonly hops: RecentHops = new RecentHops();
-  readonly slow: SlowMoments;
+  readonly slow: SlowLog;
   readonly #clock: Clock;
   readonly #toLog = new Histogram(DELAY_BOUNDS_S);
   readonly #toGateway = new Histogram(DELAY_BOUNDS_S);
   readonly #toDevice = new Histogram(DELAY_BOUNDS_S);
   readonly #syncs = new Histogram(DELAY_BOUNDS_S);
-  readonly #acknowledgements = new Acknowledgements();
-  readonly #refusals = new Map<string, number>();
+  readonly #ackSampler = new AckSampler();
+  readonly #rejections = new Map<string, number>();
   #missedPushes = 0;
   #lostMessages = 0;
   #outageMs = 0;
   /** The total duration of closed connections. */
   #connectedMs = 0;
   /** The number of open connections and the sum of their start times. */
-  #live = 0;
-  #beganMs = 0;
-  #loopDelayLongestMs = 0;
+  #openCount = 0;
+  #startTimeSumMs = 0;
+  #maxLoopDelayMs = 0;
   /** The time for the current event loop iteration, read lazily. */
   #isTimeRead = false;
   #nowMs = 0;
@@ -51,14 +51,14 @@ export class Quality implements Metered, ServiceSeen {
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.slow = new SlowMoments(clock);
+    this.slow = new SlowLog(clock);
   }
 
   /**
    * Called at the end of each event loop iteration. All events in an iteration share one timestamp, because reading the
    * clocks costs more than updating the counters.
    */
-  turned(): void {
+  endLoopIteration(): void {
     this.#isTimeRead = false;
   }
 
@@ -70,7 +70,7 @@ export class Quality implements Metered, ServiceSeen {
     if (commit.replayed) return;
     this.#readTime();
     const tookMs = this.#monotonicMs - beganMs;
-    this.#toLog.add(tookMs / 1000);
+    this.#toLog.observe(tookMs / 1000);
     // The fields are spelled out here and below, because objects built by spreading do not share a hidden class, which
     // costs microseconds.
     this.hops.add({
@@ -85,14 +85,14 @@ export class Quality implements Metered, ServiceSeen {
     });
   }
 
-  /** Called when a row's fan-out to local connections starts. Returns true if its recipients should be reported to `reached`. */
-  begins(conversation: Uint8Array, { sequence, timeMs }: PushedRow): boolean {
+  /** Called when a row's fan-out to local connections starts. Returns true if its recipients should be reported to `recordPush`. */
+  beginFanOut(conversation: Uint8Array, { sequence, timeMs }: PushedRow): boolean {
     this.#readTime();
-    return this.#acknowledgements.begins({ conversation, sequence, timeMs }, this.#monotonicMs);
+    return this.#ackSampler.beginFanOut({ conversation, sequence, timeMs }, this.#monotonicMs);
   }
 
-  reached(recipient: Recipient): void {
-    this.#acknowledgements.reached(recipient);
+  recordPush(recipient: Recipient): void {
+    this.#ackSampler.recordPush(recipient);
   }
 
   /** Records that the row was sent to this many connections. */
@@ -100,7 +100,7 @@ export class Quality implements Metered, ServiceSeen {
     this.#readTime();
     // The timestamp may come from another node whose clock is slightly ahead.
     const tookMs = Math.max(0, this.#nowMs - row.timeMs);
-    if (connections > 0) this.#toGateway.add(tookMs / 1000);
+    if (connections > 0) this.#toGateway.observe(tookMs / 1000);
     this.hops.add({
       kind: 'arrived',
       sequence: row.sequence,
@@ -114,11 +114,11 @@ export class Quality implements Metered, ServiceSeen {
   }
 
   /** Records a device's acknowledgments. */
-  reported(recipient: Recipient, by: Reporter, marks: readonly ReportedMark[]): void {
+  reported(recipient: Recipient, by: Reporter, marks: readonly ReportedMarker[]): void {
     this.#readTime();
     for (const mark of marks) {
-      const stampMs = this.#acknowledgements.reported(recipient, mark);
-      if (stampMs !== undefined) this.#toDevice.add(Math.max(0, this.#nowMs - stampMs) / 1000);
+      const stampMs = this.#ackSampler.recordAck(recipient, mark);
+      if (stampMs !== undefined) this.#toDevice.observe(Math.max(0, this.#nowMs - stampMs) / 1000);
       this.hops.add({
         kind: 'acknowledged',
         sequence: mark.deliveredThrough,
@@ -132,52 +132,52 @@ export class Quality implements Metered, ServiceSeen {
     }
   }
 
-  missedPushes(count: number): void {
+  onMissedPushes(count: number): void {
     this.#missedPushes += count;
   }
 
-  lostMessages(count: number): void {
+  onLostMessages(count: number): void {
     this.#lostMessages += count;
   }
 
   // ---- connections
 
-  joined(atMs: number): void {
-    this.#live++;
-    this.#beganMs += atMs;
+  recordConnect(atMs: number): void {
+    this.#openCount++;
+    this.#startTimeSumMs += atMs;
   }
 
   /** Records the end of a connection that opened at `sinceMs`. */
   left(sinceMs: number, atMs: number): void {
-    this.#live--;
-    this.#beganMs -= sinceMs;
+    this.#openCount--;
+    this.#startTimeSumMs -= sinceMs;
     this.#connectedMs += atMs - sinceMs;
   }
 
-  synced(tookMs: number): void {
-    this.#syncs.add(tookMs / 1000);
+  onSynced(tookMs: number): void {
+    this.#syncs.observe(tookMs / 1000);
   }
 
   outage(ms: number): void {
     this.#outageMs += Math.min(Math.max(0, ms), OUTAGE_MS_MAX);
   }
 
-  refused(reason: string): void {
-    this.#refusals.set(reason, (this.#refusals.get(reason) ?? 0) + 1);
+  recordRejection(reason: string): void {
+    this.#rejections.set(reason, (this.#rejections.get(reason) ?? 0) + 1);
   }
 
   /** Records that a timer on this thread fired `ms` late. */
-  delayed(ms: number): void {
-    this.#loopDelayLongestMs = Math.max(this.#loopDelayLongestMs, ms);
-    this.slow.took('gateway', ms);
+  recordLoopDelay(ms: number): void {
+    this.#maxLoopDelayMs = Math.max(this.#maxLoopDelayMs, ms);
+    this.slow.record('gateway', ms);
   }
 
   metrics(): readonly MetricSample[] {
     const monotonicMs = this.#clock.monotonicMs();
-    this.#acknowledgements.look(monotonicMs);
-    const delayMs = this.#loopDelayLongestMs;
-    this.#loopDelayLongestMs = 0;
-    const liveMs = this.#live * monotonicMs - this.#beganMs;
+    this.#ackSampler.expireOverdue(monotonicMs);
+    const delayMs = this.#maxLoopDelayMs;
+    this.#maxLoopDelayMs = 0;
+    const liveMs = this.#openCount * monotonicMs - this.#startTimeSumMs;
     return [
       ...this.#toLog.samples(DELIVERY, DELIVERY_HELP, { to: 'log' }),
       ...this.#toGateway.samples(DELIVERY, DELIVERY_HELP, { to: 'gateway' }),
@@ -186,7 +186,7 @@ export class Quality implements Metered, ServiceSeen {
         'parley_gateway_sync_seconds',
         'Time from the hello of a returning device until it has caught up',
       ),
-      ...this.#checked(),
+      ...this.#getAckSamples(),
       counter(
         'parley_gateway_missed_pushes_total',
         'Conversations with updates that a connection missed and received only when it checked',
@@ -212,15 +212,15 @@ export class Quality implements Metered, ServiceSeen {
         'Longest gateway event loop delay since the last scrape',
         delayMs,
       ),
-      ...[...this.#refusals].map(([reason, value]) => ({
+      ...[...this.#rejections].map(([reason, value]) => ({
         ...counter('parley_gateway_refusals_total', 'Rejected requests, by reason', value),
         labels: { reason },
       })),
     ];
   }
 
-  #checked(): readonly MetricSample[] {
-    const { acknowledged, overdue } = this.#acknowledgements;
+  #getAckSamples(): readonly MetricSample[] {
+    const { acknowledged, overdue } = this.#ackSampler;
     return Object.entries({ acknowledged, overdue }).map(([outcome, value]) => ({
       ...counter(
         'parley_gateway_checked_deliveries_total',

@@ -25,8 +25,8 @@ describe('recent hops', () => {
     hops.add({ ...hop('acknowledged', 8, 130, { device: PHONE }), conversation: CONVERSATION });
     hops.add({ ...hop('arrived', 8, 102), conversation: CONVERSATION });
     hops.add({ ...hop('arrived', 7, 103), conversation: newRawId(4) });
-    assert.deepEqual(hops.of(CONVERSATION, 7), told);
-    assert.equal(hops.wholeSinceMs(90), 90);
+    assert.deepEqual(hops.find(CONVERSATION, 7), told);
+    assert.equal(hops.completeSinceMs(90), 90);
   });
 
   it('evicts the oldest entries, but keeps late deliveries longer', () => {
@@ -35,8 +35,8 @@ describe('recent hops', () => {
     hops.add({ ...hop('arrived', 2, 2000, { tookMs: 4000 }), conversation: CONVERSATION });
     for (let i = 0; i < 32_768; i++)
       hops.add({ ...hop('arrived', 3 + i, 3000 + i), conversation: CONVERSATION });
-    assert.deepEqual(hops.of(CONVERSATION, 1), []);
-    assert.equal(hops.of(CONVERSATION, 2)[0]?.tookMs, 4000);
-    assert.equal(hops.wholeSinceMs(0), 3000);
+    assert.deepEqual(hops.find(CONVERSATION, 1), []);
+    assert.equal(hops.find(CONVERSATION, 2)[0]?.tookMs, 4000);
+    assert.equal(hops.completeSinceMs(0), 3000);
   });
 });

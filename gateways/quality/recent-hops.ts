@@ -28,7 +28,7 @@ export interface Hop {
   readonly device: Uint8Array;
 }
 
-interface Note extends Hop {
+interface HopRecord extends Hop {
   readonly conversation: Uint8Array;
 }
 
@@ -44,17 +44,17 @@ export class RecentHops {
   readonly #recent = new Ring(RECENT_MAX);
   readonly #late = new Ring(LATE_MAX);
 
-  add(note: Note): void {
+  add(note: HopRecord): void {
     this.#recent.add(note);
     if (note.tookMs >= LATE_MS) this.#late.add(note);
   }
 
   /** Returns the hops in arrival order. For each device, only the first acknowledgment of the message is included. */
-  of(conversation: Uint8Array, sequence: number): readonly Hop[] {
+  find(conversation: Uint8Array, sequence: number): readonly Hop[] {
     const found = new Map<string, Hop>();
     for (const hop of [
-      ...this.#late.of(conversation, sequence),
-      ...this.#recent.of(conversation, sequence),
+      ...this.#late.find(conversation, sequence),
+      ...this.#recent.find(conversation, sequence),
     ]) {
       const key = hop.kind === 'acknowledged' ? hop.device.join() : `${hop.kind} ${hop.timeMs}`;
       if (!found.has(key)) found.set(key, hop);
@@ -63,7 +63,7 @@ export class RecentHops {
   }
 
   /** Returns the time from which the trace is complete. `startMs` is the earliest time that a hop could have been recorded. */
-  wholeSinceMs(startMs: number): number {
+  completeSinceMs(startMs: number): number {
     return Math.max(startMs, this.#recent.oldestMs);
   }
 }
@@ -89,7 +89,7 @@ class Ring {
     return this.#numbers[(this.#written % this.#size) * NUMBERS + 2] ?? 0;
   }
 
-  add({ kind, conversation, sequence, timeMs, tookMs, count, user, device }: Note): void {
+  add({ kind, conversation, sequence, timeMs, tookMs, count, user, device }: HopRecord): void {
     const slot = this.#written++ % this.#size;
     const at = slot * NUMBERS;
     const numbers = this.#numbers;
@@ -103,7 +103,7 @@ class Ring {
     copyId(device, this.#bytes, slot * RECORD_BYTES + AT.device);
   }
 
-  of(conversation: Uint8Array, sequence: number): readonly Hop[] {
+  find(conversation: Uint8Array, sequence: number): readonly Hop[] {
     const found: Hop[] = [];
     const first = Math.max(0, this.#written - this.#size);
     for (let i = first; i < this.#written; i++) {
@@ -113,7 +113,7 @@ class Ring {
       if (noted < sequence) continue;
       const kind = HOP_KINDS[(this.#numbers[at] ?? 0) % HOP_KINDS.length] ?? 'arrived';
       if (noted > sequence && kind !== 'acknowledged') continue;
-      if (!sameBytes(this.#idAt(slot, AT.conversation), conversation)) continue;
+      if (!sameBytes(this.#readId(slot, AT.conversation), conversation)) continue;
       const isByDevice = kind === 'acknowledged';
       found.push({
         kind,
@@ -121,14 +121,14 @@ class Ring {
         timeMs: this.#numbers[at + 2] ?? 0,
         tookMs: this.#numbers[at + 3] ?? 0,
         count: Math.floor((this.#numbers[at] ?? 0) / HOP_KINDS.length),
-        user: isByDevice ? this.#idAt(slot, AT.user).slice() : NO_ID,
-        device: isByDevice ? this.#idAt(slot, AT.device).slice() : NO_ID,
+        user: isByDevice ? this.#readId(slot, AT.user).slice() : NO_ID,
+        device: isByDevice ? this.#readId(slot, AT.device).slice() : NO_ID,
       });
     }
     return found;
   }
 
-  #idAt(slot: number, place: number): Uint8Array {
+  #readId(slot: number, place: number): Uint8Array {
     const at = slot * RECORD_BYTES + place;
     return this.#bytes.subarray(at, at + ID_BYTES);
   }

@@ -1,9 +1,9 @@
 /** Unary methods in JSON, on which the REST routes and the plain API are built. */
 import type { JsonObject } from '../../proto/json-value.ts';
-import { methodNamed, refusalOf } from '../methods.ts';
+import { getMethod, toDecodeError } from '../methods.ts';
 import type { Routine } from '../api/routine.ts';
 import type { RoutineRunner } from '../routine-runner.ts';
-import type { Surroundings } from '../api/contract.ts';
+import type { GatewayContext } from '../api/contract.ts';
 import type { MethodName } from '../api/method-names.ts';
 import { UnaryCalls, type CallerContext } from '../unary-calls.ts';
 import type { Fields } from './request-input.ts';
@@ -14,11 +14,11 @@ export interface CallResult {
   readonly replayed: boolean;
 }
 
-export class Calls {
+export class JsonCalls {
   readonly #calls: UnaryCalls;
 
-  constructor(runner: RoutineRunner, surroundings: Surroundings) {
-    this.#calls = new UnaryCalls(runner, surroundings);
+  constructor(runner: RoutineRunner, context: GatewayContext) {
+    this.#calls = new UnaryCalls(runner, context);
   }
 
   runRoutine<T>(routine: Routine<T>, context: CallerContext): Promise<T> {
@@ -27,12 +27,12 @@ export class Calls {
 
   /** Can reject with any of the method's error reasons. */
   async call(method: MethodName, fields: Fields, context: CallerContext): Promise<CallResult> {
-    const { input, output } = methodNamed(method);
+    const { input, output } = getMethod(method);
     let request: object;
     try {
       request = input.fromJson(fields);
     } catch (error) {
-      throw refusalOf(error);
+      throw toDecodeError(error);
     }
     const { response, replayed } = await this.#calls.run(method, request, context);
     // `toJson` reads protobuf bytes as well as plain objects.

@@ -1,26 +1,26 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { afterEach, describe, it } from 'mocha';
-import { HttpHouse } from '../testing/http-house.ts';
-import type { Person } from '../testing/tiny-identity.ts';
+import { HttpFixture } from '../testing/http-house.ts';
+import type { TestUser } from '../testing/tiny-identity.ts';
 
-const house = new HttpHouse();
+const fixture = new HttpFixture();
 
 describe('REST: If-Match and If-None-Match', () => {
-  afterEach(() => house.end());
+  afterEach(() => fixture.end());
 
   it('changes nothing on a stale If-Match, and returns 304 for a matching If-None-Match (case 56)', async () => {
-    const [ann] = (await house.people(1)) as [Person];
+    const [ann] = (await fixture.createUsers(1)) as [TestUser];
     const { token } = ann;
-    const me = await house.ask('GET /v1/users/me', ann);
+    const me = await fixture.request('GET /v1/users/me', ann);
     const etag = me.headers.get('etag') ?? '';
-    const known = await house.ask('GET /v1/users/me', {
+    const known = await fixture.request('GET /v1/users/me', {
       token,
       headers: { 'if-none-match': etag },
     });
     assert.deepEqual([known.status, known.text], [304, '']);
-    const patch = (name: string): ReturnType<typeof house.ask> =>
-      house.ask('PATCH /v1/users/me', {
+    const patch = (name: string): ReturnType<typeof fixture.request> =>
+      fixture.request('PATCH /v1/users/me', {
         token,
         body: { displayName: name },
         headers: { 'if-match': etag },
@@ -28,25 +28,25 @@ describe('REST: If-Match and If-None-Match', () => {
     assert.equal((await patch('Ann')).json['displayName'], 'Ann');
     const stale = await patch('Bea');
     assert.deepEqual([stale.status, stale.json['reason']], [412, 'VERSION_CONFLICT']);
-    assert.equal((await house.ask('GET /v1/users/me', ann)).json['displayName'], 'Ann');
-    const made = await house.ask('POST /v1/conversations', {
+    assert.equal((await fixture.request('GET /v1/users/me', ann)).json['displayName'], 'Ann');
+    const made = await fixture.request('POST /v1/conversations', {
       token,
       body: { requestId: randomUUID(), name: 'Crew' },
     });
     const path = `/v1/conversations/${String(made.json['conversationId'])}`;
-    const renamed = await house.ask(`PATCH ${path}`, {
+    const renamed = await fixture.request(`PATCH ${path}`, {
       token,
       body: { name: 'Deck' },
       headers: { 'if-match': made.headers.get('etag') ?? '' },
     });
     assert.equal(renamed.json['name'], 'Deck');
-    const late = await house.ask(`PATCH ${path}`, {
+    const late = await fixture.request(`PATCH ${path}`, {
       token,
       body: { name: 'Hull' },
       headers: { 'if-match': '"1"' },
     });
     assert.equal(late.status, 412);
-    const unchanged = await house.ask(`GET ${path}`, {
+    const unchanged = await fixture.request(`GET ${path}`, {
       token,
       headers: { 'if-none-match': renamed.headers.get('etag') ?? '' },
     });
@@ -54,15 +54,15 @@ describe('REST: If-Match and If-None-Match', () => {
   });
 
   it('applies If-Match to member changes and group deletion too (case 56)', async () => {
-    const [ann, bo, cy] = (await house.people(3)) as [Person, Person, Person];
+    const [ann, bo, cy] = (await fixture.createUsers(3)) as [TestUser, TestUser, TestUser];
     const { token } = ann;
-    const made = await house.ask('POST /v1/conversations', {
+    const made = await fixture.request('POST /v1/conversations', {
       token,
       body: { requestId: randomUUID(), name: 'Crew', members: [bo.userId] },
     });
     const read = made.headers.get('etag') ?? '';
     const path = `/v1/conversations/${String(made.json['conversationId'])}`;
-    const renamed = await house.ask(`PATCH ${path}`, { token, body: { name: 'Deck' } });
+    const renamed = await fixture.request(`PATCH ${path}`, { token, body: { name: 'Deck' } });
     const now = renamed.headers.get('etag') ?? '';
     const writes = [
       [`POST ${path}/members`, { userIds: [cy.userId] }],
@@ -70,13 +70,13 @@ describe('REST: If-Match and If-None-Match', () => {
       [`DELETE ${path}/members/${bo.userId}`, undefined],
       [`DELETE ${path}`, undefined],
     ] as const;
-    const write = (i: number, etag: string): ReturnType<typeof house.ask> => {
+    const write = (i: number, etag: string): ReturnType<typeof fixture.request> => {
       const [what, body] = writes[i] ?? writes[0];
       const headers = { 'if-match': etag };
-      return house.ask(what, { token, headers, ...(body === undefined ? {} : { body }) });
+      return fixture.request(what, { token, headers, ...(body === undefined ? {} : { body }) });
     };
     const rows = async (): Promise<number> =>
-      ((await house.ask(`GET ${path}/rows`, ann)).json['rows'] as object[]).length;
+      ((await fixture.request(`GET ${path}/rows`, ann)).json['rows'] as object[]).length;
     const before = await rows();
     for (const i of writes.keys())
       for (const etag of [read, '"yesterday"']) {
@@ -92,9 +92,9 @@ describe('REST: If-Match and If-None-Match', () => {
   });
 
   it('rejects an If-Match that it cannot evaluate instead of ignoring it (case 56)', async () => {
-    const [ann, bo] = (await house.people(2)) as [Person, Person];
+    const [ann, bo] = (await fixture.createUsers(2)) as [TestUser, TestUser];
     const { token } = ann;
-    const id = await house.direct(ann, bo, 'hi');
+    const id = await fixture.sendDirect(ann, bo, 'hi');
     const message = `/v1/conversations/${id}/messages/1`;
     const headers = { 'if-match': '"999"' };
     for (const [line, body] of [
@@ -106,18 +106,18 @@ describe('REST: If-Match and If-None-Match', () => {
       ['POST /send-message', { receiver_id: bo.userId, content: 'ho' }],
       ['GET /v1/users/me', undefined],
     ] as const) {
-      const refused = await house.ask(line, { token, headers, body });
+      const refused = await fixture.request(line, { token, headers, body });
       assert.deepEqual([refused.status, refused.json['reason']], [400, 'UNKNOWN_FIELD'], line);
       assert.deepEqual(refused.json['metadata'], { path: 'ifMatch' });
     }
-    assert.equal(await house.headOf(id, ann), 1);
+    assert.equal(await fixture.getHeadSeq(id, ann), 1);
   });
 
   it('treats an empty ETag in If-Match as matching nothing, not as a wildcard (case 56)', async () => {
-    const [ann] = (await house.people(1)) as [Person];
+    const [ann] = (await fixture.createUsers(1)) as [TestUser];
     const { token } = ann;
     const group = { requestId: randomUUID(), name: 'Crew' };
-    const made = await house.ask('POST /v1/conversations', { token, body: group });
+    const made = await fixture.request('POST /v1/conversations', { token, body: group });
     const path = `/v1/conversations/${String(made.json['conversationId'])}`;
     for (const [line, body] of [
       [`PATCH ${path}`, { name: 'Deck' }],
@@ -125,9 +125,9 @@ describe('REST: If-Match and If-None-Match', () => {
       ['PATCH /v1/users/me', { displayName: 'Ann' }],
     ] as const)
       for (const etag of ['""', 'W/""', '']) {
-        const stale = await house.ask(line, { token, headers: { 'if-match': etag }, body });
+        const stale = await fixture.request(line, { token, headers: { 'if-match': etag }, body });
         assert.deepEqual([stale.status, stale.json['reason']], [412, 'VERSION_CONFLICT'], line);
       }
-    assert.equal((await house.ask(`GET ${path}`, ann)).json['etag'], made.json['etag']);
+    assert.equal((await fixture.request(`GET ${path}`, ann)).json['etag'], made.json['etag']);
   });
 });

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { bestFirst, loadOf, type GatewayAddress } from './gateway-list.ts';
+import { rankGateways, computeLoad, type GatewayAddress } from './gateway-list.ts';
 
 function gateway(url: string, rest: Partial<GatewayAddress> = {}): GatewayAddress {
   return { url, region: '', load: 0, draining: false, ...rest };
 }
 
 function order(gateways: readonly GatewayAddress[], region = ''): string {
-  return bestFirst(gateways, region)
+  return rankGateways(gateways, region)
     .map(({ url }) => url)
     .join('');
 }
@@ -38,12 +38,15 @@ describe('gateway list for clients', () => {
 
   it('merges nodes behind one URL into one gateway, which is draining only when all of them are', () => {
     const one = gateway('a', { draining: true, load: 0.9 });
-    assert.deepEqual(bestFirst([one, gateway('a', { load: 0.2 })], ''), [
+    assert.deepEqual(rankGateways([one, gateway('a', { load: 0.2 })], ''), [
       gateway('a', { load: 0.2 }),
     ]);
   });
 
   it('reports load in hundredths, so that it does not reveal the number of users', () => {
-    assert.deepEqual([loadOf(0, 10), loadOf(4, 1000), loadOf(1234, 10_000)], [0, 0, 0.12]);
+    assert.deepEqual(
+      [computeLoad(0, 10), computeLoad(4, 1000), computeLoad(1234, 10_000)],
+      [0, 0, 0.12],
+    );
   });
 });

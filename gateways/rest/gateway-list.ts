@@ -14,7 +14,7 @@ export interface GatewayAddress {
  * Sorts the best gateway first: not draining, in the requested region if possible, and with the lowest load. The sort
  * is stable. Nodes behind one URL count as one gateway, ranked by the best of them.
  */
-export function bestFirst(
+export function rankGateways(
   gateways: readonly GatewayAddress[],
   region: string,
 ): readonly GatewayAddress[] {
@@ -27,6 +27,6 @@ export function bestFirst(
   return sorted.filter(({ url }, i) => sorted.findIndex((one) => one.url === url) === i);
 }
 
-export function loadOf(connections: number, connectionsMax: number): number {
+export function computeLoad(connections: number, connectionsMax: number): number {
   return Math.round((100 * connections) / connectionsMax) / 100;
 }

@@ -2,7 +2,7 @@
  * Maps a method's fields to HTTP headers. The mapping is derived from the descriptors, so a method gets its headers
  * automatically and openapi.json lists the same ones.
  */
-import { methodNamed } from '../methods.ts';
+import { getMethod } from '../methods.ts';
 import type { MethodName } from '../api/method-names.ts';
 
 /** The request field that If-Match sets. */
@@ -23,21 +23,21 @@ interface HeaderFields {
   readonly isCacheable: boolean;
 }
 
-const known = new Map<MethodName, HeaderFields>();
+const cache = new Map<MethodName, HeaderFields>();
 
-export function headerFieldsOf(method: MethodName): HeaderFields {
-  const found = known.get(method) ?? read(method);
-  known.set(method, found);
+export function getHeaderFields(method: MethodName): HeaderFields {
+  const found = cache.get(method) ?? deriveHeaderFields(method);
+  cache.set(method, found);
   return found;
 }
 
-function read(method: MethodName): HeaderFields {
-  const { descriptor, http } = methodNamed(method);
-  const asked = new Set(descriptor.input.fields.map(({ jsonName }) => jsonName));
+function deriveHeaderFields(method: MethodName): HeaderFields {
+  const { descriptor, http } = getMethod(method);
+  const inputFields = new Set(descriptor.input.fields.map(({ jsonName }) => jsonName));
   const hasEtag = descriptor.output.fields.some(({ jsonName }) => jsonName === ETAG_FIELD);
   return {
-    key: NAME_FIELDS.find((name) => asked.has(name)),
-    hasCondition: asked.has(CONDITION_FIELD),
+    key: NAME_FIELDS.find((name) => inputFields.has(name)),
+    hasCondition: inputFields.has(CONDITION_FIELD),
     hasEtag,
     isCacheable: hasEtag && http.verb === 'GET' && descriptor.output.name !== NEVER_UNCHANGED,
   };

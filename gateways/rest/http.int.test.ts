@@ -3,17 +3,17 @@ import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { afterEach, describe, it } from 'mocha';
-import { ListeningHouse } from '../testing/listening-house.ts';
-import type { Person } from '../testing/tiny-identity.ts';
+import { ListeningFixture } from '../testing/listening-house.ts';
+import type { TestUser } from '../testing/tiny-identity.ts';
 
-const house = new ListeningHouse();
+const fixture = new ListeningFixture();
 
 /** Sends a raw GET, for headers and paths that fetch would modify. */
 async function raw(
   path: string,
   headers: Readonly<Record<string, string>> = {},
 ): Promise<{ status: number; headers: IncomingMessage['headers']; json: Record<string, unknown> }> {
-  const { port } = new URL(house.url);
+  const { port } = new URL(fixture.url);
   const asked = httpRequest({ port, path, headers }).end();
   const [response] = (await once(asked, 'response')) as [IncomingMessage];
   let text = '';
@@ -23,10 +23,10 @@ async function raw(
 }
 
 describe('REST: HTTP interoperability', () => {
-  afterEach(() => house.end());
+  afterEach(() => fixture.end());
 
   it('returns 404 for unknown paths and 405 with the allowed methods for other methods, both as PROTOCOL_UNSUPPORTED', async () => {
-    await house.people(0);
+    await fixture.createUsers(0);
     for (const [line, status, allow] of [
       ['GET /v1/nothing', 404, null],
       ['GET /favicon.ico', 404, null],
@@ -36,29 +36,29 @@ describe('REST: HTTP interoperability', () => {
       ['GET /signup', 405, 'OPTIONS, POST'],
       ['DELETE /messages', 405, 'GET, HEAD, OPTIONS, POST'],
     ] as const) {
-      const refused = await house.ask(line);
+      const refused = await fixture.request(line);
       assert.deepEqual([refused.status, refused.json['reason']], [status, 'PROTOCOL_UNSUPPORTED']);
       assert.equal(refused.headers.get('allow'), allow, line);
     }
   });
 
   it('points a service that calls the client port to the correct port', async () => {
-    await house.people(0);
-    const refused = await house.ask('POST /parley.broker.v1.BrokerService/Read');
+    await fixture.createUsers(0);
+    const refused = await fixture.request('POST /parley.broker.v1.BrokerService/Read');
     assert.match(String(refused.json['message']), /PARLEY_GRPC_PORT/);
   });
 
   it('treats HEAD as GET without a body, and lists the allowed methods for OPTIONS', async () => {
-    const [ann] = (await house.people(1)) as [Person];
+    const [ann] = (await fixture.createUsers(1)) as [TestUser];
     for (const path of ['/v1/meta', '/v1/users/me', '/conversations']) {
-      const got = await house.ask(`GET ${path}`, ann);
-      const head = await house.ask(`HEAD ${path}`, ann);
+      const got = await fixture.request(`GET ${path}`, ann);
+      const head = await fixture.request(`HEAD ${path}`, ann);
       assert.deepEqual([head.status, head.text], [200, ''], path);
       for (const name of ['content-length', 'content-type', 'etag'])
         assert.equal(head.headers.get(name), got.headers.get(name), name);
     }
-    assert.equal((await house.ask('HEAD /v1/users/me')).status, 401);
-    const options = await house.ask('OPTIONS /v1/users/me');
+    assert.equal((await fixture.request('HEAD /v1/users/me')).status, 401);
+    const options = await fixture.request('OPTIONS /v1/users/me');
     assert.deepEqual(
       [options.status, options.headers.get('allow')],
       [204, 'DELETE, GET, HEAD, OPTIONS, PATCH'],
@@ -66,17 +66,17 @@ describe('REST: HTTP interoperability', () => {
   });
 
   it('serves the same paths when the base URL ends in a slash', async () => {
-    await house.people(0);
+    await fixture.createUsers(0);
     for (const path of ['//v1/meta', '/v1//meta', 'http://chat.example//v1/meta?a=//b'])
       assert.equal((await raw(path)).json['featureLevel'], 1, path);
     assert.equal((await raw('//v1/conversations')).status, 401);
   });
 
   it('accepts a body with a byte order mark, and reports the position of a JSON syntax error', async () => {
-    await house.people(0);
+    await fixture.createUsers(0);
     const body = '{"username":"ann","password":"correct horse"}';
-    const signUp = (text: string, headers = {}): ReturnType<typeof house.ask> =>
-      house.ask('POST /v1/auth/signup', { body: text, headers });
+    const signUp = (text: string, headers = {}): ReturnType<typeof fixture.request> =>
+      fixture.request('POST /v1/auth/signup', { body: text, headers });
     assert.equal((await signUp(`\ufeff${body}`)).status, 201);
     const refused = await signUp(body.replace('}', ',}'));
     assert.equal(refused.json['reason'], 'MALFORMED');
@@ -84,14 +84,14 @@ describe('REST: HTTP interoperability', () => {
   });
 
   it('lets a client that is rejected mid-upload read the error after it finishes sending', async () => {
-    const [ann] = (await house.people(1)) as [Person];
+    const [ann] = (await fixture.createUsers(1)) as [TestUser];
     const much = 4 * 1024 * 1024;
     for (const [token, framing, status] of [
       [ann.token, `content-length: ${much}\r\n\r\n`, 413],
       ['nobody', `content-length: ${much}\r\n\r\n`, 401],
       [ann.token, `transfer-encoding: chunked\r\n\r\n${much.toString(16)}\r\n`, 413],
     ] as const) {
-      const socket = connect(Number(new URL(house.url).port), '127.0.0.1').pause();
+      const socket = connect(Number(new URL(fixture.url).port), '127.0.0.1').pause();
       socket.write(
         `POST /messages HTTP/1.1\r\nhost: a\r\nauthorization: Bearer ${token}\r\n${framing}`,
       );
@@ -107,24 +107,28 @@ describe('REST: HTTP interoperability', () => {
   });
 
   it('rejects a compressed body with a specific error', async () => {
-    await house.people(0);
+    await fixture.createUsers(0);
     const headers = { 'content-encoding': 'gzip' };
-    const refused = await house.ask('POST /v1/auth/signup', { body: '{}', headers });
+    const refused = await fixture.request('POST /v1/auth/signup', { body: '{}', headers });
     assert.deepEqual([refused.status, refused.json['reason']], [415, 'MEDIA_TYPE']);
     assert.equal(refused.headers.get('accept-encoding'), 'identity');
   });
 
   it('supports ETag lists and weak ETags in If-Match and If-None-Match (case 56)', async () => {
-    const [ann] = (await house.people(1)) as [Person];
+    const [ann] = (await fixture.createUsers(1)) as [TestUser];
     const { token } = ann;
-    const etag = (await house.ask('GET /v1/users/me', ann)).headers.get('etag') ?? '';
+    const etag = (await fixture.request('GET /v1/users/me', ann)).headers.get('etag') ?? '';
     for (const known of [`W/${etag}`, `"x", ${etag}`, '*']) {
       const headers = { 'if-none-match': known };
-      assert.equal((await house.ask('GET /v1/users/me', { token, headers })).status, 304, known);
+      assert.equal(
+        (await fixture.request('GET /v1/users/me', { token, headers })).status,
+        304,
+        known,
+      );
     }
     const rename = async (ifMatch: string): Promise<number> => {
       const more = { headers: { 'if-match': ifMatch }, body: { displayName: 'Ann' } };
-      return (await house.ask('PATCH /v1/users/me', { token, ...more })).status;
+      return (await fixture.request('PATCH /v1/users/me', { token, ...more })).status;
     };
     assert.equal(await rename(`"98", W/${etag}, "99"`), 200);
     assert.equal(await rename(`"98", ${etag}, "99"`), 412);
@@ -133,7 +137,7 @@ describe('REST: HTTP interoperability', () => {
   });
 
   it('returns 404 for a WebSocket at a wrong path instead of hanging up', async () => {
-    await house.people(0);
+    await fixture.createUsers(0);
     const key = { 'sec-websocket-key': 'AAAAAAAAAAAAAAAAAAAAAA==', 'sec-websocket-version': '13' };
     const headers = { ...key, connection: 'Upgrade', upgrade: 'websocket' };
     for (const path of ['/ws', '/', '/v1/meta']) {
@@ -144,7 +148,7 @@ describe('REST: HTTP interoperability', () => {
   });
 
   it('reports a proxy that strips WebSocket headers to the caller, and logs it once', async () => {
-    await house.people(0);
+    await fixture.createUsers(0);
     const plain = await raw('/v1/ws');
     assert.deepEqual([plain.status, plain.headers.upgrade], [426, 'websocket']);
     assert.equal(plain.json['metadata'], undefined);
@@ -154,11 +158,11 @@ describe('REST: HTTP interoperability', () => {
     }
     const { mend } = (await raw('/v1/ws')).json['metadata'] as { mend: string };
     assert.match(mend, /proxy .* Upgrade and Connection/);
-    assert.equal(house.warnings.length, 1);
+    assert.equal(fixture.warnings.length, 1);
   });
 
   it('reports a proxy that hides the Host header to the page and once in the log, naming the setting', async () => {
-    await house.people(0);
+    await fixture.createUsers(0);
     const headers = { origin: 'https://chat.example', host: 'backend' };
     const mendFor = async (more: object): Promise<string> => {
       const { status, json } = await raw('/v1/meta', { ...headers, ...more });
@@ -170,21 +174,21 @@ describe('REST: HTTP interoperability', () => {
     const foreign = await mendFor({ 'sec-fetch-site': 'cross-site' });
     assert.match(foreign, /^set PARLEY_ALLOWED_ORIGINS=https:\/\/chat\.example /);
     assert.match(await mendFor({}), /PARLEY_PUBLIC_URL=.*PARLEY_ALLOWED_ORIGINS=/);
-    assert.equal(house.warnings.length, 1, 'once a cause');
+    assert.equal(fixture.warnings.length, 1, 'once a cause');
     const words = await mendFor({ origin: 'x; rm -rf /srv # and start again' });
     assert.doesNotMatch(words, /rm/, 'nobody is advised to run what a stranger wrote');
     assert.match(await mendFor({ origin: 'capacitor://localhost' }), /=capacitor:\/\/localhost /);
     for (let i = 0; i < 50; i++) await mendFor({ origin: `https://${i}.example` });
-    assert.ok(house.warnings.length <= 20, 'whoever sends the header fills no disk');
+    assert.ok(fixture.warnings.length <= 20, 'whoever sends the header fills no disk');
   });
 
   it('treats an aborted request as CANCELED, not as a server error', async () => {
-    await house.open();
-    const socket = connect(Number(new URL(house.url).port), '127.0.0.1');
-    const answer = house.edge.answer.bind(house.edge);
+    await fixture.open();
+    const socket = connect(Number(new URL(fixture.url).port), '127.0.0.1');
+    const answer = fixture.edge.handle.bind(fixture.edge);
     // Abort the request once the server has started handling it.
     const answered = new Promise((done) => {
-      house.edge.answer = (request) => {
+      fixture.edge.handle = (request) => {
         const response = answer(request);
         socket.destroy();
         done(response);
@@ -195,7 +199,7 @@ describe('REST: HTTP interoperability', () => {
       'POST /v1/auth/login HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{"username"',
     );
     await answered;
-    const statuses = house.edge.metrics().map(({ labels }) => labels?.['status']);
+    const statuses = fixture.edge.metrics().map(({ labels }) => labels?.['status']);
     assert.deepEqual(statuses, ['499']);
   });
 });

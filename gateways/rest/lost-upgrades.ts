@@ -7,15 +7,15 @@ import type { Clock } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { HttpExchange, HttpRequest, HttpResponse, HttpService } from '../http/exchange.ts';
 import { isHandshake } from '../http/http-edge.ts';
-import { HttpRefusal } from '../http/refusal.ts';
+import { HttpError } from '../http/refusal.ts';
 import { WEBSOCKET_PATH } from '../wire.ts';
 
-const MEND =
+const SUGGESTED_FIX =
   'configure the proxy in front of this server to forward the Upgrade and Connection headers (see docs/install/tls-and-proxies.md)';
 /** How long after a failed handshake the responses to plain requests include an explanation of the failure. */
-const TOLD_MS = 60_000;
+const HINT_WINDOW_MS = 60_000;
 
-export class LostUpgrades implements HttpService {
+export class FailedUpgradeHandler implements HttpService {
   readonly #clock: Clock;
   readonly #log: Logger;
   #lastMs = -Infinity;
@@ -25,30 +25,30 @@ export class LostUpgrades implements HttpService {
     this.#log = log;
   }
 
-  methods(path: string): readonly string[] {
+  getMethods(path: string): readonly string[] {
     return path === WEBSOCKET_PATH ? ['GET'] : [];
   }
 
-  route(path: string): string {
+  getRoute(path: string): string {
     return path;
   }
 
-  answer({ request }: HttpExchange): Promise<HttpResponse> {
-    return Promise.reject(this.#refusal(request));
+  handle({ request }: HttpExchange): Promise<HttpResponse> {
+    return Promise.reject(this.#buildRejection(request));
   }
 
-  #refusal(request: HttpRequest): HttpRefusal {
+  #buildRejection(request: HttpRequest): HttpError {
     const nowMs = this.#clock.monotonicMs();
     if (isHandshake(request)) {
       if (this.#lastMs === -Infinity)
-        this.#log.warn(`WebSocket connections arrive as plain HTTP requests: ${MEND}`);
+        this.#log.warn(`WebSocket connections arrive as plain HTTP requests: ${SUGGESTED_FIX}`);
       this.#lastMs = nowMs;
     }
-    const isLost = nowMs - this.#lastMs < TOLD_MS;
-    return new HttpRefusal('PROTOCOL_UNSUPPORTED', 'this path accepts only WebSocket connections', {
+    const isLost = nowMs - this.#lastMs < HINT_WINDOW_MS;
+    return new HttpError('PROTOCOL_UNSUPPORTED', 'this path accepts only WebSocket connections', {
       status: 426,
       headers: { upgrade: 'websocket', connection: 'upgrade' },
-      details: isLost ? { mend: MEND } : {},
+      details: isLost ? { mend: SUGGESTED_FIX } : {},
     });
   }
 }

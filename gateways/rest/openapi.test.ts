@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { METHOD_TABLE } from '../methods.ts';
-import { HttpHouse } from '../testing/http-house.ts';
+import { HttpFixture } from '../testing/http-house.ts';
 
 interface Operation {
   readonly operationId: string;
@@ -14,12 +14,12 @@ interface Operation {
 }
 
 describe('/v1/openapi.json', () => {
-  const house = new HttpHouse();
-  afterEach(() => house.end());
+  const fixture = new HttpFixture();
+  afterEach(() => fixture.end());
 
   it('lists every method once with its path parameters, and has no dangling references', async () => {
-    await house.open();
-    const { status, json, text } = await house.ask('GET /v1/openapi.json');
+    await fixture.open();
+    const { status, json, text } = await fixture.request('GET /v1/openapi.json');
     assert.equal(status, 200);
     const paths = json['paths'] as Record<string, Record<string, Operation>>;
     const operations = Object.entries(paths).flatMap(([path, verbs]) =>
@@ -57,8 +57,8 @@ describe('/v1/openapi.json', () => {
   });
 
   it("is valid OpenAPI 3.1, and lists each method's request and response headers", async () => {
-    await house.open();
-    const { json } = await house.ask('GET /v1/openapi.json');
+    await fixture.open();
+    const { json } = await fixture.request('GET /v1/openapi.json');
     const { valid, errors } = await new Validator().validate(json);
     assert.ok(valid, JSON.stringify(errors));
     const paths = json['paths'] as Record<string, Record<string, Operation>>;

@@ -6,14 +6,14 @@ import { ScalarType, type DescField, type DescMessage } from '@bufbuild/protobuf
 import type { JsonObject, JsonValue } from '../../proto/json-value.ts';
 import { EditSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { ErrorInfoSchema } from '../../proto/gen/parley/v1/errors_pb.ts';
-import { methodNamed } from '../methods.ts';
+import { getMethod } from '../methods.ts';
 import { PUBLIC_METHODS } from '../api/method-names.ts';
 import { API_TEXTS } from './api-texts.ts';
-import { CONDITION_FIELD, headerFieldsOf } from './header-fields.ts';
-import { PLAIN_ROW_SCHEMAS, plainAnswerSchema } from './plain/answer-schemas.ts';
-import { typeOfField, usualOf } from './plain/fields.ts';
+import { CONDITION_FIELD, getHeaderFields } from './header-fields.ts';
+import { PLAIN_ROW_SCHEMAS, getPlainResponseSchema } from './plain/answer-schemas.ts';
+import { getFieldType, getExampleFields } from './plain/fields.ts';
 import type { PlainRoute } from './plain/plain-api.ts';
-import { PATCHED, type Route, type RouteTable } from './routes.ts';
+import { PATCH_RESOURCE_FIELDS, type Route, type RouteTable } from './routes.ts';
 
 const PARAMETER = /\{(\w+)\}/g;
 const JSON_TYPE = 'application/json';
@@ -32,18 +32,18 @@ const GATEWAYS: JsonObject = {
     responses: {
       '200': {
         description: 'All gateways. Connect to the first one.',
-        content: { [JSON_TYPE]: { schema: { type: 'array', items: gatewaySchema() } } },
+        content: { [JSON_TYPE]: { schema: { type: 'array', items: buildGatewaySchema() } } },
       },
     },
   },
 };
 
-export function openApiDocument(
+export function buildOpenApiDocument(
   routes: RouteTable,
   plain: Iterable<PlainRoute>,
   serverUrl: string,
 ): JsonObject {
-  const schemas = new Schemas();
+  const schemas = new SchemaRegistry();
   const paths: Record<string, Record<string, JsonValue>> = {};
   // OpenAPI treats paths that differ only in their parameter names as the same path.
   const named = new Map<string, string>();
@@ -51,39 +51,43 @@ export function openApiDocument(
     const form = path.replaceAll(PARAMETER, '{}');
     const shown = named.get(form) ?? path;
     named.set(form, shown);
-    const operation = operationOf(route, namesIn(path), schemas);
-    const inPath = namesIn(shown).map((name, i) => ({ ...operation.inPath[i], name }));
+    const operation = buildOperation(route, getPathParameters(path), schemas);
+    const inPath = getPathParameters(shown).map((name, i) => ({ ...operation.inPath[i], name }));
     (paths[shown] ??= {})[route.verb.toLowerCase()] = {
       ...operation.rest,
       parameters: [...inPath, ...operation.parameters],
     };
   }
-  for (const route of plain) (paths[route.path] ??= {})[route.verb.toLowerCase()] = plainOf(route);
+  for (const route of plain)
+    (paths[route.path] ??= {})[route.verb.toLowerCase()] = buildPlainOperation(route);
   return {
     openapi: '3.1.0',
     info: { title: 'Parley', version: 'v1', license: { name: 'Apache-2.0' } },
     servers: [{ url: serverUrl }],
     paths: { ...paths, '/v1/gateways': GATEWAYS },
     components: {
-      schemas: { ...schemas.all(), ...PLAIN_ROW_SCHEMAS, Error: errorSchema() },
+      schemas: { ...schemas.all(), ...PLAIN_ROW_SCHEMAS, Error: buildErrorSchema() },
       securitySchemes: { token: { type: 'http', scheme: 'bearer' } },
     },
   };
 }
 
-function plainOf(route: PlainRoute): JsonObject {
+function buildPlainOperation(route: PlainRoute): JsonObject {
   const { verb, path, fields, admits, takesKey } = route;
   const schemaOf = (name: string): JsonObject => {
-    const type = typeOfField(name);
+    const type = getFieldType(name);
     return type === 'array' ? { type, items: { type: 'string' } } : { type };
   };
   const properties = Object.fromEntries(fields.map((name) => [name, schemaOf(name)]));
-  const example = usualOf(fields).map((name) => [name, typeOfField(name) === 'array' ? [] : '']);
+  const example = getExampleFields(fields).map((name) => [
+    name,
+    getFieldType(name) === 'array' ? [] : '',
+  ]);
   const body = { type: 'object', properties, examples: [Object.fromEntries(example)] };
   const isRead = verb === 'GET';
-  const inPath = namesIn(path);
+  const inPath = getPathParameters(path);
   const others = fields.filter((name) => !inPath.includes(name));
-  const schema = plainAnswerSchema(verb, path);
+  const schema = getPlainResponseSchema(verb, path);
   const description = API_TEXTS.get(`${verb} ${path}`) ?? 'Done';
   const answer = { description, content: { [JSON_TYPE]: { schema } } };
   return {
@@ -93,20 +97,20 @@ function plainOf(route: PlainRoute): JsonObject {
     parameters: [
       ...inPath.map((name) => ({ name, in: 'path', required: true, schema: schemaOf(name) })),
       ...(isRead ? others.map((name) => ({ name, in: 'query', schema: schemaOf(name) })) : []),
-      ...(takesKey ? [header('Idempotency-Key')] : []),
+      ...(takesKey ? [toHeaderParameter('Idempotency-Key')] : []),
     ],
-    ...(isRead ? {} : { requestBody: { content: plainBodies(route, body) } }),
+    ...(isRead ? {} : { requestBody: { content: buildPlainBodies(route, body) } }),
     responses: { '2XX': answer, default: ERROR },
   };
 }
 
 /** Returns the accepted request bodies: JSON, a form with a file, or a raw file. */
-function plainBodies({ verb, take }: PlainRoute, body: JsonObject): JsonObject {
+function buildPlainBodies({ verb, handleUpload }: PlainRoute, body: JsonObject): JsonObject {
   if (verb === 'PUT') return { 'application/octet-stream': {} };
   const file = { type: 'string', contentMediaType: 'application/octet-stream' };
   const form = { schema: { type: 'object', properties: { file } } };
   const json = { [JSON_TYPE]: { schema: body } };
-  return take === undefined ? json : { ...json, 'multipart/form-data': form };
+  return handleUpload === undefined ? json : { ...json, 'multipart/form-data': form };
 }
 
 interface Operation {
@@ -116,31 +120,41 @@ interface Operation {
   readonly rest: JsonObject;
 }
 
-function operationOf(route: Route, inPath: readonly string[], schemas: Schemas): Operation {
+function buildOperation(
+  route: Route,
+  inPath: readonly string[],
+  schemas: SchemaRegistry,
+): Operation {
   const { method, verb, status, name = method } = route;
-  const { input, output } = methodNamed(method).descriptor;
+  const { input, output } = getMethod(method).descriptor;
   const fields = new Map(input.fields.map((field) => [field.jsonName, field]));
-  const { key, hasCondition, isCacheable } = headerFieldsOf(method);
+  const { key, hasCondition, isCacheable } = getHeaderFields(method);
   const others = [...fields.values()].filter(
     ({ jsonName }) => !inPath.includes(jsonName) && jsonName !== CONDITION_FIELD,
   );
-  const body = verb === 'GET' || verb === 'DELETE' ? undefined : bodyOf(route, others, schemas);
+  const body =
+    verb === 'GET' || verb === 'DELETE' ? undefined : getBodyFields(route, others, schemas);
   const answer = { [JSON_TYPE]: { schema: schemas.reference(output) } };
   return {
     inPath: inPath.map((parameter) => {
       const field = fields.get(parameter);
-      const schema = field ? schemas.of(field) : { type: 'string' };
-      return { in: 'path', required: true, ...(field && describedBy(nameOf(field))), schema };
+      const schema = field ? schemas.getFieldSchema(field) : { type: 'string' };
+      return {
+        in: 'path',
+        required: true,
+        ...(field && getDescription(getQualifiedName(field))),
+        schema,
+      };
     }),
     parameters: [
-      ...(verb === 'GET' ? queryOf(others, '', schemas) : []),
-      ...(hasCondition ? [header('If-Match')] : []),
-      ...(key === undefined ? [] : [header('Idempotency-Key')]),
-      ...(isCacheable ? [header('If-None-Match')] : []),
+      ...(verb === 'GET' ? buildQueryParameters(others, '', schemas) : []),
+      ...(hasCondition ? [toHeaderParameter('If-Match')] : []),
+      ...(key === undefined ? [] : [toHeaderParameter('Idempotency-Key')]),
+      ...(isCacheable ? [toHeaderParameter('If-None-Match')] : []),
     ],
     rest: {
       operationId: name,
-      ...describedBy(name),
+      ...getDescription(name),
       tags: [method.split('.')[0] ?? ''],
       security: PUBLIC_METHODS.has(method) ? [] : [{ token: [] }],
       ...(body === undefined
@@ -149,7 +163,7 @@ function operationOf(route: Route, inPath: readonly string[], schemas: Schemas):
       responses: {
         [String(status)]: {
           description: 'Done',
-          ...answerHeaders(method),
+          ...buildResponseHeaders(method),
           ...(status === 204 ? {} : { content: answer }),
         },
         ...(isCacheable ? { '304': { description: 'Not modified' } } : {}),
@@ -168,47 +182,53 @@ function operationOf(route: Route, inPath: readonly string[], schemas: Schemas):
 }
 
 /** Returns the fields in the request body. For a PATCH, these are the resource's own fields. */
-function bodyOf(
+function getBodyFields(
   { method, name }: Route,
   others: readonly DescField[],
-  schemas: Schemas,
+  schemas: SchemaRegistry,
 ): JsonObject | undefined {
-  const resource = others.find(({ jsonName }) => jsonName === PATCHED[method])?.message;
+  const resource = others.find(
+    ({ jsonName }) => jsonName === PATCH_RESOURCE_FIELDS[method],
+  )?.message;
   if (resource) return schemas.reference(resource);
   // If the path determines the kind of send, the body contains only the fields common to all sends and, for an edit,
   // the new text.
   const rest = name === undefined ? others : others.filter(({ jsonName }) => jsonName !== 'body');
   const edited = name === 'Messages.Edit' ? [EditSchema.field.message] : [];
   const all = [...edited, ...rest];
-  return all.length === 0 ? undefined : objectOf(all, schemas);
+  return all.length === 0 ? undefined : toObjectSchema(all, schemas);
 }
 
-function namesIn(path: string): readonly string[] {
+function getPathParameters(path: string): readonly string[] {
   return [...path.matchAll(PARAMETER)].map(([, name = '']) => name);
 }
 
 /** Nested fields use dots in a query, as in `cursor.epoch=1`. */
-function queryOf(fields: readonly DescField[], before: string, schemas: Schemas): JsonObject[] {
+function buildQueryParameters(
+  fields: readonly DescField[],
+  before: string,
+  schemas: SchemaRegistry,
+): JsonObject[] {
   return fields.flatMap((field) =>
     field.fieldKind === 'message'
-      ? queryOf(field.message.fields, `${before}${field.jsonName}.`, schemas)
+      ? buildQueryParameters(field.message.fields, `${before}${field.jsonName}.`, schemas)
       : [
           {
             name: `${before}${field.jsonName}`,
             in: 'query',
-            ...describedBy(nameOf(field)),
-            schema: schemas.of(field),
+            ...getDescription(getQualifiedName(field)),
+            schema: schemas.getFieldSchema(field),
           },
         ],
   );
 }
 
-function header(name: string): JsonObject {
+function toHeaderParameter(name: string): JsonObject {
   return { name, in: 'header', schema: { type: 'string' } };
 }
 
-function answerHeaders(method: Route['method']): JsonObject {
-  const { key, hasEtag } = headerFieldsOf(method);
+function buildResponseHeaders(method: Route['method']): JsonObject {
+  const { key, hasEtag } = getHeaderFields(method);
   const headers = {
     ...(hasEtag ? { ETag: { schema: { type: 'string' } } } : {}),
     ...(key === undefined ? {} : { 'Idempotent-Replayed': { schema: { type: 'string' } } }),
@@ -216,53 +236,53 @@ function answerHeaders(method: Route['method']): JsonObject {
   return Object.keys(headers).length === 0 ? {} : { headers };
 }
 
-function objectOf(fields: readonly DescField[], schemas: Schemas): JsonObject {
+function toObjectSchema(fields: readonly DescField[], schemas: SchemaRegistry): JsonObject {
   return {
     type: 'object',
     properties: Object.fromEntries(
       fields.map((field) => [
         field.jsonName,
-        { ...schemas.of(field), ...describedBy(nameOf(field)) },
+        { ...schemas.getFieldSchema(field), ...getDescription(getQualifiedName(field)) },
       ]),
     ),
   };
 }
 
-function nameOf({ parent, jsonName }: DescField): string {
+function getQualifiedName({ parent, jsonName }: DescField): string {
   return `${parent.name}.${jsonName}`;
 }
 
-function describedBy(name: string): JsonObject {
+function getDescription(name: string): JsonObject {
   const description = API_TEXTS.get(name);
   return description === undefined ? {} : { description };
 }
 
 /** Collects message schemas by short name, without duplicates. */
-class Schemas {
-  readonly #known = new Map<string, JsonObject>();
+class SchemaRegistry {
+  readonly #schemas = new Map<string, JsonObject>();
 
   all(): JsonObject {
-    return Object.fromEntries([...this.#known].sort(([a], [b]) => (a < b ? -1 : 1)));
+    return Object.fromEntries([...this.#schemas].sort(([a], [b]) => (a < b ? -1 : 1)));
   }
 
   reference(message: DescMessage): JsonObject {
     const { name } = message;
-    if (!this.#known.has(name)) {
+    if (!this.#schemas.has(name)) {
       // Register the name before visiting the fields, because a message may be recursive.
-      this.#known.set(name, {});
-      this.#known.set(name, { ...describedBy(name), ...objectOf(message.fields, this) });
+      this.#schemas.set(name, {});
+      this.#schemas.set(name, { ...getDescription(name), ...toObjectSchema(message.fields, this) });
     }
     return { $ref: `#/components/schemas/${name}` };
   }
 
-  of(field: DescField): JsonObject {
+  getFieldSchema(field: DescField): JsonObject {
     switch (field.fieldKind) {
       case 'scalar':
-        return scalarOf(field.scalar);
+        return toScalarSchema(field.scalar);
       case 'message':
         return this.reference(field.message);
       case 'list':
-        return { type: 'array', items: this.#itemOf(field) };
+        return { type: 'array', items: this.#getItemSchema(field) };
       case 'map':
         return { type: 'object', additionalProperties: { type: 'string' } };
       case 'enum':
@@ -270,13 +290,13 @@ class Schemas {
     }
   }
 
-  #itemOf(field: DescField & { readonly fieldKind: 'list' }): JsonObject {
+  #getItemSchema(field: DescField & { readonly fieldKind: 'list' }): JsonObject {
     if (field.listKind === 'message') return this.reference(field.message);
-    return field.listKind === 'scalar' ? scalarOf(field.scalar) : { type: 'string' };
+    return field.listKind === 'scalar' ? toScalarSchema(field.scalar) : { type: 'string' };
   }
 }
 
-function scalarOf(type: ScalarType): JsonObject {
+function toScalarSchema(type: ScalarType): JsonObject {
   switch (type) {
     case ScalarType.STRING:
       return { type: 'string' };
@@ -292,7 +312,7 @@ function scalarOf(type: ScalarType): JsonObject {
   }
 }
 
-function gatewaySchema(): JsonObject {
+function buildGatewaySchema(): JsonObject {
   return {
     type: 'object',
     properties: {
@@ -304,8 +324,10 @@ function gatewaySchema(): JsonObject {
   };
 }
 
-function errorSchema(): JsonObject {
-  const own = objectOf(ErrorInfoSchema.fields, new Schemas())['properties'] as JsonObject;
+function buildErrorSchema(): JsonObject {
+  const own = toObjectSchema(ErrorInfoSchema.fields, new SchemaRegistry())[
+    'properties'
+  ] as JsonObject;
   return {
     type: 'object',
     properties: { code: { type: 'string' }, message: { type: 'string' }, ...own },

@@ -2,7 +2,10 @@
 import { ParleyError } from '../../core/errors.ts';
 
 /** Returns the thrown value, with its field renamed by `nameOf`. If `nameOf` returns undefined, the name is unchanged. */
-export function renamed(thrown: unknown, nameOf: (inner: string) => string | undefined): unknown {
+export function renameErrorField(
+  thrown: unknown,
+  nameOf: (inner: string) => string | undefined,
+): unknown {
   if (!(thrown instanceof ParleyError)) return thrown;
   const { reason, message, details, retryAfterMs } = thrown;
   const key = details['field'] === undefined ? 'path' : 'field';

@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto';
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
 import { badField, unknownField } from '../api/refusals.ts';
-import { headerOf, type HttpRequest } from '../http/exchange.ts';
-import { jsonObjectOf } from '../http/json-body.ts';
+import { getHeader, type HttpRequest } from '../http/exchange.ts';
+import { decodeJsonObject } from '../http/json-body.ts';
 import { readBytes } from '../http/request-body.ts';
-import { etagsIn } from './etags.ts';
+import { parseEtags } from './etags.ts';
 
 export type Fields = Record<string, unknown>;
 
@@ -17,7 +17,7 @@ const FORBIDDEN_KEYS: ReadonlySet<string> = new Set(['__proto__', 'constructor',
 /** Parses the body as JSON, or returns {} if there is none. Rejects with PAYLOAD_TOO_LARGE, MEDIA_TYPE, BAD_TEXT or MALFORMED. */
 export async function readBody(request: HttpRequest): Promise<Fields> {
   const bytes = await readBytes(request);
-  return bytes.length === 0 ? {} : jsonObjectOf(bytes);
+  return bytes.length === 0 ? {} : decodeJsonObject(bytes);
 }
 
 /** Parses a query such as `cursor.epoch=1&userIds=a&userIds=b` into an object. Throws UNKNOWN_FIELD or BAD_FIELD. */
@@ -41,7 +41,7 @@ export function readQuery(query: URLSearchParams): Fields {
 }
 
 /** Adds the path parameters. If the body has a field with the same name, the values must match. */
-export function withPath(fields: Fields, path: Readonly<Record<string, string>>): Fields {
+export function addPathParams(fields: Fields, path: Readonly<Record<string, string>>): Fields {
   const all = { ...fields };
   for (const [name, value] of Object.entries(path)) {
     const given = all[name];
@@ -57,8 +57,8 @@ export function withPath(fields: Fields, path: Readonly<Record<string, string>>)
  * Returns the key as a UUID, hashing it if it is not one already, or '' if there is no key. Each `part` of a request
  * gets its own key.
  */
-export function idempotencyKeyOf(request: HttpRequest, part = 0): string {
-  const key = headerOf(request, 'idempotency-key');
+export function readIdempotencyKey(request: HttpRequest, part = 0): string {
+  const key = getHeader(request, 'idempotency-key');
   if (key === '' && request.headers['idempotency-key'] === undefined) return '';
   if (!KEY.test(key)) throw badField('Idempotency-Key', 'must be 1 to 128 printable characters');
   const uuid = decodeUuid(key);
@@ -75,9 +75,9 @@ export function idempotencyKeyOf(request: HttpRequest, part = 0): string {
  * that do not support conditions reject the field as unknown, because ignoring the condition would allow writes that it
  * should block. An empty field means any version, so an empty etag keeps its quotes and never matches.
  */
-export function withCondition(fields: Fields, request: HttpRequest): readonly Fields[] {
+export function applyIfMatch(fields: Fields, request: HttpRequest): readonly Fields[] {
   if (request.headers['if-match'] === undefined) return [fields];
-  const etags = etagsIn(headerOf(request, 'if-match'));
+  const etags = parseEtags(getHeader(request, 'if-match'));
   if (etags.length > ETAGS_MAX) throw badField('If-Match', `has more than ${ETAGS_MAX} ETags`);
   return (etags.length === 0 ? [''] : etags).map((etag) => ({ ...fields, ifMatch: etag || '""' }));
 }

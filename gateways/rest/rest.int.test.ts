@@ -4,41 +4,41 @@ import { afterEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { newConversationRaw } from '../testing/new-conversation.ts';
-import { HttpHouse } from '../testing/http-house.ts';
+import { HttpFixture } from '../testing/http-house.ts';
 import { ALLOWED_ORIGIN } from '../testing/running-gateway.ts';
-import type { Person } from '../testing/tiny-identity.ts';
+import type { TestUser } from '../testing/tiny-identity.ts';
 import { RouteTable } from './routes.ts';
 
-const house = new HttpHouse();
+const fixture = new HttpFixture();
 
 function text(body: string): object {
   return { body: { message: { text: { body } } } };
 }
 
 describe('REST', () => {
-  afterEach(() => house.end());
+  afterEach(() => fixture.end());
 
   it('sends, lists, reads and reports like the live protocol', async () => {
-    const [ann, bob] = (await house.people(2)) as [Person, Person];
-    const id = await house.direct(ann, bob, 'hi');
+    const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
+    const id = await fixture.sendDirect(ann, bob, 'hi');
     assert.match(id, /^cnv_/);
-    const listed = await house.ask(`GET /v1/conversations/${id}/messages?limit=10`, bob);
+    const listed = await fixture.request(`GET /v1/conversations/${id}/messages?limit=10`, bob);
     assert.equal(listed.status, 200);
     const [message] = listed.json['messages'] as { sequence: number; senderUserId: string }[];
     assert.equal(message?.sequence, 1);
     assert.equal(message?.senderUserId, ann.userId);
     const epoch = 1_700_000_000;
     const read = { read: [{ conversationId: id, epoch, sequence: 1 }] };
-    const reported = await house.ask('POST /v1/receipts', { token: bob.token, body: read });
+    const reported = await fixture.request('POST /v1/receipts', { token: bob.token, body: read });
     assert.equal(reported.status, 204);
     assert.equal(reported.text, '');
-    const got = await house.ask(`GET /v1/conversations/${id}`, ann);
+    const got = await fixture.request(`GET /v1/conversations/${id}`, ann);
     assert.equal(got.json['peerReadThrough'], 1);
-    const one = await house.ask(`GET /v1/conversations/${id}/messages/1`, ann);
+    const one = await fixture.request(`GET /v1/conversations/${id}/messages/1`, ann);
     assert.equal((one.json['messages'] as unknown[]).length, 1);
-    const none = await house.ask(`GET /v1/conversations/${id}/messages/7`, ann);
+    const none = await fixture.request(`GET /v1/conversations/${id}/messages/7`, ann);
     assert.equal(none.json['reason'], 'MESSAGE_UNKNOWN');
-    const synced = await house.ask(`POST /v1/conversations/${id}:sync`, {
+    const synced = await fixture.request(`POST /v1/conversations/${id}:sync`, {
       token: bob.token,
       body: {},
     });
@@ -46,11 +46,11 @@ describe('REST', () => {
   });
 
   it('returns the same page as before to first-release clients, which send 0 for "not set"', async () => {
-    const [ann, bob, cid] = (await house.people(3)) as [Person, Person, Person];
-    const id = await house.direct(ann, bob, 'hi');
-    await house.direct(ann, bob, 'again');
+    const [ann, bob, cid] = (await fixture.createUsers(3)) as [TestUser, TestUser, TestUser];
+    const id = await fixture.sendDirect(ann, bob, 'hi');
+    await fixture.sendDirect(ann, bob, 'again');
     const pageAt = async (query: string, at = id): Promise<unknown> => {
-      const { json } = await house.ask(`GET /v1/conversations/${at}/messages?${query}`, bob);
+      const { json } = await fixture.request(`GET /v1/conversations/${at}/messages?${query}`, bob);
       const messages = (json['messages'] ?? []) as { sequence: number }[];
       return json['reason'] ?? messages.map(({ sequence }) => sequence);
     };
@@ -64,28 +64,28 @@ describe('REST', () => {
   });
 
   it("treats an unused direct conversation as empty, and a stranger's conversation as unknown (case 4)", async () => {
-    const [ann, bob, eve] = (await house.people(3)) as [Person, Person, Person];
-    const empty = await house.ask(`GET /v1/conversations/direct:${bob.userId}/messages`, ann);
+    const [ann, bob, eve] = (await fixture.createUsers(3)) as [TestUser, TestUser, TestUser];
+    const empty = await fixture.request(`GET /v1/conversations/direct:${bob.userId}/messages`, ann);
     assert.deepEqual([empty.status, empty.json], [200, {}]);
-    const got = await house.ask(`GET /v1/conversations/direct:${bob.userId}`, ann);
+    const got = await fixture.request(`GET /v1/conversations/direct:${bob.userId}`, ann);
     assert.equal(got.json['peerUserId'], bob.userId);
-    const real = await house.direct(ann, bob, 'hi');
+    const real = await fixture.sendDirect(ann, bob, 'hi');
     const random = encodeId('cnv', newConversationRaw());
     const answers = [];
     for (const id of [real, random])
       for (const part of ['', '/messages', '/members', '/rows']) {
-        const { status, json } = await house.ask(`GET /v1/conversations/${id}${part}`, eve);
+        const { status, json } = await fixture.request(`GET /v1/conversations/${id}${part}`, eve);
         answers.push(`${status} ${String(json['reason'])}`);
       }
     assert.deepEqual([...new Set(answers)], ['404 CONVERSATION_UNKNOWN']);
   });
 
   it('appends one row for a repeated Idempotency-Key and flags the replay; different content is a conflict (cases 7, 8)', async () => {
-    const [ann, bob] = (await house.people(2)) as [Person, Person];
+    const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
     const path = `POST /v1/conversations/direct:${bob.userId}/messages`;
     const headers = { 'idempotency-key': 'order 17' };
-    const ask = (body: string): ReturnType<typeof house.ask> =>
-      house.ask(path, { token: ann.token, body: text(body), headers });
+    const ask = (body: string): ReturnType<typeof fixture.request> =>
+      fixture.request(path, { token: ann.token, body: text(body), headers });
     const first = await ask('hi');
     assert.equal(first.status, 201);
     assert.equal(first.headers.get('idempotent-replayed'), null);
@@ -94,22 +94,26 @@ describe('REST', () => {
     assert.equal(again.headers.get('idempotent-replayed'), 'true');
     const other = await ask('ho');
     assert.deepEqual([other.status, other.json['reason']], [409, 'IDEMPOTENCY_CONFLICT']);
-    assert.equal(await house.headOf(`direct:${bob.userId}`, ann), 1);
+    assert.equal(await fixture.getHeadSeq(`direct:${bob.userId}`, ann), 1);
     const tooLong = { 'idempotency-key': 'k'.repeat(129) };
-    const bad = await house.ask(path, { token: ann.token, body: text('x'), headers: tooLong });
+    const bad = await fixture.request(path, {
+      token: ann.token,
+      body: text('x'),
+      headers: tooLong,
+    });
     assert.equal(bad.json['reason'], 'BAD_FIELD');
   });
 
   it('creates one conversation when a group is created twice with the same requestId (case 2)', async () => {
-    const [ann, bob] = (await house.people(2)) as [Person, Person];
+    const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
     const body = { requestId: randomUUID(), name: 'Crew', members: [bob.userId] };
-    const made = await house.ask('POST /v1/conversations', { token: ann.token, body });
+    const made = await fixture.request('POST /v1/conversations', { token: ann.token, body });
     assert.equal(made.status, 201);
-    const again = await house.ask('POST /v1/conversations', { token: ann.token, body });
+    const again = await fixture.request('POST /v1/conversations', { token: ann.token, body });
     assert.equal(again.json['conversationId'], made.json['conversationId']);
     assert.equal(again.headers.get('idempotent-replayed'), 'true');
     const { requestId: _requestId, ...rest } = body;
-    const byKey = await house.ask('POST /v1/conversations', {
+    const byKey = await fixture.request('POST /v1/conversations', {
       token: ann.token,
       body: rest,
       headers: { 'idempotency-key': body.requestId },
@@ -118,70 +122,76 @@ describe('REST', () => {
   });
 
   it('requires a group name to be a single line of visible text on every endpoint', async () => {
-    const [ann] = (await house.people(1)) as [Person];
+    const [ann] = (await fixture.createUsers(1)) as [TestUser];
     const { token } = ann;
     const group = (name: string): object => ({ requestId: randomUUID(), name });
-    const made = await house.ask('POST /v1/conversations', {
+    const made = await fixture.request('POST /v1/conversations', {
       token,
       body: group('Night\r\nCrew\n'),
     });
     assert.equal(made.json['name'], 'Night Crew');
     const path = `/v1/conversations/${String(made.json['conversationId'])}`;
-    const renamed = await house.ask(`PATCH ${path}`, { token, body: { name: '\tDay\u2028Crew' } });
+    const renamed = await fixture.request(`PATCH ${path}`, {
+      token,
+      body: { name: '\tDay\u2028Crew' },
+    });
     assert.equal(renamed.json['name'], 'Day Crew');
     for (const name of [' ', '\u200b', '\u3164\u2800', '\u00ad\u2060', '\u202e', '\n']) {
       const refused = [
-        await house.ask('POST /v1/conversations', { token, body: group(name) }),
-        await house.ask('POST /create-group', { token, body: { group_name: name } }),
-        await house.ask(`PATCH ${path}`, { token, body: { name } }),
+        await fixture.request('POST /v1/conversations', { token, body: group(name) }),
+        await fixture.request('POST /create-group', { token, body: { group_name: name } }),
+        await fixture.request(`PATCH ${path}`, { token, body: { name } }),
       ];
       for (const { json } of refused)
         assert.equal(json['reason'], 'BAD_TEXT', JSON.stringify(name));
     }
-    const flags = await house.ask(`PATCH ${path}`, { token, body: { name: '🏴‍☠️' } });
+    const flags = await fixture.request(`PATCH ${path}`, { token, body: { name: '🏴‍☠️' } });
     assert.equal(flags.json['name'], '🏴‍☠️');
   });
 
   it('adds, removes and lists members, and assigns roles', async () => {
-    const [ann, bob, cid] = (await house.people(3)) as [Person, Person, Person];
+    const [ann, bob, cid] = (await fixture.createUsers(3)) as [TestUser, TestUser, TestUser];
     const body = { requestId: randomUUID(), name: 'Crew', members: [bob.userId] };
-    const made = await house.ask('POST /v1/conversations', { token: ann.token, body });
+    const made = await fixture.request('POST /v1/conversations', { token: ann.token, body });
     const path = `/v1/conversations/${String(made.json['conversationId'])}/members`;
     const { token } = ann;
-    const added = await house.ask(`POST ${path}`, { token, body: { userIds: [cid.userId] } });
+    const added = await fixture.request(`POST ${path}`, { token, body: { userIds: [cid.userId] } });
     assert.equal((added.json['members'] as { userId: string }[])[0]?.userId, cid.userId);
-    const raised = await house.ask(`PATCH ${path}/${cid.userId}`, {
+    const raised = await fixture.request(`PATCH ${path}/${cid.userId}`, {
       token,
       body: { role: 'admin' },
     });
     assert.equal((raised.json['members'] as { role: string }[])[0]?.role, 'admin');
-    const removed = await house.ask(`DELETE ${path}/${bob.userId}`, ann);
+    const removed = await fixture.request(`DELETE ${path}/${bob.userId}`, ann);
     assert.equal(removed.status, 200);
-    const left = await house.ask(`DELETE ${path}/me`, cid);
+    const left = await fixture.request(`DELETE ${path}/me`, cid);
     assert.equal(left.status, 200);
-    const listed = await house.ask(`GET ${path}`, ann);
+    const listed = await fixture.request(`GET ${path}`, ann);
     assert.equal((listed.json['members'] as unknown[]).length, 1);
-    const gone = await house.ask(`GET ${path}`, cid);
+    const gone = await fixture.request(`GET ${path}`, cid);
     assert.deepEqual([gone.status, gone.json['reason']], [403, 'NOT_A_MEMBER']);
     const nobody = encodeId('usr', newRawId(Date.now()));
-    const unknown = await house.ask(`POST ${path}`, { token, body: { userIds: [nobody] } });
+    const unknown = await fixture.request(`POST ${path}`, { token, body: { userIds: [nobody] } });
     assert.deepEqual([unknown.status, unknown.json['reason']], [404, 'USER_UNKNOWN']);
   });
 
   it('handles edits, deletes and reactions as sends with a target', async () => {
-    const [ann, bob] = (await house.people(2)) as [Person, Person];
-    const id = await house.direct(ann, bob, 'hi');
+    const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
+    const id = await fixture.sendDirect(ann, bob, 'hi');
     const message = `/v1/conversations/${id}/messages/1`;
     const { token } = ann;
     const edit = { message: { text: { body: 'ho' } } };
-    assert.equal((await house.ask(`PATCH ${message}`, { token, body: edit })).json['sequence'], 2);
+    assert.equal(
+      (await fixture.request(`PATCH ${message}`, { token, body: edit })).json['sequence'],
+      2,
+    );
     const bodyOf = async (sequence: number): Promise<unknown> => {
-      const { json } = await house.ask(`GET /v1/conversations/${id}/rows`, ann);
+      const { json } = await fixture.request(`GET /v1/conversations/${id}/rows`, ann);
       return (json['rows'] as { body: object }[])[sequence - 1]?.body;
     };
     const target = { sequence: 1 };
     assert.deepEqual(await bodyOf(2), { edit: { target, ...edit } });
-    assert.equal((await house.ask(`DELETE ${message}`, { token })).json['sequence'], 3);
+    assert.equal((await fixture.request(`DELETE ${message}`, { token })).json['sequence'], 3);
     assert.deepEqual(await bodyOf(3), { delete: { target } });
     // For reactions, this test checks only how their paths are routed.
     const routes = new RouteTable();
@@ -190,7 +200,7 @@ describe('REST', () => {
       ['DELETE', 'remove'],
     ] as const) {
       const found = routes.match(verb, `${message}/reactions/${encodeURIComponent('👍🏽')}`);
-      assert.deepEqual(found?.route.shape({ ...found.path }), {
+      assert.deepEqual(found?.route.toRequest({ ...found.path }), {
         to: id,
         body: { reaction: { target: { sequence: '1' }, emoji: '👍🏽', op } },
       });
@@ -198,12 +208,13 @@ describe('REST', () => {
   });
 
   it('pages conversations without duplicates or omissions, and binds page tokens to the caller and arguments', async () => {
-    const [ann] = (await house.people(1)) as [Person];
-    const { identity } = house.running;
+    const [ann] = (await fixture.createUsers(1)) as [TestUser];
+    const { identity } = fixture.running;
     const made = new Set<string>();
-    for (let i = 0; i < 7; i++) made.add(await house.direct(ann, identity.person(`p${i}`), 'x'));
+    for (let i = 0; i < 7; i++)
+      made.add(await fixture.sendDirect(ann, identity.person(`p${i}`), 'x'));
     const seen: string[] = [];
-    let page = await house.ask('GET /v1/conversations?pageSize=3', ann);
+    let page = await fixture.request('GET /v1/conversations?pageSize=3', ann);
     const firstToken = String(page.json['nextPageToken']);
     for (;;) {
       seen.push(
@@ -214,16 +225,16 @@ describe('REST', () => {
       const next = page.json['nextPageToken'];
       if (typeof next !== 'string') break;
       assert.equal(page.json['syncToken'], undefined);
-      page = await house.ask(`GET /v1/conversations?pageSize=3&pageToken=${next}`, ann);
+      page = await fixture.request(`GET /v1/conversations?pageSize=3&pageToken=${next}`, ann);
     }
     assert.equal(seen.length, 7);
     assert.deepEqual(new Set(seen), made);
     const token = String(page.json['syncToken']);
     assert.ok(token.length <= 4096);
-    const delta = await house.ask(`GET /v1/conversations?since=${token}`, ann);
+    const delta = await fixture.request(`GET /v1/conversations?since=${token}`, ann);
     assert.equal(delta.json['conversations'], undefined);
-    await house.direct(ann, identity.person('late'), 'x');
-    const later = await house.ask(`GET /v1/conversations?since=${token}`, ann);
+    await fixture.sendDirect(ann, identity.person('late'), 'x');
+    const later = await fixture.request(`GET /v1/conversations?since=${token}`, ann);
     assert.equal((later.json['conversations'] as unknown[]).length, 1);
     const bob = identity.person('bob');
     for (const asker of [
@@ -231,16 +242,16 @@ describe('REST', () => {
       { token: ann.token, query: `pageToken=${firstToken}&messages=3` },
       { token: ann.token, query: 'pageToken=nonsense' },
     ]) {
-      const refused = await house.ask(`GET /v1/conversations?${asker.query}`, asker);
+      const refused = await fixture.request(`GET /v1/conversations?${asker.query}`, asker);
       assert.deepEqual([refused.status, refused.json['reason']], [400, 'BAD_PAGE_TOKEN']);
     }
-    const stolen = await house.ask(`GET /v1/conversations?since=${token}`, bob);
+    const stolen = await fixture.request(`GET /v1/conversations?since=${token}`, bob);
     assert.equal(stolen.json['reason'], 'BAD_CURSOR');
   });
 
   it('returns errors in Connect format with their context, and passes X-Request-Id through', async () => {
-    const [ann] = (await house.people(1)) as [Person];
-    const refused = await house.ask('GET /v1/conversations/cnv_x', {
+    const [ann] = (await fixture.createUsers(1)) as [TestUser];
+    const refused = await fixture.request('GET /v1/conversations/cnv_x', {
       token: ann.token,
       headers: { 'x-request-id': 'mine-1' },
     });
@@ -249,13 +260,13 @@ describe('REST', () => {
     assert.deepEqual([code, reason, requestId], ['invalid_argument', 'BAD_ID', 'mine-1']);
     assert.equal((details as { type: string }[])[0]?.type, 'parley.v1.ErrorInfo');
     assert.equal(refused.headers.get('x-request-id'), 'mine-1');
-    const fresh = await house.ask('GET /v1/users/me');
+    const fresh = await fixture.request('GET /v1/users/me');
     assert.match(fresh.headers.get('x-request-id') ?? '', /^req_/);
     assert.deepEqual([fresh.status, fresh.json['reason']], [401, 'TOKEN_INVALID']);
   });
 
   it('rejects invalid input with a reason and appends nothing (cases 14, 15, 16)', async () => {
-    const [ann, bob] = (await house.people(2)) as [Person, Person];
+    const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
     const path = `POST /v1/conversations/direct:${bob.userId}/messages`;
     const cases: [unknown, number, string][] = [
       [text('x'.repeat(8001)), 400, 'BAD_TEXT'],
@@ -272,10 +283,10 @@ describe('REST', () => {
       ['x'.repeat(257 * 1024), 413, 'PAYLOAD_TOO_LARGE'],
     ];
     for (const [body, status, reason] of cases) {
-      const refused = await house.ask(path, { token: ann.token, body });
+      const refused = await fixture.request(path, { token: ann.token, body });
       assert.deepEqual([refused.status, refused.json['reason']], [status, reason]);
     }
-    const unknown = await house.ask(path, {
+    const unknown = await fixture.request(path, {
       token: ann.token,
       body: { body: { message: { text: { body: 'x', colour: 1 } } } },
     });
@@ -286,42 +297,42 @@ describe('REST', () => {
       [{ display_name: 'Ann' }, 'display_name must be spelled displayName'],
       [{ user: { displayName: 5 } }, 'user.displayName must be a string'],
     ] as const) {
-      const patched = await house.ask('PATCH /v1/users/me', { token: ann.token, body });
+      const patched = await fixture.request('PATCH /v1/users/me', { token: ann.token, body });
       assert.equal(patched.json['message'], message, 'as the caller wrote it');
     }
     const nobody = encodeId('usr', newRawId(Date.now()));
-    const lost = await house.ask(`POST /v1/conversations/direct:${nobody}/messages`, {
+    const lost = await fixture.request(`POST /v1/conversations/direct:${nobody}/messages`, {
       token: ann.token,
       body: text('x'),
     });
     assert.deepEqual([lost.status, lost.json['reason']], [404, 'USER_UNKNOWN']);
-    assert.equal(await house.headOf(`direct:${bob.userId}`, ann), 0);
+    assert.equal(await fixture.getHeadSeq(`direct:${bob.userId}`, ann), 0);
     const whole = '👨‍👩‍👧‍👦 שלום e\u0301 \t\n' + 'x'.repeat(7900);
-    const id = await house.direct(ann, bob, whole);
-    const listed = await house.ask(`GET /v1/conversations/${id}/messages`, bob);
+    const id = await fixture.sendDirect(ann, bob, whole);
+    const listed = await fixture.request(`GET /v1/conversations/${id}/messages`, bob);
     const [message] = listed.json['messages'] as { content: unknown }[];
     assert.deepEqual(message?.content, { message: { text: { body: whole } } });
   });
 
   it('returns 429 with Retry-After for the 601st call in a minute, without affecting other users (case 57)', async () => {
-    await house.open({ requestRate: 5 });
-    const ann = house.running.identity.person('ann');
-    const bob = house.running.identity.person('bob');
-    const first = await house.ask('GET /v1/users/me', ann);
+    await fixture.open({ requestRate: 5 });
+    const ann = fixture.running.identity.person('ann');
+    const bob = fixture.running.identity.person('bob');
+    const first = await fixture.request('GET /v1/users/me', ann);
     assert.equal(first.headers.get('ratelimit-policy'), '"user";q=5;w=60');
     assert.match(first.headers.get('ratelimit') ?? '', /^"user";r=4;t=(60|59)$/);
-    for (let i = 0; i < 4; i++) await house.ask('GET /v1/users/me', ann);
-    const refused = await house.ask('GET /v1/users/me', ann);
+    for (let i = 0; i < 4; i++) await fixture.request('GET /v1/users/me', ann);
+    const refused = await fixture.request('GET /v1/users/me', ann);
     assert.deepEqual([refused.status, refused.json['reason']], [429, 'RATE_LIMITED']);
     assert.ok(Number(refused.headers.get('retry-after')) > 50);
-    assert.equal((await house.ask('GET /v1/users/me', bob)).status, 200);
+    assert.equal((await fixture.request('GET /v1/users/me', bob)).status, 200);
   });
 
   it('counts nothing and sends no rate limit headers when rate limits are off', async () => {
-    await house.open({ requestRate: 1, rateLimits: 'off' });
-    const ann = house.running.identity.person('ann');
+    await fixture.open({ requestRate: 1, rateLimits: 'off' });
+    const ann = fixture.running.identity.person('ann');
     for (let i = 0; i < 3; i++) {
-      const { status, headers } = await house.ask('GET /v1/users/me', ann);
+      const { status, headers } = await fixture.request('GET /v1/users/me', ann);
       assert.deepEqual(
         [status, headers.get('ratelimit'), headers.get('ratelimit-policy')],
         [200, null, null],
@@ -330,12 +341,12 @@ describe('REST', () => {
   });
 
   it('counts anonymous clients behind a trusted proxy individually, and IPv6 clients by /64', async () => {
-    await house.open({ requestRate: 2 });
-    house.running.identity.person('ann');
+    await fixture.open({ requestRate: 2 });
+    fixture.running.identity.person('ann');
     const logIn = async (forwardedFor: string): Promise<number> => {
       const headers = { 'x-forwarded-for': forwardedFor };
       const body = { username: 'ann', password: 'irrelevant here' };
-      return (await house.ask('POST /v1/auth/login', { headers, body })).status;
+      return (await fixture.request('POST /v1/auth/login', { headers, body })).status;
     };
     for (const address of ['198.51.100.1', '2001:db8:1:2::1']) {
       assert.equal(await logIn(address), 200);
@@ -347,70 +358,74 @@ describe('REST', () => {
     assert.equal(await logIn('2001:db8:1:2:ffff::9'), 429);
     assert.equal(await logIn('2001:db8:1:3::1'), 200);
     assert.equal(await logIn('198.51.100.2'), 200);
-    assert.equal(house.running.identity.addresses.at(-1), '198.51.100.2');
+    assert.equal(fixture.running.identity.addresses.at(-1), '198.51.100.2');
   });
 
   it('serves meta and gateways without a token, denies other origins, and sends CORS headers to allowed ones', async () => {
-    await house.people(0);
-    const meta = await house.ask('GET /v1/meta');
+    await fixture.createUsers(0);
+    const meta = await fixture.request('GET /v1/meta');
     assert.equal(meta.json['webSocketUrl'], 'ws://127.0.0.1:9001/v1/ws');
     assert.equal((meta.json['limits'] as { frameBytesMax: number }).frameBytesMax, 262_144);
     assert.deepEqual(meta.json['signup'], { mode: 'open', isFirst: true });
-    house.running.identity.isDown = true;
-    const without = await house.ask('GET /v1/meta');
+    fixture.running.identity.isDown = true;
+    const without = await fixture.request('GET /v1/meta');
     assert.deepEqual([without.status, without.json['signup']], [200, undefined]);
-    const gateways = JSON.parse((await house.ask('GET /v1/gateways')).text) as { url: string }[];
-    assert.equal(gateways[0]?.url, house.url);
-    const far = await house.ask('GET /v1/gateways?region=far');
+    const gateways = JSON.parse((await fixture.request('GET /v1/gateways')).text) as {
+      url: string;
+    }[];
+    assert.equal(gateways[0]?.url, fixture.url);
+    const far = await fixture.request('GET /v1/gateways?region=far');
     assert.match(far.text, /^\[\{"url":"https:\/\/far\.example"/);
-    const denied = await house.ask('GET /v1/meta', { headers: { origin: 'https://evil.example' } });
+    const denied = await fixture.request('GET /v1/meta', {
+      headers: { origin: 'https://evil.example' },
+    });
     assert.deepEqual([denied.status, denied.json['reason']], [403, 'ORIGIN_DENIED']);
-    const allowed = await house.ask('OPTIONS /v1/users/me', {
+    const allowed = await fixture.request('OPTIONS /v1/users/me', {
       headers: { origin: ALLOWED_ORIGIN },
     });
     assert.equal(allowed.status, 204);
     assert.equal(allowed.headers.get('access-control-allow-origin'), ALLOWED_ORIGIN);
-    const own = await house.ask('GET /v1/meta', { headers: { origin: house.url } });
+    const own = await fixture.request('GET /v1/meta', { headers: { origin: fixture.url } });
     assert.equal(own.status, 200);
     assert.equal(own.headers.get('access-control-allow-origin'), null);
   });
 
   it('returns BACKEND_UNAVAILABLE when the account service is down, and 401 for a revoked session (case 32)', async () => {
-    const [ann] = (await house.people(1)) as [Person];
-    const { identity } = house.running;
+    const [ann] = (await fixture.createUsers(1)) as [TestUser];
+    const { identity } = fixture.running;
     identity.isDown = true;
-    const away = await house.ask('GET /v1/users/me', ann);
+    const away = await fixture.request('GET /v1/users/me', ann);
     assert.deepEqual([away.status, away.json['reason']], [503, 'BACKEND_UNAVAILABLE']);
     identity.isDown = false;
     identity.refused.set(ann.token, new ParleyError('SESSION_REVOKED', 'signed out'));
-    const revoked = await house.ask('GET /v1/users/me', ann);
+    const revoked = await fixture.request('GET /v1/users/me', ann);
     assert.deepEqual([revoked.status, revoked.json['reason']], [401, 'SESSION_REVOKED']);
   });
 
   it('updates only the user settings that are present in the request', async () => {
-    const [ann, bob] = (await house.people(2)) as [Person, Person];
-    const id = await house.direct(ann, bob, 'x');
+    const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
+    const id = await fixture.sendDirect(ann, bob, 'x');
     const { token } = ann;
     const path = `PATCH /v1/conversations/${id}/me`;
     const archived: unknown[] = [];
     for (const body of [{ archived: true }, { pinned: true }, { archived: false }]) {
-      assert.equal((await house.ask(path, { token, body })).status, 200);
-      const { json } = await house.ask(`GET /v1/conversations/${id}`, ann);
+      assert.equal((await fixture.request(path, { token, body })).status, 200);
+      const { json } = await fixture.request(`GET /v1/conversations/${id}`, ann);
       archived.push((json['me'] as { archived?: boolean }).archived ?? false);
     }
     assert.deepEqual(archived, [true, true, false]);
-    const wrong = await house.ask(path, { token, body: { role: 'owner' } });
+    const wrong = await fixture.request(path, { token, body: { role: 'owner' } });
     assert.equal(wrong.json['reason'], 'BAD_FIELD');
-    const loud = await house.ask(path, { token, body: { notify: 'loud' } });
+    const loud = await fixture.request(path, { token, body: { notify: 'loud' } });
     assert.equal(loud.json['reason'], 'UNKNOWN_FIELD');
-    const made = await house.ask('POST /v1/conversations', {
+    const made = await fixture.request('POST /v1/conversations', {
       token,
       body: { requestId: randomUUID(), name: 'x' },
     });
     const group = String(made.json['conversationId']);
-    const closed = await house.ask(`DELETE /v1/conversations/${group}`, ann);
+    const closed = await fixture.request(`DELETE /v1/conversations/${group}`, ann);
     assert.equal(closed.json['closed'], true);
-    const late = await house.ask(`POST /v1/conversations/${group}/messages`, {
+    const late = await fixture.request(`POST /v1/conversations/${group}/messages`, {
       token,
       body: text('x'),
     });
@@ -418,20 +433,22 @@ describe('REST', () => {
   });
 
   it('accepts requests to the plain API paths from an allowed origin too', async () => {
-    await house.people(1);
+    await fixture.createUsers(1);
     for (const path of ['/messages', '/login', '/v1/auth/login']) {
       const headers = { origin: ALLOWED_ORIGIN, 'access-control-request-method': 'POST' };
-      const asked = await house.ask(`OPTIONS ${path}`, { headers });
+      const asked = await fixture.request(`OPTIONS ${path}`, { headers });
       assert.equal(asked.status, 204, path);
       assert.equal(asked.headers.get('access-control-allow-origin'), ALLOWED_ORIGIN);
     }
-    const foreign = await house.ask('OPTIONS /messages', { headers: { origin: 'http://evil' } });
+    const foreign = await fixture.request('OPTIONS /messages', {
+      headers: { origin: 'http://evil' },
+    });
     assert.equal(foreign.json['reason'], 'ORIGIN_DENIED');
   });
 
   it('treats nested query parameters on a number as a bad field, not a server error', async () => {
-    const [ann] = (await house.people(1)) as [Person];
-    const { json } = await house.ask('GET /messages?limit.toString=1&limit.valueOf=1', ann);
+    const [ann] = (await fixture.createUsers(1)) as [TestUser];
+    const { json } = await fixture.request('GET /messages?limit.toString=1&limit.valueOf=1', ann);
     assert.equal(json['reason'], 'BAD_FIELD');
   });
 });

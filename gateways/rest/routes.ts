@@ -11,7 +11,7 @@ export interface Route {
   readonly verb: string;
   readonly status: number;
   /** Converts the path, query and body fields to the method's request. */
-  readonly shape: (fields: Fields) => Fields;
+  readonly toRequest: (fields: Fields) => Fields;
 }
 
 export interface RouteMatch {
@@ -30,7 +30,7 @@ interface Pattern {
 }
 
 /** The field of a PATCH request that contains the resource. The body may also be the resource itself. */
-export const PATCHED: Partial<Record<MethodName, string>> = {
+export const PATCH_RESOURCE_FIELDS: Partial<Record<MethodName, string>> = {
   'Users.UpdateMe': 'user',
   'Devices.Update': 'device',
   'Conversations.Update': 'conversation',
@@ -52,11 +52,14 @@ export class RouteTable {
     const patterns: Pattern[] = [];
     for (const method of METHOD_TABLE.values()) {
       const { verb, path, status } = method.http;
-      const resource = PATCHED[method.name];
-      const shape = resource === undefined ? asItIs : (fields: Fields) => patch(fields, resource);
-      patterns.push(patternOf(path, { method: method.name, verb, status, shape }));
+      const resource = PATCH_RESOURCE_FIELDS[method.name];
+      const toRequest =
+        resource === undefined
+          ? passThrough
+          : (fields: Fields) => buildPatchRequest(fields, resource);
+      patterns.push(compilePattern(path, { method: method.name, verb, status, toRequest }));
     }
-    patterns.push(...messagePatterns());
+    patterns.push(...buildMessagePatterns());
     // Match longer literals first: `…:sync` before `…{id}`, and `users/me` before `users/{id}`.
     this.#patterns = patterns.sort((a, b) => b.regex.source.length - a.regex.source.length);
   }
@@ -72,43 +75,43 @@ export class RouteTable {
       if (route.verb !== verb) continue;
       const found = regex.exec(path);
       if (found === null) continue;
-      const values = names.map((name, i) => [name, decoded(found[i + 1] ?? '')]);
+      const values = names.map((name, i) => [name, decodeSegment(found[i + 1] ?? '')]);
       return { route, pattern, path: Object.fromEntries(values) as Record<string, string> };
     }
     return undefined;
   }
 
   /** Returns the path's HTTP methods. */
-  verbs(path: string): readonly string[] {
+  getVerbs(path: string): readonly string[] {
     return this.#patterns.filter(({ regex }) => regex.test(path)).map(({ route }) => route.verb);
   }
 }
 
-function patternOf(path: string, route: Route): Pattern {
+function compilePattern(path: string, route: Route): Pattern {
   const names: string[] = [];
   const source = path
     .split(/(\{\w+\})/)
     .map((part) => {
       if (!part.startsWith('{')) return part.replaceAll(/[.*+?^$()[\]\\|]/g, String.raw`\$&`);
-      names.push(camel(part.slice(1, -1)));
+      names.push(toCamelCase(part.slice(1, -1)));
       return '([^/]+)';
     })
     .join('');
-  const named = path.replaceAll(/\{\w+\}/g, camel);
+  const named = path.replaceAll(/\{\w+\}/g, toCamelCase);
   return { path: named, regex: new RegExp(`^${source}$`), names, route };
 }
 
 /** Edits, deletes and reactions map to sends. Reading one message maps to a one-item list. */
-function messagePatterns(): Pattern[] {
+function buildMessagePatterns(): Pattern[] {
   const method = 'Messages.Send';
-  const sent = (line: string, name: string, aim: Aim): Pattern => {
+  const sent = (line: string, name: string, aim: BodyBuilder): Pattern => {
     const [verb = '', path = ''] = line.split(' ');
-    return patternOf(path, {
+    return compilePattern(path, {
       method,
       name,
       verb,
       status: 200,
-      shape: (fields) => aimed(fields, aim),
+      toRequest: (fields) => buildControlRequest(fields, aim),
     });
   };
   return [
@@ -126,20 +129,20 @@ function messagePatterns(): Pattern[] {
       'Messages.Unreact',
       (target, { emoji, ...rest }) => [{ reaction: { target, emoji, op: 'remove' } }, rest],
     ),
-    patternOf('/v1/conversations/{conversation_id}/messages/{sequence}', {
+    compilePattern('/v1/conversations/{conversation_id}/messages/{sequence}', {
       method: 'Messages.List',
       name: 'Messages.Get',
       verb: 'GET',
       status: 200,
-      shape: asItIs,
+      toRequest: passThrough,
     }),
   ];
 }
 
 /** Returns the body built from the fields, along with the unused fields, which the method validates. */
-type Aim = (target: Fields, fields: Fields) => readonly [body: Fields, rest: Fields];
+type BodyBuilder = (target: Fields, fields: Fields) => readonly [body: Fields, rest: Fields];
 
-function aimed(fields: Fields, aim: Aim): Fields {
+function buildControlRequest(fields: Fields, aim: BodyBuilder): Fields {
   const { sequence, ...others } = fields;
   const [body, rest] = aim({ sequence }, others);
   if (rest['body'] !== undefined)
@@ -149,30 +152,30 @@ function aimed(fields: Fields, aim: Aim): Fields {
   return { ...rest, body };
 }
 
-const asItIs = (fields: Fields): Fields => fields;
+const passThrough = (fields: Fields): Fields => fields;
 
 /** PATCH updates the fields that are present, and null clears a field. */
-function patch(fields: Fields, resource: string): Fields {
+function buildPatchRequest(fields: Fields, resource: string): Fields {
   if (fields[resource] !== undefined) return fields;
   const request: Fields = {};
   const changed: Fields = {};
   for (const [name, value] of Object.entries(fields))
     (OF_THE_REQUEST.has(name) ? request : changed)[name] = value;
-  const mask = request['updateMask'] ?? Object.entries(changed).flatMap(pathsOf);
+  const mask = request['updateMask'] ?? Object.entries(changed).flatMap(getMaskPaths);
   return { ...request, [resource]: changed, updateMask: mask };
 }
 
 /** Privacy settings are updated individually. All other fields are replaced as a whole. */
-function pathsOf([name, value]: readonly [string, unknown]): string[] {
+function getMaskPaths([name, value]: readonly [string, unknown]): string[] {
   const isOpen = name === 'privacy' && typeof value === 'object' && value !== null;
   return isOpen ? Object.keys(value).map((key) => `${name}.${key}`) : [name];
 }
 
-function camel(name: string): string {
+function toCamelCase(name: string): string {
   return name.replaceAll(/_(\w)/g, (_all, letter: string) => letter.toUpperCase());
 }
 
-function decoded(part: string): string {
+function decodeSegment(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {

@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'mocha';
-import { HttpHouse } from '../testing/http-house.ts';
+import { HttpFixture } from '../testing/http-house.ts';
 
-const house = new HttpHouse();
+const fixture = new HttpFixture();
 let dir = '';
 
 describe('static files', () => {
@@ -21,30 +21,30 @@ describe('static files', () => {
     writeFileSync(join(dir, 'web', '.env'), 'secret');
   });
   after(() => rmSync(dir, { recursive: true }));
-  afterEach(() => house.end());
+  afterEach(() => fixture.end());
 
   it('require revalidation for the page, and are cached forever if their names are hashed', async () => {
-    await house.open({}, join(dir, 'web'));
-    const page = await house.ask('GET /', { headers: { accept: 'text/html' } });
+    await fixture.open({}, join(dir, 'web'));
+    const page = await fixture.request('GET /', { headers: { accept: 'text/html' } });
     assert.equal(page.status, 200);
     assert.equal(page.headers.get('cache-control'), 'no-cache');
     const etag = page.headers.get('etag') ?? '';
-    const known = await house.ask('GET /', {
+    const known = await fixture.request('GET /', {
       headers: { accept: 'text/html', 'if-none-match': etag },
     });
     assert.equal(known.status, 304);
-    const script = await house.ask('GET /assets/main-a1b2c3d4.js');
+    const script = await fixture.request('GET /assets/main-a1b2c3d4.js');
     assert.match(script.headers.get('cache-control') ?? '', /immutable/);
     assert.match(script.headers.get('content-type') ?? '', /javascript/);
   });
 
   it('return 304 for an ETag weakened by a proxy or sent in a list', async () => {
-    await house.open({}, join(dir, 'web'));
+    await fixture.open({}, join(dir, 'web'));
     const ask = async (
       headers: Record<string, string>,
       line = 'GET /',
     ): Promise<[number, string, string | null]> => {
-      const { status, headers: said } = await house.ask(line, { headers });
+      const { status, headers: said } = await fixture.request(line, { headers });
       return [status, said.get('etag') ?? '', said.get('content-encoding')];
     };
     const [, zipped, encoding] = await ask({ 'accept-encoding': 'gzip' });
@@ -63,16 +63,16 @@ describe('static files', () => {
   });
 
   it('are read-only', async () => {
-    await house.open({}, join(dir, 'web'));
-    const { status, headers } = await house.ask('POST /assets/main-a1b2c3d4.js');
+    await fixture.open({}, join(dir, 'web'));
+    const { status, headers } = await fixture.request('POST /assets/main-a1b2c3d4.js');
     assert.deepEqual([status, headers.get('allow')], [405, 'GET, HEAD']);
-    const head = await house.ask('HEAD /');
+    const head = await fixture.request('HEAD /');
     assert.deepEqual([head.status, head.text], [200, '']);
   });
 
   it('restrict pages to loading from and connecting to their own server', async () => {
-    await house.open({}, join(dir, 'web'));
-    const { headers } = await house.ask('GET /', { headers: { accept: 'text/html' } });
+    await fixture.open({}, join(dir, 'web'));
+    const { headers } = await fixture.request('GET /', { headers: { accept: 'text/html' } });
     const policy = headers.get('content-security-policy') ?? '';
     for (const rule of [
       "default-src 'none'",
@@ -88,20 +88,23 @@ describe('static files', () => {
   });
 
   it('fall back to the page for client routes, but not for missing files', async () => {
-    await house.open({}, join(dir, 'web'));
-    const place = await house.ask('GET /c/cnv_1', { headers: { accept: 'text/html' } });
+    await fixture.open({}, join(dir, 'web'));
+    const place = await fixture.request('GET /c/cnv_1', { headers: { accept: 'text/html' } });
     assert.match(place.text, /Parley/);
-    assert.equal((await house.ask('GET /login', { headers: { accept: 'text/html' } })).status, 200);
-    assert.equal((await house.ask('GET /')).status, 200, 'also for curl');
     assert.equal(
-      (await house.ask('GET /missing.js', { headers: { accept: 'text/html' } })).status,
+      (await fixture.request('GET /login', { headers: { accept: 'text/html' } })).status,
+      200,
+    );
+    assert.equal((await fixture.request('GET /')).status, 200, 'also for curl');
+    assert.equal(
+      (await fixture.request('GET /missing.js', { headers: { accept: 'text/html' } })).status,
       404,
     );
-    assert.equal((await house.ask('GET /c/cnv_1')).status, 404);
+    assert.equal((await fixture.request('GET /c/cnv_1')).status, 404);
   });
 
   it('are never served from outside the directory', async () => {
-    await house.open({}, join(dir, 'web'));
+    await fixture.open({}, join(dir, 'web'));
     for (const path of [
       '/../secret.txt',
       '/%2e%2e/secret.txt',
@@ -112,20 +115,20 @@ describe('static files', () => {
       '/..%5csecret.txt',
     ])
       assert.ok(
-        !(await house.ask(`GET ${path}`)).text.includes('secret\n') &&
-          (await house.ask(`GET ${path}`)).status === 404,
+        !(await fixture.request(`GET ${path}`)).text.includes('secret\n') &&
+          (await fixture.request(`GET ${path}`)).status === 404,
         path,
       );
   });
 
   it('serve the API reference page at an API path with the security policy for pages', async () => {
     writeFileSync(join(dir, 'web', 'docs.html'), '<!doctype html><title>Parley API</title>');
-    await house.open({}, join(dir, 'web'));
-    const page = await house.ask('GET /v1/docs');
+    await fixture.open({}, join(dir, 'web'));
+    const page = await fixture.request('GET /v1/docs');
     assert.deepEqual([page.status, /Parley API/.test(page.text)], [200, true]);
     assert.match(page.headers.get('content-security-policy') ?? '', /script-src 'self'/);
-    assert.equal((await house.ask('POST /v1/docs')).status, 405);
-    const other = await house.ask('GET /v1/doc', { headers: { accept: 'text/html' } });
+    assert.equal((await fixture.request('POST /v1/docs')).status, 405);
+    const other = await fixture.request('GET /v1/doc', { headers: { accept: 'text/html' } });
     assert.equal(other.json['reason'], 'PROTOCOL_UNSUPPORTED');
   });
 });

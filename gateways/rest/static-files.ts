@@ -6,10 +6,10 @@ import { createHash } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
 import { extname, join, normalize, sep } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { headerOf, type HttpRequest, type HttpResponse } from '../http/exchange.ts';
+import { getHeader, type HttpRequest, type HttpResponse } from '../http/exchange.ts';
 import { API_PAGE, type HttpPages } from '../http/http-edge.ts';
-import { HttpRefusal } from '../http/refusal.ts';
-import { isKnown } from './etags.ts';
+import { HttpError } from '../http/refusal.ts';
+import { matchesEtag } from './etags.ts';
 
 interface StaticFilesOptions {
   /** The directory of the built client, which might not exist. */
@@ -62,35 +62,35 @@ export class StaticFiles implements HttpPages {
   }
 
   /** Returns undefined if there is no such file. Rejects methods other than GET and HEAD. */
-  async answer(request: HttpRequest): Promise<HttpResponse | undefined> {
+  async handle(request: HttpRequest): Promise<HttpResponse | undefined> {
     const { path } = request;
-    const name = fileNameOf(path);
+    const name = resolveFileName(path);
     const isPage = name !== undefined && extname(name) === '';
     const file = name === undefined || isPage ? undefined : await this.#load(name);
     if (file !== undefined && name !== undefined)
-      return this.#response(request, file, HASHED_NAME.test(name));
+      return this.#buildResponse(request, file, HASHED_NAME.test(name));
     if (path === API_PAGE) {
       const page = await this.#load('docs.html');
-      return page && this.#response(request, page, false);
+      return page && this.#buildResponse(request, page, false);
     }
     // Any other URL that a user opens is a route in the single-page app.
-    const isForPeople = path === '/' || headerOf(request, 'accept').includes('text/html');
+    const isForPeople = path === '/' || getHeader(request, 'accept').includes('text/html');
     if (!isPage || !isForPeople) return undefined;
     const page = await this.#load('index.html');
-    return page && this.#response(request, page, false);
+    return page && this.#buildResponse(request, page, false);
   }
 
-  #response(request: HttpRequest, file: CachedFile, isImmutable: boolean): HttpResponse {
+  #buildResponse(request: HttpRequest, file: CachedFile, isImmutable: boolean): HttpResponse {
     if (request.method !== 'GET' && request.method !== 'HEAD')
-      throw new HttpRefusal('PROTOCOL_UNSUPPORTED', 'static files support only GET and HEAD', {
+      throw new HttpError('PROTOCOL_UNSUPPORTED', 'static files support only GET and HEAD', {
         status: 405,
         headers: { allow: 'GET, HEAD' },
       });
     const gzipped = acceptsGzip(request) ? file.gzipped : undefined;
     // Each encoding is a separate representation with its own etag (RFC 9110 §8.8.3.3).
     const etag = gzipped === undefined ? file.etag : `${file.etag}-gzip`;
-    const headers = { etag: `"${etag}"`, ...this.#headers(isImmutable) };
-    if (isKnown(headerOf(request, 'if-none-match'), etag)) return { status: 304, headers };
+    const headers = { etag: `"${etag}"`, ...this.#buildHeaders(isImmutable) };
+    if (matchesEtag(getHeader(request, 'if-none-match'), etag)) return { status: 304, headers };
     const encoding = gzipped === undefined ? {} : { 'content-encoding': 'gzip' };
     return {
       status: 200,
@@ -99,11 +99,11 @@ export class StaticFiles implements HttpPages {
     };
   }
 
-  #headers(isImmutable: boolean): Record<string, string> {
+  #buildHeaders(isImmutable: boolean): Record<string, string> {
     return {
       vary: 'Accept-Encoding',
       'cache-control': isImmutable ? `public, max-age=${YEAR_S}, immutable` : 'no-cache',
-      'content-security-policy': contentSecurityPolicy(this.#connectSources(), this.#fileSources),
+      'content-security-policy': buildCsp(this.#connectSources(), this.#fileSources),
       'x-content-type-options': 'nosniff',
       'referrer-policy': 'no-referrer',
       'cross-origin-opener-policy': 'same-origin',
@@ -120,7 +120,7 @@ export class StaticFiles implements HttpPages {
       if (known?.modifiedMs === mtimeMs) return known;
       if (size > FILE_BYTES_MAX) return undefined;
       const bytes = await readFile(path);
-      const file = cached(name, bytes, mtimeMs);
+      const file = createCachedFile(name, bytes, mtimeMs);
       if (this.#cache.size >= CACHED_FILES_MAX) this.#cache.clear();
       this.#cache.set(name, file);
       return file;
@@ -130,10 +130,7 @@ export class StaticFiles implements HttpPages {
   }
 }
 
-function contentSecurityPolicy(
-  connectSources: readonly string[],
-  fileSources: readonly string[],
-): string {
+function buildCsp(connectSources: readonly string[], fileSources: readonly string[]): string {
   return [
     "default-src 'none'",
     "script-src 'self'",
@@ -155,7 +152,7 @@ function contentSecurityPolicy(
 /** Whether the client accepts gzip, either by name or through `*`. A quality value of 0 means not acceptable (RFC 9110 §12.5.3). */
 function acceptsGzip(request: HttpRequest): boolean {
   const qualities = new Map<string, number>();
-  for (const coding of headerOf(request, 'accept-encoding').toLowerCase().split(',')) {
+  for (const coding of getHeader(request, 'accept-encoding').toLowerCase().split(',')) {
     const [name = '', ...parameters] = coding.split(';').map((part) => part.trim());
     const quality = parameters.find((parameter) => parameter.startsWith('q='));
     qualities.set(name, quality === undefined ? 1 : Number(quality.slice(2)));
@@ -164,7 +161,7 @@ function acceptsGzip(request: HttpRequest): boolean {
 }
 
 /** Maps a path to a file in the directory. Returns undefined if the path is not a valid file name. */
-function fileNameOf(path: string): string | undefined {
+function resolveFileName(path: string): string | undefined {
   let decoded: string;
   try {
     decoded = decodeURIComponent(path);
@@ -177,7 +174,7 @@ function fileNameOf(path: string): string | undefined {
   return name === '.' ? '' : name;
 }
 
-function cached(name: string, bytes: Buffer, modifiedMs: number): CachedFile {
+function createCachedFile(name: string, bytes: Buffer, modifiedMs: number): CachedFile {
   const type = TYPES[extname(name)] ?? 'application/octet-stream';
   // Each file is compressed only once, because the result is cached.
   const gzipped = COMPRESSIBLE.test(type) && bytes.length > 512 ? gzipSync(bytes) : undefined;

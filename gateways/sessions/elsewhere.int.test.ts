@@ -3,65 +3,65 @@ import { afterEach, beforeEach, describe, it } from 'mocha';
 import type { ParleyError } from '../../core/errors.ts';
 import { decodeId, encodeId } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { CarrierHouse } from '../testing/carrier-house.ts';
-import { startCarriers, type AllCarriers } from '../testing/carriers.ts';
-import { liveConversations } from '../testing/live-contract.ts';
+import { TransportFixture } from '../testing/carrier-house.ts';
+import { startTransports, type AllTransports } from '../testing/carriers.ts';
+import { liveConversationSuite } from '../testing/live-contract.ts';
 import { PollSocket } from '../testing/poll-socket.ts';
-import { readerOf } from '../testing/stream-socket.ts';
+import { createReader } from '../testing/stream-socket.ts';
 import { runGateway, type RunningGateway } from '../testing/running-gateway.ts';
-import type { Person } from '../testing/tiny-identity.ts';
+import type { TestUser } from '../testing/tiny-identity.ts';
 import { startSecondGateway, type SecondGateway } from '../testing/two-gateways.ts';
 import { decodeServerFrame } from '../wire.ts';
-import type { Fetched } from './held-frames.ts';
+import type { FrameBatch } from './held-frames.ts';
 import type { SessionClaim } from './session-requests.ts';
 
 describe('the live protocol over long polling, with all requests at another gateway', () => {
   // These tests use real sockets and timers, so they may be slow on a busy machine.
-  const house = new CarrierHouse(async (running) => {
-    const carriers = await startCarriers(running);
-    const second = await startSecondGateway(running, carriers);
-    const urls = [carriers, second.carriers].map(({ port }) => `http://127.0.0.1:${port}`);
+  const fixture = new TransportFixture(async (running) => {
+    const transports = await startTransports(running);
+    const second = await startSecondGateway(running, transports);
+    const urls = [transports, second.carriers].map(({ port }) => `http://127.0.0.1:${port}`);
     return {
-      port: carriers.port,
+      port: transports.port,
       dial: (inFormat) => new PollSocket(urls[0] ?? '', inFormat, urls[1]),
       stop: async () => {
         await second.stop();
-        await carriers.stop();
+        await transports.stop();
       },
     };
   }, 'proto');
-  afterEach(() => house.end());
-  liveConversations(house);
+  afterEach(() => fixture.close());
+  liveConversationSuite(fixture);
 });
 
 describe('a session whose requests arrive at another gateway', () => {
   let running: RunningGateway;
-  let carriers: AllCarriers;
+  let transports: AllTransports;
   let second: SecondGateway;
-  let ann: Person;
+  let ann: TestUser;
   beforeEach(async () => {
     running = runGateway();
-    carriers = await startCarriers(running);
-    second = await startSecondGateway(running, carriers);
+    transports = await startTransports(running);
+    second = await startSecondGateway(running, transports);
     ann = running.identity.person('ann');
   });
   afterEach(async () => {
     await second.stop();
     await running.gateway.stop();
-    await carriers.stop();
+    await transports.stop();
   });
 
-  async function open(at: AllCarriers, { token }: Person): Promise<SessionClaim> {
+  async function open(at: AllTransports, { token }: TestUser): Promise<SessionClaim> {
     const peer = { format: 'json', address: '', token } as const;
     const hello = { token: '', push: '', features: [] };
-    const opened = await at.sessions.open({ id: 1, hello }, peer, readerOf());
+    const opened = await at.sessions.open({ id: 1, hello }, peer, createReader());
     const { ready } = decodeServerFrame('json', opened);
     return { connectionId: ready?.connectionId ?? '', format: 'json', token };
   }
   const poll = (
     claim: SessionClaim,
     o: { after?: number; waitMs?: number; signal?: AbortSignal } = {},
-  ): Promise<Fetched> =>
+  ): Promise<FrameBatch> =>
     second.carriers.sessions.poll(claim, {
       after: 0,
       waitMs: 25_000,
@@ -83,13 +83,13 @@ describe('a session whose requests arrive at another gateway', () => {
   }
 
   it('is rejected immediately when its gateway is gone', async () => {
-    const claim = await open(carriers, ann);
+    const claim = await open(transports, ann);
     const connectionId = elsewhere(claim.connectionId);
     assert.equal(await reasonOf(poll({ ...claim, connectionId })), 'CONNECTION_UNKNOWN');
   });
 
   it('opens few concurrent Links for many IDs that refer to nonexistent gateways', async () => {
-    const claim = await open(carriers, ann);
+    const claim = await open(transports, ann);
     const ids = Array.from({ length: 600 }, (_, i) =>
       elsewhere(claim.connectionId, 3 + (i >> 8), i & 255),
     );
@@ -101,18 +101,22 @@ describe('a session whose requests arrive at another gateway', () => {
   });
 
   it('survives a broken link between the gateways: polls return empty and are retried', async () => {
-    const claim = await open(carriers, ann);
+    const claim = await open(transports, ann);
     const after = await settled(claim);
     const waiting = poll(claim, { after });
     await waitFor(() => second.elsewhere.metrics()[0]?.value === 1);
     second.links[0]?.close();
     assert.deepEqual(await waiting, { frames: [], last: after });
-    const [reply] = await second.carriers.sessions.submit(claim, [{ id: 7, ping: {} }], readerOf());
+    const [reply] = await second.carriers.sessions.submit(
+      claim,
+      [{ id: 7, ping: {} }],
+      createReader(),
+    );
     assert.deepEqual(JSON.parse(reply?.toString() ?? ''), { id: 7, pong: {} });
   });
 
   it('rejects another device or an invalid token, as any gateway does', async () => {
-    const claim = await open(carriers, ann);
+    const claim = await open(transports, ann);
     const bob = running.identity.person('bob');
     assert.equal(await reasonOf(poll({ ...claim, token: bob.token })), 'CONNECTION_UNKNOWN');
     const before = second.links.length;
@@ -125,7 +129,7 @@ describe('a session whose requests arrive at another gateway', () => {
   });
 
   it("ends the poll at the session's gateway too when the client disconnects", async () => {
-    const claim = await open(carriers, ann);
+    const claim = await open(transports, ann);
     const after = await settled(claim);
     const gone = new AbortController();
     const left = reasonOf(poll(claim, { after, signal: gone.signal }));
@@ -143,7 +147,7 @@ describe('a session whose requests arrive at another gateway', () => {
   });
 
   it('returns empty polls when a gateway stops, so that clients move to another gateway', async () => {
-    const claim = await open(carriers, ann);
+    const claim = await open(transports, ann);
     const after = await settled(claim);
     const waiting = poll(claim, { after });
     await waitFor(() => second.elsewhere.metrics()[0]?.value === 1);
@@ -151,17 +155,17 @@ describe('a session whose requests arrive at another gateway', () => {
     assert.deepEqual(await waiting, { frames: [], last: after });
     assert.deepEqual(await poll(claim, { after }), { frames: [], last: after });
     const here = { after, waitMs: 10, signal: new AbortController().signal };
-    assert.deepEqual(await carriers.sessions.poll(claim, here), { frames: [], last: after });
+    assert.deepEqual(await transports.sessions.poll(claim, here), { frames: [], last: after });
   });
 
   it('stops forwarding requests to a gateway that is falling behind', async () => {
-    const claim = await open(carriers, ann);
+    const claim = await open(transports, ann);
     await settled(claim);
     const link = second.nearEnds[0];
     assert.ok(link);
     link.isStalled = true;
     assert.equal(
-      await reasonOf(second.carriers.sessions.submit(claim, [], readerOf())),
+      await reasonOf(second.carriers.sessions.submit(claim, [], createReader())),
       'OVERLOADED',
     );
     link.isStalled = false;

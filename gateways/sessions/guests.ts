@@ -9,42 +9,42 @@ import { encodeError } from '../../core/link-payload.ts';
 import {
   RECORD,
   SlabWriter,
-  eachRecord,
+  forEachRecord,
   flagsAt,
   kindAt,
   payloadAt,
   requestAt,
   type Slab,
 } from '../../core/record.ts';
-import type { Fetched } from './held-frames.ts';
+import type { FrameBatch } from './held-frames.ts';
 import {
-  SESSION_ANSWER,
-  SESSION_ASK,
+  SESSION_RESPONSE,
+  SESSION_REQUEST,
   decodePoll,
   decodeSubmit,
   encodeFrames,
 } from './passed-on.ts';
 import type { Sessions } from './sessions.ts';
-import { PASSED_ON_MAX } from './sessions-elsewhere.ts';
+import { FORWARDED_MAX } from './sessions-elsewhere.ts';
 
-interface GuestsParts {
+interface ForwardedHandlerDependencies {
   readonly link: Link;
-  readonly sessions: Pick<Sessions, 'pollHere' | 'submitHere'>;
+  readonly sessions: Pick<Sessions, 'pollLocal' | 'submitLocal'>;
   readonly timers: Timers;
 }
 
 /** Serves the requests from one other gateway until the Link closes. */
-export class Guests {
-  readonly #parts: GuestsParts;
+export class ForwardedHandler {
+  readonly #deps: ForwardedHandlerDependencies;
   readonly #writer: SlabWriter;
   /** Abort controllers by request number. A request is aborted when its client disconnects. */
   readonly #running = new Map<number, AbortController>();
   /** Callbacks by request number. Each is called when the client has received its response. */
-  readonly #untaken = new Map<number, () => void>();
+  readonly #deliveryCallbacks = new Map<number, () => void>();
 
-  constructor(parts: GuestsParts) {
-    this.#parts = parts;
-    const { link, timers } = parts;
+  constructor(deps: ForwardedHandlerDependencies) {
+    this.#deps = deps;
+    const { link, timers } = deps;
     this.#writer = new SlabWriter(
       (slab) => link.send(slab),
       (flush) => timers.soon(flush),
@@ -52,68 +52,68 @@ export class Guests {
   }
 
   serve(): void {
-    this.#parts.link.listen({
-      slab: (slab) => this.#arrived(slab),
-      writable: () => undefined,
+    this.#deps.link.listen({
+      onSlab: (slab) => this.#onSlab(slab),
+      onWritable: () => undefined,
       closed: () => {
         for (const gone of this.#running.values()) gone.abort();
-        for (const request of [...this.#untaken.keys()]) this.#taken(request);
+        for (const request of [...this.#deliveryCallbacks.keys()]) this.#onDelivered(request);
       },
     });
   }
 
-  #arrived(slab: Slab): void {
-    eachRecord(slab, (at) => {
+  #onSlab(slab: Slab): void {
+    forEachRecord(slab, (at) => {
       if (kindAt(slab, at) !== RECORD.sessionAsk) return;
       const request = requestAt(slab, at);
       const flags = flagsAt(slab, at);
-      if (flags === SESSION_ASK.leave) this.#running.get(request)?.abort();
-      else if (flags === SESSION_ASK.taken) this.#taken(request);
+      if (flags === SESSION_REQUEST.leave) this.#running.get(request)?.abort();
+      else if (flags === SESSION_REQUEST.taken) this.#onDelivered(request);
       // Copy the payload, because the slab may be reused while the request is waiting.
-      else void this.#serve(request, flags, payloadAt(slab, at).slice());
+      else void this.#handleRequest(request, flags, payloadAt(slab, at).slice());
     });
-    if (!this.#writer.recycle(slab)) this.#parts.link.giveBack(slab);
+    if (!this.#writer.recycle(slab)) this.#deps.link.recycle(slab);
   }
 
-  #taken(request: number): void {
-    const done = this.#untaken.get(request);
-    this.#untaken.delete(request);
+  #onDelivered(request: number): void {
+    const done = this.#deliveryCallbacks.get(request);
+    this.#deliveryCallbacks.delete(request);
     done?.();
   }
 
-  async #serve(request: number, flags: number, payload: Uint8Array): Promise<void> {
+  async #handleRequest(request: number, flags: number, payload: Uint8Array): Promise<void> {
     const gone = new AbortController();
     try {
-      if (this.#running.size >= PASSED_ON_MAX) throw overloaded();
+      if (this.#running.size >= FORWARDED_MAX) throw overloadedError();
       this.#running.set(request, gone);
       const answer = encodeFrames(
-        await this.#answer(request, flags, { payload, signal: gone.signal }),
+        await this.#execute(request, flags, { payload, signal: gone.signal }),
       );
       // Fetched frames stay in the session until the client acknowledges them.
-      if (!this.#parts.link.isWritable) throw overloaded();
-      this.#write(request, SESSION_ANSWER.frames, answer);
+      if (!this.#deps.link.isWritable) throw overloadedError();
+      this.#write(request, SESSION_RESPONSE.frames, answer);
     } catch (error) {
-      this.#write(request, SESSION_ANSWER.refusal, encodeError(toParleyError(error)));
+      this.#write(request, SESSION_RESPONSE.refusal, encodeError(toParleyError(error)));
     } finally {
       this.#running.delete(request);
     }
   }
 
-  async #answer(
+  async #execute(
     request: number,
     flags: number,
     { payload, signal }: { readonly payload: Uint8Array; readonly signal: AbortSignal },
-  ): Promise<Fetched> {
-    const { sessions } = this.#parts;
-    if (flags === SESSION_ASK.poll) {
+  ): Promise<FrameBatch> {
+    const { sessions } = this.#deps;
+    if (flags === SESSION_REQUEST.poll) {
       const poll = decodePoll(payload);
-      return sessions.pollHere(poll, { ...poll, signal });
+      return sessions.pollLocal(poll, { ...poll, signal });
     }
-    if (flags !== SESSION_ASK.submit)
+    if (flags !== SESSION_REQUEST.submit)
       throw new ParleyError('PROTOCOL_UNSUPPORTED', 'the other node runs a newer version');
     const { claim, frames } = decodeSubmit(payload);
-    const afterwards = (done: () => void): void => void this.#untaken.set(request, done);
-    return { frames: await sessions.submitHere(claim, frames, { afterwards }), last: 0 };
+    const onFinished = (done: () => void): void => void this.#deliveryCallbacks.set(request, done);
+    return { frames: await sessions.submitLocal(claim, frames, { onFinished }), last: 0 };
   }
 
   #write(request: number, flags: number, payload: Uint8Array): void {
@@ -121,6 +121,6 @@ export class Guests {
   }
 }
 
-function overloaded(): ParleyError {
+function overloadedError(): ParleyError {
   return new ParleyError('OVERLOADED', 'the node is overloaded', {}, { retryAfterMs: 1000 });
 }

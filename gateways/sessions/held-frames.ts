@@ -5,7 +5,7 @@
 import { badField } from '../api/refusals.ts';
 
 /** The unacknowledged frames up to and including a given frame. */
-export interface Fetched {
+export interface FrameBatch {
   readonly frames: readonly Buffer[];
   /** The number of the last frame, or the requested `after` value if there are no frames. */
   readonly last: number;
@@ -17,12 +17,12 @@ export interface Fetched {
  */
 const FETCH_BYTES_MAX = 128 * 1024;
 
-export class HeldFrames {
+export class FrameBuffer {
   #frames: Buffer[] = [];
   #acknowledged = 0;
   #bytes = 0;
   /** True if unacknowledged frames were dropped. */
-  #isCut = false;
+  #isTruncated = false;
 
   /** The total size of the retained frames. */
   get bytes(): number {
@@ -42,13 +42,13 @@ export class HeldFrames {
   acknowledge(through: number): void {
     if (!Number.isSafeInteger(through) || through > this.#last)
       throw badField('after', `is greater than ${this.#last}, the newest frame`);
-    if (through < this.#acknowledged && !this.#isCut)
+    if (through < this.#acknowledged && !this.#isTruncated)
       throw badField('after', `is less than ${this.#acknowledged}, which was already acknowledged`);
-    this.forget(through);
+    this.dropThrough(through);
   }
 
   /** Drops the frames up to and including this number, if they are still retained. */
-  forget(through: number): void {
+  dropThrough(through: number): void {
     if (through <= this.#acknowledged) return;
     for (const frame of this.#frames.splice(0, through - this.#acknowledged))
       this.#bytes -= frame.length;
@@ -56,7 +56,7 @@ export class HeldFrames {
   }
 
   /** Returns the oldest retained frames. */
-  fetch(): Fetched {
+  fetch(): FrameBatch {
     let count = 0;
     let bytes = 0;
     for (const frame of this.#frames) {
@@ -68,10 +68,10 @@ export class HeldFrames {
   }
 
   /** Drops all but the newest frame. That frame keeps its number, so the client can detect that frames are missing. */
-  keepNewest(): void {
+  retainNewest(): void {
     const newest = this.#frames.at(-1);
     if (newest === undefined) return;
-    this.#isCut = true;
+    this.#isTruncated = true;
     this.#acknowledged = this.#last - 1;
     this.#frames = [newest];
     this.#bytes = newest.length;

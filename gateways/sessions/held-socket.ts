@@ -5,9 +5,9 @@
  */
 import { CLOSE_NORMAL } from '../protocol/close-codes.ts';
 import type { ClientFrame } from '../api/contract.ts';
-import { encodeFrame, undelimited, type Batch, type Format } from '../wire.ts';
+import { encodeFrame, stripLengthPrefix, type Batch, type Format } from '../wire.ts';
 import type { Socket } from '../websocket/socket.ts';
-import { HeldFrames } from './held-frames.ts';
+import { FrameBuffer } from './held-frames.ts';
 
 /** The maximum number of bytes to retain for an ended session, not counting the frame that reports why it ended. */
 const ENDED_BYTES_MAX = 64 * 1024;
@@ -23,39 +23,39 @@ export class Submission {
   readonly #replies: Buffer[] = [];
   /** The total size of the replies. */
   bytes = 0;
-  #isOver = false;
+  #isEnded = false;
   readonly whole: Promise<readonly Buffer[]>;
-  #unanswered = 0;
-  #isRead = false;
+  #pendingReplies = 0;
+  #isSubmitted = false;
   #done: (replies: readonly Buffer[]) => void = () => undefined;
 
-  readonly #ended: (bytes: number) => void;
+  readonly #onEnd: (bytes: number) => void;
 
   /** `ended` is called with the total size of the replies being sent. */
   constructor(ended: (bytes: number) => void) {
-    this.#ended = ended;
+    this.#onEnd = ended;
     this.whole = new Promise((done) => {
       this.#done = done;
     });
   }
 
   get isOver(): boolean {
-    return this.#isOver;
+    return this.#isEnded;
   }
 
-  asked(): void {
-    this.#unanswered++;
+  expectReply(): void {
+    this.#pendingReplies++;
   }
 
-  answered(reply: Buffer): void {
+  addReply(reply: Buffer): void {
     this.add(reply);
-    this.#unanswered--;
+    this.#pendingReplies--;
     this.#settle();
   }
 
   /** Called when all of the request's frames have been submitted. */
-  read(): void {
-    this.#isRead = true;
+  markSubmitted(): void {
+    this.#isSubmitted = true;
     this.#settle();
   }
 
@@ -65,36 +65,37 @@ export class Submission {
   }
 
   end(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
-    this.#ended(this.bytes);
+    if (this.#isEnded) return;
+    this.#isEnded = true;
+    this.#onEnd(this.bytes);
     this.#done(this.#replies);
   }
 
   #settle(): void {
-    if ((this.#isRead && this.#unanswered === 0) || this.bytes > REPLY_BYTES_MAX) this.end();
+    if ((this.#isSubmitted && this.#pendingReplies === 0) || this.bytes > REPLY_BYTES_MAX)
+      this.end();
   }
 }
 
-export class HeldSocket implements Socket {
+export class VirtualSocket implements Socket {
   readonly format: Format;
   readonly address: string;
-  readonly frames: HeldFrames = new HeldFrames();
+  readonly frames: FrameBuffer = new FrameBuffer();
   /** Polls do not return frames before this time. */
   restUntilMs = 0;
   /** The submissions waiting for a reply, by request ID, oldest first. */
-  readonly #asking = new Map<number, Submission[]>();
-  readonly #ended: () => void;
+  readonly #awaitingReply = new Map<number, Submission[]>();
+  readonly #onEnd: () => void;
   #isEnded = false;
   /** The total size of the replies that have been sent but not yet received by the client. */
-  #untakenBytes = 0;
+  #undeliveredBytes = 0;
   #wake: (() => void) | undefined;
   #reader = 0;
 
   constructor(peer: { readonly format: Format; readonly address: string }, ended: () => void) {
     this.format = peer.format;
     this.address = peer.address;
-    this.#ended = ended;
+    this.#onEnd = ended;
   }
 
   get isEnded(): boolean {
@@ -102,24 +103,24 @@ export class HeldSocket implements Socket {
   }
 
   get bufferedBytes(): number {
-    return this.frames.bytes + this.#untakenBytes;
+    return this.frames.bytes + this.#undeliveredBytes;
   }
 
   // ---- from the gateway
 
   send(batch: Batch): void {
     if (this.#isEnded) return;
-    for (const frame of batch.frames()) this.frames.push(undelimited(this.format, frame));
+    for (const frame of batch.frames()) this.frames.push(stripLengthPrefix(this.format, frame));
     this.wake();
   }
 
   reply(id: number, frame: Buffer): void {
     if (this.#isEnded) return;
-    const copy = Buffer.from(undelimited(this.format, frame));
-    const asking = this.#asking.get(id);
-    const first = asking?.shift();
-    if (asking?.length === 0) this.#asking.delete(id);
-    if (first?.isOver === false) return first.answered(copy);
+    const copy = Buffer.from(stripLengthPrefix(this.format, frame));
+    const waiting = this.#awaitingReply.get(id);
+    const first = waiting?.shift();
+    if (waiting?.length === 0) this.#awaitingReply.delete(id);
+    if (first?.isOver === false) return first.addReply(copy);
     this.frames.push(copy);
     this.wake();
   }
@@ -128,43 +129,43 @@ export class HeldSocket implements Socket {
   close(code: number, reason: string): void {
     if (this.#isEnded) return;
     const close = encodeFrame(this.format, { close: { code, reason } });
-    const frame = undelimited(this.format, close);
+    const frame = stripLengthPrefix(this.format, close);
     if (code === CLOSE_NORMAL) this.frames.push(frame);
     this.#isEnded = true;
-    if (this.frames.bytes > ENDED_BYTES_MAX) this.frames.keepNewest();
-    for (const submission of new Set([...this.#asking.values()].flat())) {
+    if (this.frames.bytes > ENDED_BYTES_MAX) this.frames.retainNewest();
+    for (const submission of new Set([...this.#awaitingReply.values()].flat())) {
       submission.add(frame);
       submission.end();
     }
-    this.#asking.clear();
+    this.#awaitingReply.clear();
     this.wake();
-    this.#ended();
+    this.#onEnd();
   }
 
   // ---- from the client
 
-  /** Starts a submission for one request's frames. Its replies count as unread from the time they are sent until `taken` is called. */
-  submission(): Submission {
+  /** Starts a submission for one request's frames. Its replies count as unread from the time they are sent until `markDelivered` is called. */
+  startSubmission(): Submission {
     return new Submission((bytes) => {
-      this.#untakenBytes += bytes;
+      this.#undeliveredBytes += bytes;
     });
   }
 
-  taken({ bytes }: Submission): void {
-    this.#untakenBytes -= bytes;
+  markDelivered({ bytes }: Submission): void {
+    this.#undeliveredBytes -= bytes;
   }
 
   /** Routes this frame's reply to the submission. Pongs do not receive a reply. */
   expect(id: number, frame: ClientFrame | undefined, submission: Submission): void {
     if (id <= 0 || frame?.pong !== undefined || this.#isEnded) return;
-    submission.asked();
-    const asking = this.#asking.get(id);
-    if (asking === undefined) this.#asking.set(id, [submission]);
-    else asking.push(submission);
+    submission.expectReply();
+    const waiting = this.#awaitingReply.get(id);
+    if (waiting === undefined) this.#awaitingReply.set(id, [submission]);
+    else waiting.push(submission);
   }
 
   /** Resolves when there may be something to fetch, or when another reader takes over. */
-  woken(): Promise<void> {
+  waitForWake(): Promise<void> {
     return new Promise((wake) => {
       this.#wake = wake;
     });
@@ -179,7 +180,7 @@ export class HeldSocket implements Socket {
     return ++this.#reader;
   }
 
-  isNewest(reader: number): boolean {
+  isCurrentReader(reader: number): boolean {
     return reader === this.#reader;
   }
 

@@ -3,11 +3,11 @@
  * versions, so this format must only ever be extended.
  */
 import { ByteReader, ByteWriter } from '../../core/bytes.ts';
-import type { Fetched } from './held-frames.ts';
+import type { FrameBatch } from './held-frames.ts';
 import type { Poll, SessionClaim } from './session-requests.ts';
 
 /** The request types of a `sessionAsk` record. */
-export const SESSION_ASK = {
+export const SESSION_REQUEST = {
   poll: 1,
   submit: 2,
   /** This request's client has disconnected. No payload. */
@@ -17,16 +17,16 @@ export const SESSION_ASK = {
 } as const;
 
 /** The response types of a `sessionAnswer` record. */
-export const SESSION_ANSWER = {
+export const SESSION_RESPONSE = {
   /** Payload: frames. */
   frames: 1,
   /** Payload: encodeError (link-payload.ts). */
   refusal: 2,
 } as const;
 
-export interface PassedPoll extends SessionClaim, Omit<Poll, 'signal'> {}
+export interface ForwardedPoll extends SessionClaim, Omit<Poll, 'signal'> {}
 
-export interface PassedSubmit {
+export interface ForwardedSubmit {
   readonly claim: SessionClaim;
   readonly frames: readonly unknown[];
 }
@@ -36,12 +36,12 @@ export function encodePoll(
   { after, waitMs }: Omit<Poll, 'signal'>,
 ): Uint8Array {
   // Encoded as JSON, because clients may send arbitrary numbers here.
-  const poll: PassedPoll = { connectionId, format, token, after, waitMs };
+  const poll: ForwardedPoll = { connectionId, format, token, after, waitMs };
   return new ByteWriter(1024).text(JSON.stringify(poll)).finish();
 }
 
-export function decodePoll(payload: Uint8Array): PassedPoll {
-  return JSON.parse(new ByteReader(payload).text()) as PassedPoll;
+export function decodePoll(payload: Uint8Array): ForwardedPoll {
+  return JSON.parse(new ByteReader(payload).text()) as ForwardedPoll;
 }
 
 /** Each frame is either a JSON value or protobuf bytes. */
@@ -55,15 +55,15 @@ export function encodeSubmit(
   return out.finish();
 }
 
-export function decodeSubmit(payload: Uint8Array): PassedSubmit {
+export function decodeSubmit(payload: Uint8Array): ForwardedSubmit {
   const input = new ByteReader(payload);
   const claim = JSON.parse(input.text()) as SessionClaim;
   const frames =
-    claim.format === 'json' ? (JSON.parse(input.text()) as unknown[]) : buffersIn(input);
+    claim.format === 'json' ? (JSON.parse(input.text()) as unknown[]) : readBuffers(input);
   return { claim, frames };
 }
 
-export function encodeFrames({ frames, last }: Fetched): Uint8Array {
+export function encodeFrames({ frames, last }: FrameBatch): Uint8Array {
   const bytes = frames.reduce((sum, frame) => sum + 4 + frame.length, 8);
   const out = new ByteWriter(bytes).u53(last);
   for (const frame of frames) out.bytes(frame);
@@ -71,13 +71,13 @@ export function encodeFrames({ frames, last }: Fetched): Uint8Array {
 }
 
 /** The frames are views of the payload. */
-export function decodeFrames(payload: Uint8Array): Fetched {
+export function decodeFrames(payload: Uint8Array): FrameBatch {
   const input = new ByteReader(payload);
   const last = input.u53();
-  return { frames: buffersIn(input), last };
+  return { frames: readBuffers(input), last };
 }
 
-function buffersIn(input: ByteReader): Buffer[] {
+function readBuffers(input: ByteReader): Buffer[] {
   const buffers: Buffer[] = [];
   while (input.remaining > 0) {
     const bytes = input.bytes();

@@ -21,13 +21,13 @@ export interface Poll {
 }
 
 /** The recipient of a response. `HttpRequest` implements this interface. */
-export interface Reader {
+export interface ResponseReader {
   /** Aborted if the client disconnects before it receives the response. */
   readonly signal: AbortSignal;
   /** Calls `done` once the client has read the response or disconnected. */
-  afterwards(done: () => void): void;
+  onFinished(done: () => void): void;
   /** Aborts the response, even if the client has not read all of it. */
-  cut(): void;
+  abort(): void;
 }
 
 /** Proxies drop requests that wait longer than this for a response. */
@@ -35,6 +35,6 @@ export const POLL_WAIT_MS_MAX = 25_000;
 export const SUBMIT_WAIT_MS_MAX = 25_000;
 
 /** The error is the same whether the session has ended, belongs to another device, or was on a gateway that no longer exists. */
-export function unknownSession(): ParleyError {
+export function unknownSessionError(): ParleyError {
   return new ParleyError('CONNECTION_UNKNOWN', 'session not found: open a new session and resume');
 }

@@ -13,17 +13,17 @@ import { counter, gauge, type MetricSample } from '../../core/observe.ts';
 import {
   RECORD,
   SlabWriter,
-  eachRecord,
+  forEachRecord,
   flagsAt,
   payloadAt,
   requestAt,
   type Slab,
 } from '../../core/record.ts';
-import { placeOf, type GatewayPlace } from '../gateway-place.ts';
-import type { Fetched } from './held-frames.ts';
+import { parseLocation, type GatewayLocation } from '../gateway-place.ts';
+import type { FrameBatch } from './held-frames.ts';
 import {
-  SESSION_ANSWER,
-  SESSION_ASK,
+  SESSION_RESPONSE,
+  SESSION_REQUEST,
   decodeFrames,
   encodePoll,
   encodeSubmit,
@@ -31,41 +31,41 @@ import {
 import {
   POLL_WAIT_MS_MAX,
   SUBMIT_WAIT_MS_MAX,
-  unknownSession,
+  unknownSessionError,
   type Poll,
-  type Reader,
+  type ResponseReader,
   type SessionClaim,
 } from './session-requests.ts';
 
-interface ElsewhereOptions {
+interface ForwarderOptions {
   /** The location of this gateway. */
-  readonly place: GatewayPlace;
+  readonly place: GatewayLocation;
   /** Creates a Link to another gateway. If that gateway does not exist, the Link closes shortly afterwards. */
-  readonly connect: (place: GatewayPlace) => Link;
+  readonly connect: (location: GatewayLocation) => Link;
   readonly timers: Timers;
 }
 
-type Settle = (outcome: Fetched | ParleyError) => void;
+type Settle = (outcome: FrameBatch | ParleyError) => void;
 
-interface Asked {
+interface PendingRequest {
   readonly settle: Settle;
-  readonly reader: Question['reader'];
+  readonly reader: ForwardRequest['reader'];
   /** The fallback response if this gateway stops first or the Link fails. Set only for polls. */
-  readonly instead: Fetched | undefined;
+  readonly instead: FrameBatch | undefined;
 }
 
-interface Question {
+interface ForwardRequest {
   readonly flags: number;
   readonly payload: Uint8Array;
   readonly waitMs: number;
-  readonly instead?: Fetched;
+  readonly instead?: FrameBatch;
   readonly signal?: AbortSignal;
   /** The other gateway must be notified when the client has read its response. */
-  readonly reader?: Pick<Reader, 'afterwards'>;
+  readonly reader?: Pick<ResponseReader, 'onFinished'>;
 }
 
 /** The maximum number of in-flight requests to a single other gateway. */
-export const PASSED_ON_MAX = 16_384;
+export const FORWARDED_MAX = 16_384;
 /**
  * The highest allowed node number. Clients can send IDs that refer to any location, and each location ties up a Link
  * until that Link fails.
@@ -74,29 +74,29 @@ const GATEWAYS_MAX = 255;
 /** Extra time allowed for a response on top of the request's wait time. */
 const ANSWER_MS = 5_000;
 
-export class SessionsElsewhere {
-  readonly #options: ElsewhereOptions;
-  readonly #gateways = new Map<string, OtherGateway>();
+export class SessionForwarder {
+  readonly #options: ForwarderOptions;
+  readonly #gateways = new Map<string, RemoteGateway>();
   #isStopped = false;
-  #passedOn = 0;
+  #forwarded = 0;
 
-  constructor(options: ElsewhereOptions) {
+  constructor(options: ForwarderOptions) {
     this.#options = options;
   }
 
   /** Whether the id refers to a session on another gateway. */
-  has(connectionId: string): boolean {
-    const place = placeOf(connectionId);
+  isRemote(connectionId: string): boolean {
+    const place = parseLocation(connectionId);
     const { node, gateway } = this.#options.place;
     return place !== undefined && (place.node !== node || place.gateway !== gateway);
   }
 
   /** See `Sessions.poll`. If this gateway stops, the response is empty and the client polls another gateway. */
-  poll(claim: SessionClaim, { after, waitMs, signal }: Poll): Promise<Fetched> {
+  poll(claim: SessionClaim, { after, waitMs, signal }: Poll): Promise<FrameBatch> {
     const nothing = { frames: [], last: after };
     if (this.#isStopped) return Promise.resolve(nothing);
-    return this.#ask(claim, {
-      flags: SESSION_ASK.poll,
+    return this.#forward(claim, {
+      flags: SESSION_REQUEST.poll,
       payload: encodePoll(claim, { after, waitMs }),
       waitMs: Math.min(Math.max(0, waitMs), POLL_WAIT_MS_MAX),
       instead: nothing,
@@ -108,10 +108,10 @@ export class SessionsElsewhere {
   async submit(
     claim: SessionClaim,
     frames: readonly unknown[],
-    reader: Pick<Reader, 'afterwards'>,
+    reader: Pick<ResponseReader, 'onFinished'>,
   ): Promise<readonly Buffer[]> {
-    const answer = await this.#ask(claim, {
-      flags: SESSION_ASK.submit,
+    const answer = await this.#forward(claim, {
+      flags: SESSION_REQUEST.submit,
       payload: encodeSubmit(claim, frames),
       waitMs: SUBMIT_WAIT_MS_MAX,
       reader,
@@ -136,34 +136,34 @@ export class SessionsElsewhere {
       counter(
         'parley_gateway_passed_on_total',
         'Client requests for sessions on other gateways',
-        this.#passedOn,
+        this.#forwarded,
       ),
     ];
   }
 
-  #ask({ connectionId }: SessionClaim, question: Question): Promise<Fetched> {
-    const place = placeOf(connectionId);
-    if (place === undefined) return Promise.reject(unknownSession());
-    this.#passedOn++;
+  #forward({ connectionId }: SessionClaim, question: ForwardRequest): Promise<FrameBatch> {
+    const place = parseLocation(connectionId);
+    if (place === undefined) return Promise.reject(unknownSessionError());
+    this.#forwarded++;
     const key = `${place.node}.${place.gateway}`;
     let gateway = this.#gateways.get(key);
     if (gateway === undefined) {
-      if (this.#gateways.size >= GATEWAYS_MAX) return Promise.reject(unknownSession());
+      if (this.#gateways.size >= GATEWAYS_MAX) return Promise.reject(unknownSessionError());
       const { connect, timers } = this.#options;
-      gateway = new OtherGateway(connect(place), timers, () => this.#gateways.delete(key));
+      gateway = new RemoteGateway(connect(place), timers, () => this.#gateways.delete(key));
       this.#gateways.set(key, gateway);
     }
-    return gateway.ask(question);
+    return gateway.request(question);
   }
 }
 
-class OtherGateway {
+class RemoteGateway {
   readonly #link: Link;
   readonly #writer: SlabWriter;
   readonly #timers: Timers;
-  readonly #asked = new Map<number, Asked>();
+  readonly #pending = new Map<number, PendingRequest>();
   #lastRequest = 0;
-  #hasWorked = false;
+  #hasResponded = false;
   #isStopped = false;
 
   constructor(link: Link, timers: Timers, ended: () => void) {
@@ -174,23 +174,30 @@ class OtherGateway {
       (flush) => timers.soon(flush),
     );
     link.listen({
-      slab: (slab) => this.#arrived(slab),
-      writable: () => undefined,
+      onSlab: (slab) => this.#onSlab(slab),
+      onWritable: () => undefined,
       closed: () => {
         ended();
         // If the Link never worked, it will not work for the next poll either.
-        for (const { settle, instead } of [...this.#asked.values()])
-          settle((this.#hasWorked ? instead : undefined) ?? unknownSession());
+        for (const { settle, instead } of [...this.#pending.values()])
+          settle((this.#hasResponded ? instead : undefined) ?? unknownSessionError());
       },
     });
   }
 
   get waiting(): number {
-    return this.#asked.size;
+    return this.#pending.size;
   }
 
-  ask({ flags, payload, waitMs, instead, signal, reader }: Question): Promise<Fetched> {
-    if (this.#asked.size >= PASSED_ON_MAX || !this.#link.isWritable)
+  request({
+    flags,
+    payload,
+    waitMs,
+    instead,
+    signal,
+    reader,
+  }: ForwardRequest): Promise<FrameBatch> {
+    if (this.#pending.size >= FORWARDED_MAX || !this.#link.isWritable)
       return Promise.reject(
         new ParleyError('OVERLOADED', 'the other node is overloaded', {}, { retryAfterMs: 1000 }),
       );
@@ -198,21 +205,21 @@ class OtherGateway {
     const request = this.#lastRequest;
     return new Promise((resolve, reject) => {
       const leave = (): void => {
-        this.#tell(SESSION_ASK.leave, request);
+        this.#notify(SESSION_REQUEST.leave, request);
         settle(new ParleyError('CANCELED', 'the client disconnected'));
       };
       const late = this.#timers.after(waitMs + ANSWER_MS, () =>
         settle(new ParleyError('DEADLINE', 'the other node did not respond in time')),
       );
       const settle: Settle = (outcome) => {
-        if (!this.#asked.delete(request)) return;
+        if (!this.#pending.delete(request)) return;
         late.cancel();
         signal?.removeEventListener('abort', leave);
         if (outcome instanceof ParleyError) reject(outcome);
         else resolve(outcome);
         this.#closeIfDone();
       };
-      this.#asked.set(request, { settle, reader, instead });
+      this.#pending.set(request, { settle, reader, instead });
       this.#writer.write({ kind: RECORD.sessionAsk, flags, request }, payload);
       if (signal?.aborted === true) leave();
       else signal?.addEventListener('abort', leave, { once: true });
@@ -221,33 +228,33 @@ class OtherGateway {
 
   stop(): void {
     this.#isStopped = true;
-    for (const { settle, instead } of [...this.#asked.values()])
+    for (const { settle, instead } of [...this.#pending.values()])
       if (instead !== undefined) settle(instead);
     this.#closeIfDone();
   }
 
   #closeIfDone(): void {
-    if (this.#isStopped && this.#asked.size === 0) this.#link.close();
+    if (this.#isStopped && this.#pending.size === 0) this.#link.close();
   }
 
-  #tell(flags: number, request: number): void {
+  #notify(flags: number, request: number): void {
     this.#writer.write({ kind: RECORD.sessionAsk, flags, request }, NOTHING);
   }
 
-  #arrived(slab: Slab): void {
-    this.#hasWorked = true;
-    eachRecord(slab, (at) => {
+  #onSlab(slab: Slab): void {
+    this.#hasResponded = true;
+    forEachRecord(slab, (at) => {
       const request = requestAt(slab, at);
-      const asked = this.#asked.get(request);
+      const pending = this.#pending.get(request);
       // The response arrived too late for its client.
-      if (asked === undefined) return this.#tell(SESSION_ASK.taken, request);
-      asked.reader?.afterwards(() => this.#tell(SESSION_ASK.taken, request));
+      if (pending === undefined) return this.#notify(SESSION_REQUEST.taken, request);
+      pending.reader?.onFinished(() => this.#notify(SESSION_REQUEST.taken, request));
       // Copy the payload, because the slab is reused and the frames are sent to the client later.
       const payload = payloadAt(slab, at).slice();
-      const isRefused = flagsAt(slab, at) === SESSION_ANSWER.refusal;
-      asked.settle(isRefused ? decodeError(payload) : decodeFrames(payload));
+      const isRefused = flagsAt(slab, at) === SESSION_RESPONSE.refusal;
+      pending.settle(isRefused ? decodeError(payload) : decodeFrames(payload));
     });
-    if (!this.#writer.recycle(slab)) this.#link.giveBack(slab);
+    if (!this.#writer.recycle(slab)) this.#link.recycle(slab);
   }
 }
 

@@ -16,17 +16,17 @@ import { CLOSE_NORMAL } from '../protocol/close-codes.ts';
 import type { ClientFrame } from '../api/contract.ts';
 import { decodeServerFrame, readFrames, type Format, type FrameReader } from '../wire.ts';
 import type { Socket } from '../websocket/socket.ts';
-import type { Fetched } from './held-frames.ts';
-import { HeldSocket } from './held-socket.ts';
+import type { FrameBatch } from './held-frames.ts';
+import { VirtualSocket } from './held-socket.ts';
 import {
   POLL_WAIT_MS_MAX,
   SUBMIT_WAIT_MS_MAX,
-  unknownSession,
+  unknownSessionError,
   type Poll,
-  type Reader,
+  type ResponseReader,
   type SessionClaim,
 } from './session-requests.ts';
-import type { SessionsElsewhere } from './sessions-elsewhere.ts';
+import type { SessionForwarder } from './sessions-elsewhere.ts';
 
 /** The client that opens a session, and its wire format. */
 export interface SessionPeer {
@@ -44,22 +44,22 @@ export interface SessionHello {
 
 interface SessionsOptions {
   readonly gateway: {
-    accept(socket: Socket, refusal: undefined): Connection;
+    accept(socket: Socket, rejection: undefined): Connection;
     nowMs(): number;
     readonly rates: Pick<RateLimits, 'tokens'>;
   };
   readonly verifier: TokenVerifier;
   readonly timers: Timers;
   /** Absent if there are no other gateways. */
-  readonly elsewhere?: Pick<SessionsElsewhere, 'has' | 'poll' | 'submit'> | undefined;
+  readonly elsewhere?: Pick<SessionForwarder, 'isRemote' | 'poll' | 'submit'> | undefined;
 }
 
-interface Joined {
-  readonly socket: HeldSocket;
+interface SocketConnection {
+  readonly socket: VirtualSocket;
   readonly connection: Connection;
 }
 
-interface Session extends Joined {
+interface Session extends SocketConnection {
   /** False if the session's frames are streamed. */
   readonly isPolled: boolean;
 }
@@ -86,7 +86,7 @@ export class Sessions {
    * that would close a WebSocket. If the client disconnects before it receives the response, the session is ended,
    * because the client will open another session and the abandoned one must not be treated as the newer of the two.
    */
-  async open(hello: SessionHello, peer: SessionPeer, reader: Reader): Promise<Buffer> {
+  async open(hello: SessionHello, peer: SessionPeer, reader: ResponseReader): Promise<Buffer> {
     const { ready } = await this.#open(hello, { peer, reader, isPolled: true });
     return ready;
   }
@@ -96,29 +96,29 @@ export class Sessions {
    * newer poll starts. Repeating a poll with the same `after` returns the same frames plus any new ones. The last frame
    * of a session is `close`. Rejects with CONNECTION_UNKNOWN, BAD_FIELD or a token error.
    */
-  async poll(claim: SessionClaim, poll: Poll): Promise<Fetched> {
-    const elsewhere = await this.#elsewhere(claim);
-    return elsewhere === undefined ? this.pollHere(claim, poll) : elsewhere.poll(claim, poll);
+  async poll(claim: SessionClaim, poll: Poll): Promise<FrameBatch> {
+    const elsewhere = await this.#findForwarder(claim);
+    return elsewhere === undefined ? this.pollLocal(claim, poll) : elsewhere.poll(claim, poll);
   }
 
   /** Like `poll`, but never forwards to another gateway. */
-  async pollHere(claim: SessionClaim, { after, waitMs, signal }: Poll): Promise<Fetched> {
+  async pollLocal(claim: SessionClaim, { after, waitMs, signal }: Poll): Promise<FrameBatch> {
     const { socket, connection, isPolled } = await this.#find(claim);
-    if (!isPolled) throw unknownSession();
+    if (!isPolled) throw unknownSessionError();
     socket.frames.acknowledge(after);
-    connection.drained();
+    connection.onDrain();
     // A poll proves that the client is alive, just as a pong does.
-    connection.hear((reader) => reader.frame({ id: 0, pong: {} }));
+    connection.receive((reader) => reader.frame({ id: 0, pong: {} }));
     const reader = socket.takeOver();
     if (socket.frames.bytes === 0) {
       if (socket.isEnded) {
-        this.#forget(connection);
-        throw unknownSession();
+        this.#unregister(connection);
+        throw unknownSessionError();
       }
       await this.#wait(socket, Math.min(waitMs, POLL_WAIT_MS_MAX), signal);
     }
-    await this.#gather(socket);
-    return socket.isNewest(reader) ? socket.frames.fetch() : { frames: [], last: after };
+    await this.#waitForBatch(socket);
+    return socket.isCurrentReader(reader) ? socket.frames.fetch() : { frames: [], last: after };
   }
 
   /**
@@ -129,43 +129,43 @@ export class Sessions {
   async submit(
     claim: SessionClaim,
     frames: readonly unknown[],
-    reader: Pick<Reader, 'afterwards'>,
+    reader: Pick<ResponseReader, 'onFinished'>,
   ): Promise<readonly Buffer[]> {
-    const elsewhere = await this.#elsewhere(claim);
+    const elsewhere = await this.#findForwarder(claim);
     return elsewhere === undefined
-      ? this.submitHere(claim, frames, reader)
+      ? this.submitLocal(claim, frames, reader)
       : elsewhere.submit(claim, frames, reader);
   }
 
   /** Like `submit`, but never forwards to another gateway. */
-  async submitHere(
+  async submitLocal(
     claim: SessionClaim,
     frames: readonly unknown[],
-    reader: Pick<Reader, 'afterwards'>,
+    reader: Pick<ResponseReader, 'onFinished'>,
   ): Promise<readonly Buffer[]> {
     const { socket, connection } = await this.#find(claim);
-    if (socket.isEnded) throw unknownSession();
-    const submission = socket.submission();
-    connection.hear((reader) =>
+    if (socket.isEnded) throw unknownSessionError();
+    const submission = socket.startSubmission();
+    connection.receive((reader) =>
       readFrames(socket.format, frames, {
         isOver: () => reader.isOver(),
         frame: (frame) => {
           socket.expect(frame.id, frame, submission);
           reader.frame(frame);
         },
-        unreadable: (error, id) => {
+        onUnreadable: (error, id) => {
           socket.expect(id, undefined, submission);
-          reader.unreadable(error, id);
+          reader.onUnreadable(error, id);
         },
       }),
     );
-    submission.read();
+    submission.markSubmitted();
     const timer = this.#options.timers.after(SUBMIT_WAIT_MS_MAX, () => submission.end());
     const replies = await submission.whole;
     timer.cancel();
-    reader.afterwards(() => {
-      socket.taken(submission);
-      connection.drained();
+    reader.onFinished(() => {
+      socket.markDelivered(submission);
+      connection.onDrain();
     });
     return replies;
   }
@@ -178,10 +178,10 @@ export class Sessions {
   async stream(
     hello: SessionHello,
     peer: SessionPeer,
-    reader: Reader,
+    reader: ResponseReader,
   ): Promise<AsyncIterable<readonly Buffer[]>> {
     const { session, ready } = await this.#open(hello, { peer, reader, isPolled: false });
-    return framesOf(session, [ready], () => this.#leave(session));
+    return streamFrames(session, [ready], () => this.#disconnect(session));
   }
 
   /**
@@ -192,29 +192,29 @@ export class Sessions {
   connect(
     frames: AsyncIterable<unknown>,
     peer: SessionPeer,
-    reader: Reader,
+    reader: ResponseReader,
   ): AsyncIterable<readonly Buffer[]> {
     const session = this.#accept(peer, reader, false);
-    const leave = (): void => this.#leave(session);
-    this.#hearAll(session, frames, peer.token).catch(leave);
-    return framesOf(session, [], leave);
+    const leave = (): void => this.#disconnect(session);
+    this.#receiveAll(session, frames, peer.token).catch(leave);
+    return streamFrames(session, [], leave);
   }
 
   /** Ends a session as if the client had disconnected without notice. Rejects with the same errors as `poll`. */
   async close(claim: SessionClaim): Promise<void> {
-    this.#leave(await this.#find(claim));
+    this.#disconnect(await this.#find(claim));
   }
 
-  #accept(peer: SessionPeer, reader: Reader, isPolled: boolean): Joined {
+  #accept(peer: SessionPeer, reader: ResponseReader, isPolled: boolean): SocketConnection {
     const { gateway, timers } = this.#options;
     const { signal } = reader;
-    const socket = new HeldSocket(peer, () => {
-      timers.after(ENDED_KEPT_MS, () => this.#forget(connection));
-      if (!isPolled) timers.after(CLOSE_MS_MAX, () => reader.cut());
+    const socket = new VirtualSocket(peer, () => {
+      timers.after(ENDED_KEPT_MS, () => this.#unregister(connection));
+      if (!isPolled) timers.after(CLOSE_MS_MAX, () => reader.abort());
     });
     const connection = gateway.accept(socket, undefined);
     const session = { socket, connection };
-    const leave = (): void => this.#leave(session);
+    const leave = (): void => this.#disconnect(session);
     if (signal.aborted) leave();
     else signal.addEventListener('abort', leave, { once: true });
     return session;
@@ -226,21 +226,21 @@ export class Sessions {
       peer,
       reader,
       isPolled,
-    }: { readonly peer: SessionPeer; readonly reader: Reader; readonly isPolled: boolean },
+    }: { readonly peer: SessionPeer; readonly reader: ResponseReader; readonly isPolled: boolean },
   ): Promise<{ readonly session: Session; readonly ready: Buffer }> {
     const { socket, connection } = this.#accept(peer, reader, isPolled);
-    const submission = socket.submission();
+    const submission = socket.startSubmission();
     const token = hello.token === '' ? peer.token : hello.token;
     // A frame without an ID would not receive a reply.
     const frame: ClientFrame = { id: Math.max(1, id), hello: { ...hello, token } };
     socket.expect(frame.id, frame, submission);
-    connection.hear((reader) => reader.frame(frame));
-    submission.read();
+    connection.receive((reader) => reader.frame(frame));
+    submission.markSubmitted();
     const [ready] = await submission.whole;
-    socket.taken(submission);
+    socket.markDelivered(submission);
     const { caller, connectionId } = connection.protocol;
     const reply = ready ?? socket.frames.fetch().frames[0];
-    if (ready === undefined || caller === undefined) throw refusalIn(socket.format, reply);
+    if (ready === undefined || caller === undefined) throw decodeRejection(socket.format, reply);
     const session = { socket, connection, isPolled };
     this.#sessions.set(connectionId, session);
     return { session, ready };
@@ -250,9 +250,9 @@ export class Sessions {
    * Returns the forwarder if the session is on another gateway. Invalid tokens are rejected before any other gateway is
    * contacted.
    */
-  async #elsewhere(claim: SessionClaim): Promise<SessionsOptions['elsewhere']> {
+  async #findForwarder(claim: SessionClaim): Promise<SessionsOptions['elsewhere']> {
     const { elsewhere } = this.#options;
-    if (elsewhere?.has(claim.connectionId) !== true) return undefined;
+    if (elsewhere?.isRemote(claim.connectionId) !== true) return undefined;
     await this.#verify(claim);
     return elsewhere;
   }
@@ -268,27 +268,27 @@ export class Sessions {
     const caller = await this.#verify(claim);
     const session = this.#sessions.get(connectionId);
     const owner = session?.connection.protocol.caller;
-    if (session === undefined || owner?.deviceId !== caller.deviceId) throw unknownSession();
+    if (session === undefined || owner?.deviceId !== caller.deviceId) throw unknownSessionError();
     if (session.socket.format !== format)
       throw new ParleyError('MEDIA_TYPE', 'the session was opened with a different encoding');
     // If requests carry a newer token, the session outlives the token that it was opened with.
     if (caller.expiresAtMs > owner.expiresAtMs)
-      session.connection.hear((reader) => reader.frame({ id: 0, auth: { token } }));
+      session.connection.receive((reader) => reader.frame({ id: 0, auth: { token } }));
     return session;
   }
 
-  async #wait(socket: HeldSocket, waitMs: number, signal: AbortSignal): Promise<void> {
+  async #wait(socket: VirtualSocket, waitMs: number, signal: AbortSignal): Promise<void> {
     if (waitMs <= 0 || signal.aborted) return;
     const wake = (): void => socket.wake();
     const timer = this.#options.timers.after(waitMs, wake);
     signal.addEventListener('abort', wake);
-    await socket.woken();
+    await socket.waitForWake();
     signal.removeEventListener('abort', wake);
     timer.cancel();
   }
 
   /** Spaces out responses to a client so that each response carries many frames under load. */
-  async #gather(socket: HeldSocket): Promise<void> {
+  async #waitForBatch(socket: VirtualSocket): Promise<void> {
     const { gateway, timers } = this.#options;
     if (socket.frames.bytes === 0 || socket.isEnded) return;
     const restMs = socket.restUntilMs - gateway.nowMs();
@@ -297,30 +297,32 @@ export class Sessions {
     socket.restUntilMs = gateway.nowMs() + POLL_REST_MS;
   }
 
-  async #hearAll(
-    { socket, connection }: Joined,
+  async #receiveAll(
+    { socket, connection }: SocketConnection,
     frames: AsyncIterable<unknown>,
     token: string,
   ): Promise<void> {
     for await (const frame of frames) {
       if (connection.isOver) return;
-      connection.hear((reader) => readFrames(socket.format, [frame], withToken(reader, token)));
+      connection.receive((reader) =>
+        readFrames(socket.format, [frame], withDefaultToken(reader, token)),
+      );
     }
   }
 
-  #leave({ socket, connection }: Joined): void {
-    this.#forget(connection);
-    connection.closed();
+  #disconnect({ socket, connection }: SocketConnection): void {
+    this.#unregister(connection);
+    connection.onClose();
     socket.close(CLOSE_NORMAL, '');
   }
 
-  #forget(connection: Connection): void {
+  #unregister(connection: Connection): void {
     this.#sessions.delete(connection.protocol.connectionId);
   }
 }
 
-async function* framesOf(
-  { socket, connection }: Joined,
+async function* streamFrames(
+  { socket, connection }: SocketConnection,
   first: readonly Buffer[],
   leave: () => void,
 ): AsyncIterable<readonly Buffer[]> {
@@ -330,10 +332,10 @@ async function* framesOf(
       const { frames, last } = socket.frames.fetch();
       if (frames.length > 0) {
         yield frames;
-        socket.frames.forget(last);
-        connection.drained();
+        socket.frames.dropThrough(last);
+        connection.onDrain();
       } else if (socket.isEnded) return;
-      else await socket.woken();
+      else await socket.waitForWake();
     }
   } finally {
     leave();
@@ -341,19 +343,19 @@ async function* framesOf(
 }
 
 /** Uses `token` if the hello frame has none. */
-function withToken(reader: FrameReader, token: string): FrameReader {
+function withDefaultToken(reader: FrameReader, token: string): FrameReader {
   return {
     isOver: () => reader.isOver(),
     frame: (frame) => {
       const { hello } = frame;
       reader.frame(hello?.token === '' ? { ...frame, hello: { ...hello, token } } : frame);
     },
-    unreadable: (error, id) => reader.unreadable(error, id),
+    onUnreadable: (error, id) => reader.onUnreadable(error, id),
   };
 }
 
 /** Returns the error that prevented a session from opening, taken from the reply to its hello or from an earlier close frame. */
-function refusalIn(format: Format, frame: Buffer | undefined): ParleyError {
+function decodeRejection(format: Format, frame: Buffer | undefined): ParleyError {
   const { error, close } = frame === undefined ? {} : decodeServerFrame(format, frame);
   const reason = error?.reason ?? close?.reason ?? '';
   const message = error?.message ?? 'the session could not be opened';

@@ -1,45 +1,45 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { afterEach, beforeEach, describe, it } from 'mocha';
-import { methodNamed } from '../methods.ts';
-import { startCarriers, type AllCarriers, type CarrierName } from '../testing/carriers.ts';
+import { getMethod } from '../methods.ts';
+import { startTransports, type AllTransports, type TransportName } from '../testing/carriers.ts';
 import { runGateway, type RunningGateway } from '../testing/running-gateway.ts';
 import { TestClient } from '../testing/test-client.ts';
-import type { Person } from '../testing/tiny-identity.ts';
+import type { TestUser } from '../testing/tiny-identity.ts';
 
-const TOUR: readonly CarrierName[] = ['WebSocket', 'long-poll', 'Stream and Submit', 'Connect'];
+const TOUR: readonly TransportName[] = ['WebSocket', 'long-poll', 'Stream and Submit', 'Connect'];
 const ROUNDS = 3;
 const EPOCH = 1_700_000_000;
 
 describe('a device that switches transport during traffic', () => {
   let running: RunningGateway;
-  let carriers: AllCarriers;
+  let transports: AllTransports;
   beforeEach(async () => {
     running = runGateway({ frameRate: 1e6, frameBurst: 1e6 });
-    carriers = await startCarriers(running);
+    transports = await startTransports(running);
   });
   afterEach(async () => {
     await running.gateway.stop();
-    await carriers.stop();
+    await transports.stop();
   });
 
-  const clientBy = (carrier: CarrierName): TestClient =>
+  const clientBy = (transport: TransportName): TestClient =>
     new TestClient({
-      url: `ws://127.0.0.1:${carriers.port}/v1/ws`,
+      url: `ws://127.0.0.1:${transports.port}/v1/ws`,
       format: 'proto',
-      socket: carriers.dial(carrier, 'proto'),
+      socket: transports.dial(transport, 'proto'),
     });
 
   it('resumes with its sync token, and gets every row once and in order (case 26)', async () => {
     const [ann, bob] = [running.identity.person('ann'), running.identity.person('bob')];
     const writer = clientBy('WebSocket');
     await writer.hello(ann.token);
-    const { commit } = await writer.say(`direct:${bob.userId}`, '1');
+    const { commit } = await writer.sendText(`direct:${bob.userId}`, '1');
     const conversationId = commit?.conversationId ?? '';
     let isWriting = true;
     let written = 1;
     const writing = (async () => {
-      for (; isWriting; written++) await writer.say(conversationId, String(written + 1));
+      for (; isWriting; written++) await writer.sendText(conversationId, String(written + 1));
     })();
     const seen: number[] = [];
     let syncToken = '';
@@ -50,7 +50,7 @@ describe('a device that switches transport during traffic', () => {
       const { ready } = await reader.hello(bob.token, { resume: { syncToken, cursors } });
       assert.equal(ready?.resumed, turn > 0, `turn ${turn}`);
       if (turn === 0) syncToken = await listedBy(reader);
-      await reader.row(conversationId, Math.max(sequence, written) + 3);
+      await reader.waitForRow(conversationId, Math.max(sequence, written) + 3);
       const rows = reader.rows(conversationId).map((row) => row.sequence);
       seen.push(...rows);
       // Use the newest token that arrived with or before these rows.
@@ -86,9 +86,9 @@ describe('a device that switches transport during traffic', () => {
       const client = clientBy(TOUR[turn % TOUR.length] ?? 'WebSocket');
       await client.hello(ann.token);
       const open = sends.filter(({ clientSeq }) => !committed.has(clientSeq)).slice(0, 20);
-      for (const send of open) client.tell({ id: send.clientSeq, send });
+      for (const send of open) client.sendFrame({ id: send.clientSeq, send });
       // The client disconnects while most sends are in flight.
-      await client.until(({ id }) => id === open[Math.min(4, open.length - 1)]?.clientSeq);
+      await client.waitFor(({ id }) => id === open[Math.min(4, open.length - 1)]?.clientSeq);
       client.close();
       for (const { id, commit } of client.frames)
         if (commit !== undefined) committed.set(id, commit.sequence);
@@ -101,12 +101,12 @@ describe('a device that switches transport during traffic', () => {
     assert.equal(await headOf(ann, to), sends.length);
   });
 
-  async function headOf(person: Person, conversationId: string): Promise<number> {
+  async function headOf(user: TestUser, conversationId: string): Promise<number> {
     const client = clientBy('WebSocket');
-    await client.hello(person.token);
+    await client.hello(user.token);
     const { result } = await client.call('Conversations.Get', { conversationId });
     client.close();
-    const { output } = methodNamed('Conversations.Get');
+    const { output } = getMethod('Conversations.Get');
     return (output.decode(result?.response ?? new Uint8Array()) as unknown as { head: number })
       .head;
   }
@@ -115,7 +115,7 @@ describe('a device that switches transport during traffic', () => {
 /** Lists all conversations, as a new device does, and returns the accompanying token. */
 async function listedBy(client: TestClient): Promise<string> {
   const { result } = await client.call('Sync.ListConversations', {});
-  const { output } = methodNamed('Sync.ListConversations');
+  const { output } = getMethod('Sync.ListConversations');
   const listed = output.decode(result?.response ?? new Uint8Array());
   return (listed as unknown as { syncToken: string }).syncToken;
 }

@@ -4,10 +4,10 @@ import type { Timers } from '../../core/clock.ts';
 import { REAL_TIMERS } from '../../services/system/real-time.ts';
 import type { ConnectionLimits } from '../api/limits.ts';
 import { runGateway, type RunningGateway } from '../testing/running-gateway.ts';
-import { readerOf } from '../testing/stream-socket.ts';
-import type { Person } from '../testing/tiny-identity.ts';
+import { createReader } from '../testing/stream-socket.ts';
+import type { TestUser } from '../testing/tiny-identity.ts';
 import { decodeServerFrame } from '../wire.ts';
-import type { Reader, SessionClaim } from './session-requests.ts';
+import type { ResponseReader, SessionClaim } from './session-requests.ts';
 import { Sessions, type SessionPeer } from './sessions.ts';
 
 const HELLO = { id: 1, hello: { token: '', push: '', features: [] } };
@@ -17,7 +17,7 @@ const CLOSE_MS = 2000;
 describe('unread data for clients without a WebSocket', () => {
   let running: RunningGateway;
   let sessions: Sessions;
-  let ann: Person;
+  let ann: TestUser;
   /** The `CLOSE_MS` timers, which the test fires manually. */
   const closing: (() => void)[] = [];
   afterEach(() => running.gateway.stop());
@@ -41,7 +41,7 @@ describe('unread data for clients without a WebSocket', () => {
   it('closes the stream of an ended session when its client stops reading', async () => {
     start();
     let cuts = 0;
-    const reader: Reader = { ...readerOf(), cut: () => void cuts++ };
+    const reader: ResponseReader = { ...createReader(), abort: () => void cuts++ };
     const frames = (await sessions.stream(HELLO, peer(), reader))[Symbol.asyncIterator]();
     await frames.next();
     running.gateway.revoke(ann.user, ann.session);
@@ -59,17 +59,17 @@ describe('unread data for clients without a WebSocket', () => {
       id: i + 1,
       send: { to: `direct:${bob.userId}`, body },
     }));
-    await sessions.submit(claim, sends, readerOf());
+    await sessions.submit(claim, sends, createReader());
     const list = { method: 'Messages.List', request: { conversationId: `direct:${bob.userId}` } };
     const unread: (() => void)[] = [];
     const page = (id: number): Promise<readonly Buffer[]> =>
-      sessions.submit(claim, [{ id, call: list }], { afterwards: (done) => unread.push(done) });
+      sessions.submit(claim, [{ id, call: list }], { onFinished: (done) => unread.push(done) });
     const [first] = await page(11);
     assert.ok((first?.length ?? 0) > 30_000);
     let isAnswered = false;
     const second = page(12).then(() => (isAnswered = true));
     // Other requests are still served in the meantime.
-    const [pong] = await sessions.submit(claim, [{ id: 13, ping: {} }], readerOf());
+    const [pong] = await sessions.submit(claim, [{ id: 13, ping: {} }], createReader());
     assert.ok(pong);
     for (let turns = 0; turns < 50; turns++) await new Promise(setImmediate);
     assert.equal(isAnswered, false);
@@ -78,7 +78,7 @@ describe('unread data for clients without a WebSocket', () => {
   });
 
   async function open(): Promise<SessionClaim> {
-    const { ready } = decodeServerFrame('json', await sessions.open(HELLO, peer(), readerOf()));
+    const { ready } = decodeServerFrame('json', await sessions.open(HELLO, peer(), createReader()));
     return { connectionId: ready?.connectionId ?? '', format: 'json', token: ann.token };
   }
 });

@@ -5,49 +5,49 @@ import { connect as connectTcp } from 'node:net';
 import { it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { Format } from '../wire.ts';
-import type { CarrierHouse } from './carrier-house.ts';
+import type { TransportFixture } from './carrier-house.ts';
 
-export function abuses(house: CarrierHouse): void {
+export function abuseSuite(fixture: TransportFixture): void {
   it('closes with 4509 on a frame larger than 256 KiB', async () => {
-    await house.open();
-    const client = house.client();
-    await client.hello(house.running.identity.person('ann').token);
+    await fixture.open();
+    const client = fixture.createClient();
+    await client.hello(fixture.running.identity.person('ann').token);
     const size = 257 * 1024;
-    client.raw(house.format === 'json' ? 'x'.repeat(size) : Buffer.alloc(size));
+    client.sendRaw(fixture.format === 'json' ? 'x'.repeat(size) : Buffer.alloc(size));
     assert.deepEqual(await client.ended, { code: 4509, reason: 'FRAME_TOO_LARGE' });
   });
   it('counts invalid tokens against the address, and still accepts valid ones', async () => {
-    await house.open({ requestRate: 2 });
+    await fixture.open({ requestRate: 2 });
     const reasons: string[] = [];
     for (let i = 0; i < 3; i++) {
-      const client = await house.client().opened();
-      client.tell({ id: 1, hello: { token: `made-up-${i}` } });
+      const client = await fixture.createClient().waitForOpen();
+      client.sendFrame({ id: 1, hello: { token: `made-up-${i}` } });
       reasons.push((await client.ended).reason);
     }
     assert.deepEqual(reasons, ['TOKEN_INVALID', 'TOKEN_INVALID', 'RATE_LIMITED']);
-    const client = house.client();
-    await client.hello(house.running.identity.person('ann').token);
-    assert.notEqual((await client.ask({ ping: {} })).pong, undefined);
+    const client = fixture.createClient();
+    await client.hello(fixture.running.identity.person('ann').token);
+    assert.notEqual((await client.request({ ping: {} })).pong, undefined);
   });
   it('disconnects on a message that is too large for any transport', async () => {
-    await house.open();
-    const client = house.client();
-    await client.hello(house.running.identity.person('ann').token);
-    client.raw(Buffer.alloc(2 * 1024 * 1024));
+    await fixture.open();
+    const client = fixture.createClient();
+    await client.hello(fixture.running.identity.person('ann').token);
+    client.sendRaw(Buffer.alloc(2 * 1024 * 1024));
     assert.ok([1006, 1009].includes((await client.ended).code));
   });
   it('closes only the offending socket on invalid framing', async () => {
-    await house.open();
-    const { token } = house.running.identity.person('ann');
-    const client = house.client();
+    await fixture.open();
+    const { token } = fixture.running.identity.person('ann');
+    const client = fixture.createClient();
     await client.hello(token);
-    const ended = await brokenFraming(house.port, house.format);
+    const ended = await brokenFraming(fixture.port, fixture.format);
     assert.ok(ended === 'closed' || ended === 1002 || ended === 1007, String(ended));
-    assert.notEqual((await client.ask({ ping: {} })).pong, undefined);
+    assert.notEqual((await client.request({ ping: {} })).pong, undefined);
   });
   it('holds frames sent with the hello intact until its token is verified', async () => {
-    await house.open();
-    const { identity } = house.running;
+    await fixture.open();
+    const { identity } = fixture.running;
     const ann = identity.person('ann');
     const bob = identity.person('bob');
     const verify = identity.verify.bind(identity);
@@ -56,42 +56,42 @@ export function abuses(house: CarrierHouse): void {
       return verify(token);
     };
     const data = Uint8Array.from({ length: 64 }, (_, i) => 200 + (i % 50));
-    const [client, reader] = [await house.client().opened(), house.client()];
+    const [client, reader] = [await fixture.createClient().waitForOpen(), fixture.createClient()];
     await reader.hello(bob.token);
     const message = { custom: { schema: 'org.example/1', data } };
-    client.tell({ id: 1, hello: { token: ann.token } });
-    client.tell({
+    client.sendFrame({ id: 1, hello: { token: ann.token } });
+    client.sendFrame({
       id: 2,
       send: { to: `direct:${bob.userId}`, clientMessageId: randomUUID(), body: { message } },
     });
-    const { commit } = await client.until((frame) => frame.id === 2);
-    const pushed = await reader.row(commit?.conversationId ?? '', 1);
+    const { commit } = await client.waitFor((frame) => frame.id === 2);
+    const pushed = await reader.waitForRow(commit?.conversationId ?? '', 1);
     const custom = pushed.rows?.items[0]?.rows[0]?.body?.message?.custom;
     assert.deepEqual([...(custom?.data ?? [])], [...data]);
   });
   it('survives ten thousand random frames without affecting other connections', async () => {
-    await house.open({ frameRate: 1e6, frameBurst: 1e6 });
-    const { identity } = house.running;
-    const calm = house.client();
+    await fixture.open({ frameRate: 1e6, frameBurst: 1e6 });
+    const { identity } = fixture.running;
+    const calm = fixture.createClient();
     await calm.hello(identity.person('bob').token);
     let seed = 42;
     const random = (): number =>
       (seed = (Math.imul(seed, 1_664_525) + 1_013_904_223) >>> 0) / 2 ** 32;
     for (let round = 0; round < 20; round++) {
-      const client = await house.client().opened();
-      client.tell({ id: 1, hello: { token: identity.person(`u${round}`).token } });
+      const client = await fixture.createClient().waitForOpen();
+      client.sendFrame({ id: 1, hello: { token: identity.person(`u${round}`).token } });
       for (let i = 0; i < 500 && client.socket.readyState === 1; i++)
-        client.raw(house.format === 'json' ? randomJson(random) : randomBytes(random));
+        client.sendRaw(fixture.format === 'json' ? randomJson(random) : randomBytes(random));
       client.close();
     }
-    assert.notEqual((await calm.ask({ ping: {} })).pong, undefined);
+    assert.notEqual((await calm.request({ ping: {} })).pong, undefined);
     // The other clients' disconnects arrive on separate sockets.
-    await waitFor(() => house.running.gateway.connectionCount <= 1);
-    assert.equal(house.running.gateway.connectionCount, 1);
+    await waitFor(() => fixture.running.gateway.connectionCount <= 1);
+    assert.equal(fixture.running.gateway.connectionCount, 1);
   });
 }
 
-export function handshakeOf(port: number, format: Format): string {
+export function buildHandshake(port: number, format: Format): string {
   return (
     `GET /v1/ws HTTP/1.1\r\nHost: 127.0.0.1:${port}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n` +
     `Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: parley.v1.${format}\r\n\r\n`
@@ -104,7 +104,7 @@ function brokenFraming(port: number, format: Format): Promise<number | 'closed'>
     const socket = connectTcp(port, '127.0.0.1');
     socket.on('error', () => resolve('closed'));
     socket.on('close', () => resolve('closed'));
-    socket.write(handshakeOf(port, format));
+    socket.write(buildHandshake(port, format));
     let isOpen = false;
     socket.on('data', (data) => {
       if (!isOpen) {

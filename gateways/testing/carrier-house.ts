@@ -6,7 +6,7 @@ import type { ClientSocket } from './request-socket.ts';
 import { TestClient, type TestClientOptions } from './test-client.ts';
 import type { Format } from '../wire.ts';
 
-interface StartedCarrier {
+interface StartedTransport {
   readonly port: number;
   /** If absent, clients open a WebSocket. */
   dial?(format: Format): ClientSocket | undefined;
@@ -14,45 +14,45 @@ interface StartedCarrier {
 }
 
 /** Starts a transport on a free port and returns it with a function to stop it. */
-export type StartCarrier = (running: RunningGateway) => Promise<StartedCarrier>;
+export type StartTransport = (running: RunningGateway) => Promise<StartedTransport>;
 
 /** A gateway behind a transport, and the clients of one test. */
-export class CarrierHouse {
+export class TransportFixture {
   running!: RunningGateway;
   url = '';
   port = 0;
   readonly format: Format;
-  readonly #start: StartCarrier;
+  readonly #start: StartTransport;
   readonly #clients: TestClient[] = [];
-  #carrier: StartedCarrier | undefined;
+  #transport: StartedTransport | undefined;
 
-  constructor(start: StartCarrier, format: Format) {
+  constructor(start: StartTransport, format: Format) {
     this.#start = start;
     this.format = format;
   }
 
   async open(limits: Partial<ConnectionLimits> = {}, clock?: Clock): Promise<void> {
     this.running = runGateway(limits, clock);
-    const carrier = await this.#start(this.running);
-    this.port = carrier.port;
-    this.url = `ws://127.0.0.1:${carrier.port}/v1/ws`;
-    this.#carrier = carrier;
+    const transport = await this.#start(this.running);
+    this.port = transport.port;
+    this.url = `ws://127.0.0.1:${transport.port}/v1/ws`;
+    this.#transport = transport;
   }
 
-  client(options: Partial<TestClientOptions> = {}): TestClient {
+  createClient(options: Partial<TestClientOptions> = {}): TestClient {
     const client = new TestClient({
       url: this.url,
       format: this.format,
-      socket: this.#carrier?.dial?.(this.format),
+      socket: this.#transport?.dial?.(this.format),
       ...options,
     });
     this.#clients.push(client);
     return client;
   }
 
-  async end(): Promise<void> {
+  async close(): Promise<void> {
     for (const client of this.#clients.splice(0)) client.close();
     await this.running.gateway.stop();
-    await this.#carrier?.stop();
+    await this.#transport?.stop();
   }
 }

@@ -1,12 +1,12 @@
 /** Test helper: all transports of the live protocol on a single gateway. */
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { EdgePort } from '../http/edge-port.ts';
 import { HttpEdge } from '../http/http-edge.ts';
 import { LongPoll } from '../long-poll/long-poll.ts';
 import { Sessions } from '../sessions/sessions.ts';
-import type { SessionsElsewhere } from '../sessions/sessions-elsewhere.ts';
-import { WsCarrier } from '../websocket/ws-socket.ts';
+import type { SessionForwarder } from '../sessions/sessions-elsewhere.ts';
+import { WsTransport } from '../websocket/ws-socket.ts';
 import type { Format } from '../wire.ts';
 import { ANY_PORT } from './listening-house.ts';
 import { PollSocket } from './poll-socket.ts';
@@ -14,20 +14,20 @@ import type { ClientSocket } from './request-socket.ts';
 import type { RunningGateway } from './running-gateway.ts';
 import { DuplexSocket, StreamSocket } from './stream-socket.ts';
 
-export type CarrierName = 'WebSocket' | 'long-poll' | 'Stream and Submit' | 'Connect';
+export type TransportName = 'WebSocket' | 'long-poll' | 'Stream and Submit' | 'Connect';
 
-export interface AllCarriers {
+export interface AllTransports {
   readonly port: number;
   readonly sessions: Sessions;
   /** Undefined means a WebSocket to the port. */
-  dial(carrier: CarrierName, format: Format): ClientSocket | undefined;
+  dial(transport: TransportName, format: Format): ClientSocket | undefined;
   stop(): Promise<void>;
 }
 
-export async function startCarriers(
+export async function startTransports(
   running: RunningGateway,
-  elsewhere?: SessionsElsewhere,
-): Promise<AllCarriers> {
+  elsewhere?: SessionForwarder,
+): Promise<AllTransports> {
   const { gateway, identity, origins, addresses } = running;
   const sessions = new Sessions({ gateway, verifier: identity, timers: REAL_TIMERS, elsewhere });
   const edge = new HttpEdge({
@@ -36,11 +36,11 @@ export async function startCarriers(
     origins,
     addresses,
     clock: REAL_CLOCK,
-    log: SILENT,
+    log: NOOP_LOGGER,
   });
-  const webSockets = new WsCarrier(gateway, addresses);
+  const webSockets = new WsTransport(gateway, addresses);
   const listener = new EdgePort({
-    answer: (request) => edge.answer(request),
+    handle: (request) => edge.handle(request),
     webSockets,
     idleTimeoutMs: 65_000,
   });
@@ -48,10 +48,10 @@ export async function startCarriers(
   return {
     port,
     sessions,
-    dial: (carrier, format) => {
-      if (carrier === 'long-poll') return new PollSocket(`http://127.0.0.1:${port}`, format);
-      if (carrier === 'Stream and Submit') return new StreamSocket(sessions, format);
-      return carrier === 'Connect' ? new DuplexSocket(sessions, format) : undefined;
+    dial: (transport, format) => {
+      if (transport === 'long-poll') return new PollSocket(`http://127.0.0.1:${port}`, format);
+      if (transport === 'Stream and Submit') return new StreamSocket(sessions, format);
+      return transport === 'Connect' ? new DuplexSocket(sessions, format) : undefined;
     },
     stop: async () => {
       webSockets.stop();

@@ -11,14 +11,14 @@ import { ErrorInfoSchema, type ErrorInfo } from '../../proto/gen/parley/v1/error
 
 export interface ClientProtocol {
   readonly name: string;
-  transport(url: string, token: string, session: Http2SessionManager): Transport;
+  createTransport(url: string, token: string, session: Http2SessionManager): Transport;
 }
 
 /** Protocols with a session use HTTP/2. The others use HTTP/1.1. */
 export const CLIENT_PROTOCOLS: readonly ClientProtocol[] = [
   {
     name: 'Connect, JSON, HTTP/1.1',
-    transport: (baseUrl, token) =>
+    createTransport: (baseUrl, token) =>
       createConnectTransport({
         baseUrl,
         httpVersion: '1.1',
@@ -28,7 +28,7 @@ export const CLIENT_PROTOCOLS: readonly ClientProtocol[] = [
   },
   {
     name: 'Connect, protobuf, HTTP/2, GET, gzip',
-    transport: (baseUrl, token, sessionManager) =>
+    createTransport: (baseUrl, token, sessionManager) =>
       createConnectTransport({
         baseUrl,
         httpVersion: '2',
@@ -41,17 +41,17 @@ export const CLIENT_PROTOCOLS: readonly ClientProtocol[] = [
   },
   {
     name: 'gRPC',
-    transport: (baseUrl, token, sessionManager) =>
+    createTransport: (baseUrl, token, sessionManager) =>
       createGrpcTransport({ baseUrl, sessionManager, interceptors: [signed(token)] }),
   },
   {
     name: 'gRPC-Web, HTTP/1.1',
-    transport: (baseUrl, token) =>
+    createTransport: (baseUrl, token) =>
       createGrpcWebTransport({ baseUrl, httpVersion: '1.1', interceptors: [signed(token)] }),
   },
   {
     name: 'gRPC-Web, JSON, HTTP/2',
-    transport: (baseUrl, token, sessionManager) =>
+    createTransport: (baseUrl, token, sessionManager) =>
       createGrpcWebTransport({
         baseUrl,
         httpVersion: '2',
@@ -70,7 +70,7 @@ function signed(token: string): Interceptor {
 }
 
 /** Returns the error details that the server sent for this call. Throws if the call succeeds. */
-export async function refusalFrom(call: Promise<unknown>): Promise<Refused> {
+export async function captureRejection(call: Promise<unknown>): Promise<Refused> {
   const error = await call.then(
     () => {
       throw new Error('the call was not refused');

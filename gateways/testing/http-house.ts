@@ -1,5 +1,5 @@
 /** Test helper: the HTTP edge on top of a running gateway, with requests that do not need a port. */
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { ConnectService } from '../connect/connect-service.ts';
 import { Admission } from '../http/admission.ts';
@@ -7,15 +7,15 @@ import type { HttpResponse } from '../http/exchange.ts';
 import { HttpEdge } from '../http/http-edge.ts';
 import { LongPoll } from '../long-poll/long-poll.ts';
 import type { ConnectionLimits } from '../api/limits.ts';
-import { Calls } from '../rest/calls.ts';
+import { JsonCalls } from '../rest/calls.ts';
 import { IncomingHooks } from '../rest/hooks/incoming-hooks.ts';
-import { LostUpgrades } from '../rest/lost-upgrades.ts';
-import { Rest } from '../rest/rest.ts';
+import { FailedUpgradeHandler } from '../rest/lost-upgrades.ts';
+import { RestService } from '../rest/rest.ts';
 import { Sessions } from '../sessions/sessions.ts';
 import { StaticFiles } from '../rest/static-files.ts';
-import { requestOf, type RequestOptions } from './http-request.ts';
+import { buildRequest, type RequestOptions } from './http-request.ts';
 import { runGateway, type RunningGateway } from './running-gateway.ts';
-import type { Person } from './tiny-identity.ts';
+import type { TestUser } from './tiny-identity.ts';
 
 export interface Reply {
   readonly status: number;
@@ -24,7 +24,7 @@ export interface Reply {
   readonly text: string;
 }
 
-export class HttpHouse {
+export class HttpFixture {
   running!: RunningGateway;
   edge!: HttpEdge;
   url: string = 'http://parley';
@@ -36,7 +36,7 @@ export class HttpHouse {
 
   open(limits: Partial<ConnectionLimits> = {}, dir?: string): Promise<void> {
     this.warnings.length = 0;
-    const log = { ...SILENT, warn: (message: string) => void this.warnings.push(message) };
+    const log = { ...NOOP_LOGGER, warn: (message: string) => void this.warnings.push(message) };
     this.aheadMs = 0;
     const clock = {
       nowMs: () => REAL_CLOCK.nowMs(),
@@ -50,17 +50,17 @@ export class HttpHouse {
       tokens: gateway.rates.tokens,
       clock: REAL_CLOCK,
       rate: gateway.rates.requests,
-      seen: () => undefined,
+      onCaller: () => undefined,
     });
-    const rest = new Rest({
+    const rest = new RestService({
       runner: gateway.runner,
       surroundings: gateway.surroundings,
       admission,
       identity,
       media: gateway.media,
       webSocketUrl: () => 'ws://127.0.0.1:9001/v1/ws',
-      url: (host) => `http://${host}`,
-      gateways: (host) => [
+      getUrl: (host) => `http://${host}`,
+      listGateways: (host) => [
         { url: `http://${host}`, region: 'local', load: 0, draining: false },
         { url: 'https://far.example', region: 'far', load: 0, draining: false },
       ],
@@ -69,15 +69,23 @@ export class HttpHouse {
     const sessions = new Sessions({ gateway, verifier: identity, timers: REAL_TIMERS });
     const connect = new ConnectService({
       ...{ runner, surroundings, admission, sessions, log },
-      operators: { answerOperator: () => Promise.reject(new TypeError('nobody operates this')) },
+      operators: {
+        handleOperatorCall: () => Promise.reject(new TypeError('nobody operates this')),
+      },
     });
     const hooks = new IncomingHooks({
-      ...{ calls: new Calls(runner, surroundings), verifier: identity, admission },
+      ...{ calls: new JsonCalls(runner, surroundings), verifier: identity, admission },
       tokens: gateway.rates.tokens,
-      isOffered: () => true,
+      isEnabled: () => true,
     });
     this.edge = new HttpEdge({
-      services: [new LostUpgrades(REAL_CLOCK, log), new LongPoll(sessions), hooks, rest, connect],
+      services: [
+        new FailedUpgradeHandler(REAL_CLOCK, log),
+        new LongPoll(sessions),
+        hooks,
+        rest,
+        connect,
+      ],
       pages:
         dir === undefined
           ? undefined
@@ -91,14 +99,14 @@ export class HttpHouse {
   }
 
   /** Starts a fresh edge and creates users with accounts on it. */
-  async people(count: number): Promise<Person[]> {
+  async createUsers(count: number): Promise<TestUser[]> {
     await this.open();
     return Array.from({ length: count }, (_, i) => this.running.identity.person(`user${i}`));
   }
 
   /** Sends a direct message from one user to another. Returns the conversation ID. */
-  async direct(from: Person, to: Person, body: string): Promise<string> {
-    const { json } = await this.ask(`POST /v1/conversations/direct:${to.userId}/messages`, {
+  async sendDirect(from: TestUser, to: TestUser, body: string): Promise<string> {
+    const { json } = await this.request(`POST /v1/conversations/direct:${to.userId}/messages`, {
       token: from.token,
       body: { body: { message: { text: { body } } } },
     });
@@ -106,14 +114,14 @@ export class HttpHouse {
   }
 
   /** Returns the conversation's latest sequence number, or 0 if nothing has been written to it. */
-  async headOf(conversationId: string, person: Person): Promise<number> {
-    const { json } = await this.ask(`GET /v1/conversations/${conversationId}`, person);
+  async getHeadSeq(conversationId: string, user: TestUser): Promise<number> {
+    const { json } = await this.request(`GET /v1/conversations/${conversationId}`, user);
     return Number(json['head'] ?? 0);
   }
 
   /** `line`: method and target, such as `GET /v1/meta`. */
-  async ask(line: string, options: RequestOptions = {}): Promise<Reply> {
-    const response = await this.edge.answer(requestOf(line, options));
+  async request(line: string, options: RequestOptions = {}): Promise<Reply> {
+    const response = await this.edge.handle(buildRequest(line, options));
     return replyOf(response, await textOf(response, line.startsWith('HEAD ')));
   }
 

@@ -10,7 +10,7 @@ export interface RequestOptions {
 }
 
 /** The headers that a client with these options sends. */
-export function headersOf({ token, body, headers }: RequestOptions): Record<string, string> {
+export function buildHeaders({ token, body, headers }: RequestOptions): Record<string, string> {
   return {
     ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
     ...(body === undefined ? {} : { 'content-type': 'application/json' }),
@@ -18,26 +18,26 @@ export function headersOf({ token, body, headers }: RequestOptions): Record<stri
   };
 }
 
-export function bodyOf({ body }: RequestOptions): string | undefined {
+export function encodeBody({ body }: RequestOptions): string | undefined {
   return typeof body === 'string' || body === undefined ? body : JSON.stringify(body);
 }
 
 /** `line`: method and target, such as `GET /v1/meta`. */
-export function requestOf(line: string, options: RequestOptions = {}): HttpRequest {
+export function buildRequest(line: string, options: RequestOptions = {}): HttpRequest {
   const [method = 'GET', target = '/'] = line.split(' ');
   const { pathname, searchParams } = new URL(target, 'http://parley');
-  const text = bodyOf(options);
+  const text = encodeBody(options);
   return {
     httpVersion: '1.1',
     method,
     path: pathname,
     query: searchParams,
-    headers: { host: 'parley', ...headersOf(options) },
+    headers: { host: 'parley', ...buildHeaders(options) },
     peerAddress: '127.0.0.1',
     body: chunksOf(text === undefined ? [] : [Buffer.from(text)]),
     signal: options.signal ?? new AbortController().signal,
-    afterwards: (done) => done(),
-    cut: () => undefined,
+    onFinished: (done) => done(),
+    abort: () => undefined,
   };
 }
 

@@ -1,9 +1,9 @@
 /** Helper for HTTP-level tests: the edge listening on a port, with requests sent over the network. */
 import { EdgePort, type PortTls } from '../http/edge-port.ts';
 import type { ConnectionLimits } from '../api/limits.ts';
-import { WsCarrier } from '../websocket/ws-socket.ts';
-import { HttpHouse, type Reply } from './http-house.ts';
-import { bodyOf, headersOf, type RequestOptions } from './http-request.ts';
+import { WsTransport } from '../websocket/ws-socket.ts';
+import { HttpFixture, type Reply } from './http-house.ts';
+import { encodeBody, buildHeaders, type RequestOptions } from './http-request.ts';
 
 export const ANY_PORT = {
   what: 'HTTP',
@@ -13,18 +13,18 @@ export const ANY_PORT = {
   portSetting: '',
 };
 
-export class ListeningHouse extends HttpHouse {
+export class ListeningFixture extends HttpFixture {
   /** Set before `open`. */
   tls: PortTls | undefined;
   #port: EdgePort | undefined;
-  #webSockets: WsCarrier | undefined;
+  #webSockets: WsTransport | undefined;
 
   override async open(limits: Partial<ConnectionLimits> = {}, dir?: string): Promise<void> {
     await super.open(limits, dir);
     const { gateway, addresses } = this.running;
-    this.#webSockets = new WsCarrier(gateway, addresses);
+    this.#webSockets = new WsTransport(gateway, addresses);
     this.#port = new EdgePort({
-      answer: (request) => this.edge.answer(request),
+      handle: (request) => this.edge.handle(request),
       webSockets: this.#webSockets,
       idleTimeoutMs: 65_000,
       tls: this.tls,
@@ -33,12 +33,12 @@ export class ListeningHouse extends HttpHouse {
     this.url = `${this.tls === undefined ? 'http' : 'https'}://127.0.0.1:${port}`;
   }
 
-  override async ask(line: string, options: RequestOptions = {}): Promise<Reply> {
+  override async request(line: string, options: RequestOptions = {}): Promise<Reply> {
     const [method = 'GET', path = '/'] = line.split(' ');
-    const body = bodyOf(options);
+    const body = encodeBody(options);
     const response = await fetch(`${this.url}${path}`, {
       method,
-      headers: headersOf(options),
+      headers: buildHeaders(options),
       ...(body === undefined ? {} : { body }),
     });
     const text = await response.text();

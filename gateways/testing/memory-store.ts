@@ -4,9 +4,9 @@
  */
 import type { Store } from '../../broker/runtime/store.ts';
 import { TestNode } from '../../broker/runtime/testing/test-node.ts';
-import { queryHandlerOf } from '../../broker/service/query-service.ts';
+import { createQueryHandler } from '../../broker/service/query-service.ts';
 import { renderConversation } from '../../broker/service/render.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 
 export const STORE_SHARDS = 4;
@@ -14,7 +14,7 @@ export const STORE_SHARDS = 4;
 export const MEMORY_STORE: Store = new TestNode({
   limits: { shards: STORE_SHARDS },
   realTime: { ...REAL_CLOCK, ...REAL_TIMERS },
-  queries: (reads) => queryHandlerOf(reads, SILENT, REAL_CLOCK),
+  queries: (reads) => createQueryHandler(reads, NOOP_LOGGER, REAL_CLOCK),
   render: renderConversation,
 }).store;
 

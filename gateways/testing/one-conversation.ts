@@ -7,7 +7,7 @@ export const CONVERSATION: Uint8Array = newConversationRaw();
 export const ID: string = encodeId('cnv', CONVERSATION);
 export const OUTBOX: string = randomUUID();
 
-export function send(clientSeq: number, over: object = {}): object {
+export function buildSendFrame(clientSeq: number, over: object = {}): object {
   return {
     send: {
       to: ID,

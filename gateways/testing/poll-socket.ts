@@ -1,6 +1,6 @@
 /** Test helper: an HTTP long-polling client. */
 import { isReason, ParleyError, toParleyError } from '../../core/errors.ts';
-import { codecOf, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Plain } from '../../proto/codec.ts';
 import {
   OpenRequestSchema,
   PollRequestSchema,
@@ -11,10 +11,10 @@ import {
 import { decodeServerFrame, type Format } from '../wire.ts';
 import { RequestSocket } from './request-socket.ts';
 
-const openRequests = codecOf(OpenRequestSchema);
-const pollRequests = codecOf(PollRequestSchema);
-const submitRequests = codecOf(SubmitRequestSchema);
-const responses = codecOf(PollResponseSchema);
+const openRequests = getCodec(OpenRequestSchema);
+const pollRequests = getCodec(PollRequestSchema);
+const submitRequests = getCodec(SubmitRequestSchema);
+const responses = getCodec(PollResponseSchema);
 
 interface Answer {
   readonly frames: readonly Buffer[];
@@ -35,7 +35,7 @@ export class PollSocket extends RequestSocket {
   protected async begin({ id, hello }: Plain<ClientFrame>): Promise<void> {
     const request = { id, ...(hello === undefined ? {} : { hello }) };
     const isJson = this.format === 'json';
-    const ready = await this.#ask(
+    const ready = await this.#post(
       'open',
       isJson ? JSON.stringify(openRequests.toJson(request)) : openRequests.encode(request),
     );
@@ -50,23 +50,23 @@ export class PollSocket extends RequestSocket {
       this.format === 'json'
         ? `{"connectionId":"${connectionId}","frames":[${frames.join(',')}]}`
         : submitRequests.encode({ connectionId, frames });
-    return this.#answerIn(await this.#ask('submit', body)).frames;
+    return this.#answerIn(await this.#post('submit', body)).frames;
   }
 
   async #follow(): Promise<void> {
     const { connectionId } = this;
     try {
       for (let after = 0; this.readyState === 1; ) {
-        await this.reading();
+        await this.waitUntilResumed();
         const request = { connectionId, after, waitMs: 25_000 };
         const isJson = this.format === 'json';
         const body = isJson ? JSON.stringify(request) : pollRequests.encode(request);
-        const { frames, last } = this.#answerIn(await this.#ask('poll', body));
+        const { frames, last } = this.#answerIn(await this.#post('poll', body));
         after = last;
         this.receive(frames);
       }
     } catch (error) {
-      this.refused(toParleyError(error));
+      this.onRejected(toParleyError(error));
     }
   }
 
@@ -79,7 +79,7 @@ export class PollSocket extends RequestSocket {
     return { frames: frames.map((frame) => Buffer.from(JSON.stringify(frame))), last };
   }
 
-  async #ask(what: string, body: string | Uint8Array): Promise<Buffer> {
+  async #post(what: string, body: string | Uint8Array): Promise<Buffer> {
     const url = what === 'open' ? this.#url : this.#later;
     const response = await fetch(`${url}/v1/session:${what}`, {
       method: 'POST',

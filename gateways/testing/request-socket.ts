@@ -4,14 +4,20 @@
  */
 import { EventEmitter } from 'node:events';
 import { toParleyError, type ParleyError } from '../../core/errors.ts';
-import { codecOf, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Plain } from '../../proto/codec.ts';
 import {
   ClientFrameSchema,
   type ClientFrame,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
-import { closeCode } from '../protocol/close-codes.ts';
+import { getCloseCode } from '../protocol/close-codes.ts';
 import { errorFrame } from '../protocol/frames-out.ts';
-import { decodeServerFrame, delimited, encodeFrame, undelimited, type Format } from '../wire.ts';
+import {
+  decodeServerFrame,
+  addLengthPrefix,
+  encodeFrame,
+  stripLengthPrefix,
+  type Format,
+} from '../wire.ts';
 
 export interface ClientSocket extends EventEmitter {
   readonly readyState: number;
@@ -22,7 +28,7 @@ export interface ClientSocket extends EventEmitter {
   terminate(): void;
 }
 
-const up = codecOf(ClientFrameSchema);
+const up = getCodec(ClientFrameSchema);
 const OPEN = 1;
 const CLOSED = 3;
 const SUBMIT_BYTES_MAX = 200 * 1024;
@@ -56,7 +62,7 @@ export abstract class RequestSocket extends EventEmitter implements ClientSocket
 
   send(data: Buffer | string): void {
     this.#waiting.push(
-      typeof data === 'string' ? Buffer.from(data) : undelimited(this.format, data),
+      typeof data === 'string' ? Buffer.from(data) : stripLengthPrefix(this.format, data),
     );
     if (!this.#isSending) void this.#sendAll();
   }
@@ -82,7 +88,7 @@ export abstract class RequestSocket extends EventEmitter implements ClientSocket
   }
 
   /** Resolves immediately unless the client has paused. */
-  protected async reading(): Promise<void> {
+  protected async waitUntilResumed(): Promise<void> {
     await this.#resumed;
   }
 
@@ -90,7 +96,7 @@ export abstract class RequestSocket extends EventEmitter implements ClientSocket
     for (const frame of frames) {
       if (this.readyState !== OPEN) return;
       const isText = this.format === 'json';
-      this.emit('message', isText ? frame : delimited(frame), !isText);
+      this.emit('message', isText ? frame : addLengthPrefix(frame), !isText);
       // In JSON, a call's response has method-specific fields that are not part of any frame type.
       const { close } = isText
         ? (JSON.parse(frame.toString()) as { close?: { code: number; reason?: string } })
@@ -100,12 +106,12 @@ export abstract class RequestSocket extends EventEmitter implements ClientSocket
   }
 
   /** Handles a rejected request. For a rejected hello, the reason appears in both the reply and the close code. */
-  protected refused(error: ParleyError, id = 0): void {
+  protected onRejected(error: ParleyError, id = 0): void {
     if (id > 0) {
       const frame = encodeFrame(this.format, errorFrame(id, error));
-      this.receive([undelimited(this.format, frame)]);
+      this.receive([stripLengthPrefix(this.format, frame)]);
     }
-    this.#end(closeCode(error.reason), error.reason);
+    this.#end(getCloseCode(error.reason), error.reason);
   }
 
   async #sendAll(): Promise<void> {
@@ -129,7 +135,7 @@ export abstract class RequestSocket extends EventEmitter implements ClientSocket
         this.receive(replies);
       } else if (first !== undefined) await this.begin(first);
     } catch (error) {
-      this.refused(toParleyError(error), isNew ? first?.id : 0);
+      this.onRejected(toParleyError(error), isNew ? first?.id : 0);
     }
   }
 

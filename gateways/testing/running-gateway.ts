@@ -1,25 +1,25 @@
 /** Test helper: a gateway backed by the in-memory store and a minimal account service. */
 import type { Clock } from '../../core/clock.ts';
-import { SILENT, type Logger } from '../../core/observe.ts';
+import { NOOP_LOGGER, type Logger } from '../../core/observe.ts';
 import { ClientAddresses } from '../client-addresses.ts';
 import { Gateway } from '../gateway.ts';
 import { FEATURES } from '../api/offered.ts';
 import { Origins } from '../origins.ts';
-import type { MessageJudge } from '../ports.ts';
+import type { MessageModerator } from '../ports.ts';
 import { type ConnectionLimits } from '../api/limits.ts';
 import { DEFAULT_LIMITS } from './default-limits.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { MEMORY_STORE, STORE_SHARDS } from './memory-store.ts';
 import { TestBroker } from './test-broker.ts';
-import { WHOLE_INDEX } from './whole-index.ts';
-import { TinyIdentity } from './tiny-identity.ts';
-import { TinyMedia } from './tiny-media.ts';
+import { MATCH_ALL_INDEX } from './whole-index.ts';
+import { FakeIdentity } from './tiny-identity.ts';
+import { FakeMedia } from './tiny-media.ts';
 
 export interface RunningGateway {
   readonly gateway: Gateway;
   readonly broker: TestBroker;
-  readonly identity: TinyIdentity;
-  readonly media: TinyMedia;
+  readonly identity: FakeIdentity;
+  readonly media: FakeMedia;
   readonly origins: Origins;
   /** Trusts 127.0.0.1 as a proxy, so that tests can choose their client address. */
   readonly addresses: ClientAddresses;
@@ -30,19 +30,19 @@ export const ALLOWED_ORIGIN = 'https://app.example.org';
 export function runGateway(
   limits: Partial<ConnectionLimits> = {},
   clock: Clock = REAL_CLOCK,
-  log: Logger = SILENT,
+  log: Logger = NOOP_LOGGER,
 ): RunningGateway {
-  return runGatewayOf(1, new TinyIdentity(), { limits, clock, log });
+  return runGatewayNode(1, new FakeIdentity(), { limits, clock, log });
 }
 
 /** Runs one of several gateways that share a store. */
-export function runGatewayOf(
+export function runGatewayNode(
   node: number,
-  identity: TinyIdentity,
+  identity: FakeIdentity,
   {
     limits = {},
     clock = REAL_CLOCK,
-    log = SILENT,
+    log = NOOP_LOGGER,
     features = FEATURES.filter((name) => name !== 'presence'),
     judge,
   }: {
@@ -50,18 +50,18 @@ export function runGatewayOf(
     readonly clock?: Clock;
     readonly log?: Logger;
     readonly features?: readonly string[];
-    readonly judge?: MessageJudge;
+    readonly judge?: MessageModerator;
   } = {},
 ): RunningGateway {
   const broker = new TestBroker();
   const origins = new Origins({ allowed: [ALLOWED_ORIGIN], httpPort: () => 8080, log });
-  const media = new TinyMedia();
+  const media = new FakeMedia();
   const gateway = new Gateway({
     connectStores: [() => broker.connect()],
     identity,
     media,
     judge,
-    search: WHOLE_INDEX,
+    search: MATCH_ALL_INDEX,
     verifier: identity,
     clock,
     timers: REAL_TIMERS,

@@ -5,25 +5,25 @@
 import { FEATURES } from '../api/offered.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import { ClientFrameSchema } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import { methodNamed, refusalOf } from '../methods.ts';
+import { getMethod, toDecodeError } from '../methods.ts';
 import type { Caller, Commit } from '../api/caller.ts';
 import { type ConnectionLimits } from '../api/limits.ts';
 import { DEFAULT_LIMITS } from './default-limits.ts';
-import type { Ask, Routine } from '../api/routine.ts';
+import type { RoutineRequest, Routine } from '../api/routine.ts';
 import { ClientProtocol } from '../protocol/client-protocol.ts';
-import type { ClientFrame, ServerFrame, Surroundings } from '../api/contract.ts';
+import type { ClientFrame, ServerFrame, GatewayContext } from '../api/contract.ts';
 import type { Effect, RowEvent } from '../protocol/contract.ts';
 import { encodeSyncToken } from '../api/sync-token.ts';
 
-const clientFrames = codecOf(ClientFrameSchema);
-const contents = codecOf(ContentSchema);
+const clientFrames = getCodec(ClientFrameSchema);
+const contents = getCodec(ContentSchema);
 export const SCRIPT_EPOCH = 1_700_000_000;
 const WALL_MS = 1_800_000_000_000;
 
-export function callerOf(user: Uint8Array = newRawId(1), lifeMs: number = 600_000): Caller {
+export function createCaller(user: Uint8Array = newRawId(1), lifeMs: number = 600_000): Caller {
   const [device, session] = [newRawId(2), newRawId(3)];
   return {
     user,
@@ -39,9 +39,9 @@ export function callerOf(user: Uint8Array = newRawId(1), lifeMs: number = 600_00
 
 /** A routine that is waiting for responses. */
 export interface Running {
-  readonly asks: readonly Ask[];
-  answer(...answers: readonly unknown[]): void;
-  refuse(error: ParleyError): void;
+  readonly asks: readonly RoutineRequest[];
+  respond(...answers: readonly unknown[]): void;
+  reject(error: ParleyError): void;
 }
 
 export class ScriptedProtocol {
@@ -61,11 +61,11 @@ export class ScriptedProtocol {
 
   constructor(
     limits: Partial<ConnectionLimits> = {},
-    caller: Caller = callerOf(),
+    caller: Caller = createCaller(),
     judgesMessages = false,
   ) {
     this.caller = caller;
-    const surroundings: Surroundings = {
+    const context: GatewayContext = {
       limits: { ...DEFAULT_LIMITS, ...limits },
       featureLevel: 1,
       features: FEATURES,
@@ -74,45 +74,45 @@ export class ScriptedProtocol {
       epoch: () => SCRIPT_EPOCH,
       wallMs: () => this.wallMs,
       feedPositions: () => this.positions,
-      contentBytes: (content) => contents.encode(content),
-      payloadHash: () => new Uint8Array(16).fill(9),
+      encodeContent: (content) => contents.encode(content),
+      hashPayload: () => new Uint8Array(16).fill(9),
       newUuid: () => newRawId(4),
       readRequest: (method, request) => {
         try {
-          return methodNamed(method).input.fromJson(request ?? {});
+          return getMethod(method).input.fromJson(request ?? {});
         } catch (error) {
-          throw refusalOf(error);
+          throw toDecodeError(error);
         }
       },
       takeRequest: () => ({ isGranted: true, resetMs: 0 }),
-      statusChanged: () => undefined,
+      onStatusChange: () => undefined,
       isLargeGroup: (raw) => this.large.has(encodeId('cnv', raw)),
       lastSeenMs: (raw) => this.seen.get(encodeId('cnv', raw)) ?? 0,
       quality: {
-        synced: (tookMs) => {
+        onSynced: (tookMs) => {
           this.noticed.syncs++;
           this.noticed.syncMs += tookMs;
         },
-        missedPushes: (count) => void (this.noticed.missedPushes += count),
-        lostMessages: (count) => void (this.noticed.lostMessages += count),
+        onMissedPushes: (count) => void (this.noticed.missedPushes += count),
+        onLostMessages: (count) => void (this.noticed.lostMessages += count),
         outage: (ms) => void (this.noticed.outageMs += ms),
       },
     };
     this.protocol = new ClientProtocol({
-      surroundings,
+      surroundings: context,
       connectionId: 'con_test',
       nowMs: this.nowMs,
     });
   }
 
   /** Sends a hello and accepts it. The remaining startup frames are discarded. */
-  live(hello: object = {}): this {
+  connect(hello: object = {}): this {
     this.frame({ id: 1, hello: { token: 't', ...hello } });
-    this.verified(this.caller);
+    this.completeVerify(this.caller);
     return this;
   }
 
-  verified(outcome: Caller | ParleyError): void {
+  completeVerify(outcome: Caller | ParleyError): void {
     const effect = this.take('verify');
     effect.done(outcome, this.nowMs);
     this.#collect();
@@ -125,7 +125,7 @@ export class ScriptedProtocol {
       frame = clientFrames.fromJson(json);
     } catch (error) {
       const { id = 0 } = json as { id?: number };
-      this.protocol.unreadable(refusalOf(error), id, this.nowMs);
+      this.protocol.onMalformed(toDecodeError(error), id, this.nowMs);
       this.#collect();
       return;
     }
@@ -134,13 +134,13 @@ export class ScriptedProtocol {
   }
 
   /** Sends the frame with a unique ID. Returns the reply if it arrived immediately. */
-  ask(json: object): ServerFrame | undefined {
+  request(json: object): ServerFrame | undefined {
     const id = ++this.#lastId + 100;
     this.frame({ id, ...json });
-    return this.reply(id);
+    return this.findReply(id);
   }
 
-  reply(id: number): ServerFrame | undefined {
+  findReply(id: number): ServerFrame | undefined {
     const result = this.effects.find((effect) => effect.is === 'result' && effect.id === id);
     if (result !== undefined) return { id, result: {} };
     return this.frames.find((frame) => frame.id === id);
@@ -152,7 +152,7 @@ export class ScriptedProtocol {
   }
 
   /** Returns a token that this user can resume with. */
-  resumeToken(over: { timeMs?: number; epoch?: number } = {}): string {
+  createResumeToken(over: { timeMs?: number; epoch?: number } = {}): string {
     const position = { accountSequence: 3, indexes: [5, 0, 7, 0] };
     return encodeSyncToken(
       { epoch: SCRIPT_EPOCH, timeMs: this.wallMs, position, ...over },
@@ -164,7 +164,7 @@ export class ScriptedProtocol {
     return this.#lastId + 100;
   }
 
-  pass(ms: number): void {
+  advance(ms: number): void {
     const end = this.nowMs + ms;
     while (this.protocol.wakeAtMs <= end && !this.protocol.isClosed) {
       const before = this.nowMs;
@@ -178,7 +178,7 @@ export class ScriptedProtocol {
   }
 
   /** Runs an action on the protocol and collects the resulting effects. */
-  do<T>(what: (protocol: ClientProtocol) => T): T {
+  run<T>(what: (protocol: ClientProtocol) => T): T {
     const result = what(this.protocol);
     this.#collect();
     return result;
@@ -208,7 +208,7 @@ export class ScriptedProtocol {
     this.#collect();
   }
 
-  knowUsers(unknown: readonly Uint8Array[] | ParleyError = []): void {
+  resolveUsers(unknown: readonly Uint8Array[] | ParleyError = []): void {
     const effect = this.take('unknown-users');
     effect.done(unknown, this.nowMs);
     this.#collect();
@@ -232,9 +232,9 @@ export class ScriptedProtocol {
 
   #start(effect: Extract<Effect, { is: 'run' }>): void {
     const step = (
-      move: (routine: Routine<unknown>) => IteratorResult<readonly Ask[], unknown>,
+      move: (routine: Routine<unknown>) => IteratorResult<readonly RoutineRequest[], unknown>,
     ): void => {
-      let next: IteratorResult<readonly Ask[], unknown>;
+      let next: IteratorResult<readonly RoutineRequest[], unknown>;
       try {
         next = move(effect.routine);
       } catch (error) {
@@ -246,11 +246,11 @@ export class ScriptedProtocol {
       else
         this.running.push({
           asks: next.value,
-          answer: (...answers) => {
+          respond: (...answers) => {
             this.running.shift();
             step((routine) => routine.next(answers));
           },
-          refuse: (error) => {
+          reject: (error) => {
             this.running.shift();
             step((routine) => routine.throw(error));
           },
@@ -261,7 +261,9 @@ export class ScriptedProtocol {
   }
 }
 
-export function rowEvent(over: Partial<RowEvent> & { readonly conversationId: string }): RowEvent {
+export function createRowEvent(
+  over: Partial<RowEvent> & { readonly conversationId: string },
+): RowEvent {
   return {
     epoch: SCRIPT_EPOCH,
     head: over.sequence ?? 1,

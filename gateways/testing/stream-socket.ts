@@ -1,9 +1,9 @@
 /** Test helper: clients for the Connect and gRPC streams that bypass HTTP. */
 import type { Plain } from '../../proto/codec.ts';
 import type { ClientFrame } from '../../proto/gen/parley/client/v1/session_pb.ts';
-import type { Reader } from '../sessions/session-requests.ts';
+import type { ResponseReader } from '../sessions/session-requests.ts';
 import type { SessionPeer, Sessions } from '../sessions/sessions.ts';
-import { decodeServerFrame, undelimited, type Format } from '../wire.ts';
+import { decodeServerFrame, stripLengthPrefix, type Format } from '../wire.ts';
 import { RequestSocket } from './request-socket.ts';
 
 /** Receives through `Stream` and sends through `Submit`. */
@@ -17,7 +17,11 @@ export class StreamSocket extends RequestSocket {
 
   protected async begin({ id, hello }: Plain<ClientFrame>): Promise<void> {
     const asked = { id, hello: hello ?? { token: '', push: '', features: [] } };
-    const groups = await this.#sessions.stream(asked, peerOf(this.format), readerOf(this.signal));
+    const groups = await this.#sessions.stream(
+      asked,
+      peerOf(this.format),
+      createReader(this.signal),
+    );
     await new Promise<void>((begun) => void this.#follow(groups, begun));
   }
 
@@ -25,7 +29,7 @@ export class StreamSocket extends RequestSocket {
     const { connectionId, format, token } = this;
     const values = (): unknown[] => frames.map((one): unknown => JSON.parse(one.toString()));
     const given = format === 'json' ? values() : frames;
-    return this.#sessions.submit({ connectionId, format, token }, given, readerOf(this.signal));
+    return this.#sessions.submit({ connectionId, format, token }, given, createReader(this.signal));
   }
 
   async #follow(groups: AsyncIterable<readonly Buffer[]>, begun: () => void): Promise<void> {
@@ -35,7 +39,7 @@ export class StreamSocket extends RequestSocket {
         this.connectionId = decodeServerFrame(this.format, first).ready?.connectionId ?? '';
       this.receive(frames);
       begun();
-      await this.reading();
+      await this.waitUntilResumed();
     }
   }
 }
@@ -45,8 +49,8 @@ function peerOf(format: Format): SessionPeer {
 }
 
 /** Returns a reader that consumes each response immediately. */
-export function readerOf(signal: AbortSignal = new AbortController().signal): Reader {
-  return { signal, afterwards: (done) => done(), cut: () => undefined };
+export function createReader(signal: AbortSignal = new AbortController().signal): ResponseReader {
+  return { signal, onFinished: (done) => done(), abort: () => undefined };
 }
 
 /** Uses `Connect` for both directions. */
@@ -65,7 +69,8 @@ export class DuplexSocket extends RequestSocket {
   }
 
   override send(data: Buffer | string): void {
-    const bytes = typeof data === 'string' ? Buffer.from(data) : undelimited(this.format, data);
+    const bytes =
+      typeof data === 'string' ? Buffer.from(data) : stripLengthPrefix(this.format, data);
     this.#given.push(this.format === 'json' ? JSON.parse(bytes.toString()) : bytes);
     this.#wake();
     if (this.connectionId === '') void this.#follow();
@@ -78,10 +83,10 @@ export class DuplexSocket extends RequestSocket {
   async #follow(): Promise<void> {
     this.connectionId = 'known to the server';
     const { format, signal } = this;
-    const reader = readerOf(signal);
+    const reader = createReader(signal);
     for await (const frames of this.#sessions.connect(this.#frames(), peerOf(format), reader)) {
       this.receive(frames);
-      await this.reading();
+      await this.waitUntilResumed();
     }
   }
 

@@ -4,7 +4,7 @@ import { encodeCommand } from '../../core/command-codec.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { groupConversationRaw, newRawId } from '../../core/ids.ts';
 import type { Link } from '../../core/link.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { MemoryLink } from '../../core/testing/memory-link.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { Stores } from '../stores.ts';
@@ -14,7 +14,7 @@ import { MEMORY_STORE, STORE_SHARDS } from './memory-store.ts';
 const OWN_STORES = new Stores({
   connect: [
     () => {
-      const [near, far] = MemoryLink.pair(REAL_TIMERS);
+      const [near, far] = MemoryLink.createPair(REAL_TIMERS);
       MEMORY_STORE.attach(far);
       return near;
     },
@@ -22,10 +22,10 @@ const OWN_STORES = new Stores({
   shardCount: STORE_SHARDS,
   clock: REAL_CLOCK,
   timers: REAL_TIMERS,
-  log: SILENT,
-  pushed: () => undefined,
-  slabDone: () => undefined,
-  connected: () => undefined,
+  log: NOOP_LOGGER,
+  onPush: () => undefined,
+  onSlabDone: () => undefined,
+  onConnected: () => undefined,
 });
 OWN_STORES.start();
 
@@ -36,7 +36,7 @@ export class TestBroker {
 
   /** Creates a Link the way the gateway does. */
   connect(): Link {
-    const [near, far] = MemoryLink.pair(REAL_TIMERS);
+    const [near, far] = MemoryLink.createPair(REAL_TIMERS);
     const send = far.send.bind(far);
     far.send = (slab) => {
       if (!this.isSilent) send(slab);
@@ -46,7 +46,7 @@ export class TestBroker {
     return near;
   }
 
-  cut(): void {
+  disconnect(): void {
     this.#link?.close(new ParleyError('SHARD_UNAVAILABLE', 'the store is gone'));
   }
 

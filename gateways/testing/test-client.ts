@@ -1,31 +1,31 @@
 /** Test helper: a live protocol client. It uses a real WebSocket unless it is given another transport. */
 import { randomUUID } from 'node:crypto';
 import { WebSocket, type RawData } from 'ws';
-import { codecOf, type Plain, type Sparse } from '../../proto/codec.ts';
+import { getCodec, type Plain, type Sparse } from '../../proto/codec.ts';
 import {
   ClientFrameSchema,
   ServerFrameSchema,
   type ClientFrame,
   type ServerFrame,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
-import { methodNamed } from '../methods.ts';
-import { delimited, type Format } from '../wire.ts';
+import { getMethod } from '../methods.ts';
+import { addLengthPrefix, type Format } from '../wire.ts';
 import type { ClientSocket } from './request-socket.ts';
 
-const up = codecOf(ClientFrameSchema);
-const down = codecOf(ServerFrameSchema);
+const up = getCodec(ClientFrameSchema);
+const down = getCodec(ServerFrameSchema);
 
-export type Down = Plain<ServerFrame>;
+export type ReceivedFrame = Plain<ServerFrame>;
 export type Up = Exclude<Sparse<ClientFrame>, Uint8Array>;
 
-export interface Ended {
+export interface CloseInfo {
   readonly code: number;
   readonly reason: string;
 }
 
 interface Wait {
-  readonly wanted: (frame: Down) => boolean;
-  readonly found: (frame: Down) => void;
+  readonly wanted: (frame: ReceivedFrame) => boolean;
+  readonly found: (frame: ReceivedFrame) => void;
 }
 
 export interface TestClientOptions {
@@ -38,10 +38,10 @@ export interface TestClientOptions {
 }
 
 export class TestClient {
-  readonly frames: Down[] = [];
+  readonly frames: ReceivedFrame[] = [];
   readonly messageSizes: number[] = [];
   readonly socket: ClientSocket;
-  readonly ended: Promise<Ended>;
+  readonly ended: Promise<CloseInfo>;
   readonly outboxId: string = randomUUID();
   readonly #format: Format;
   readonly #waits: Wait[] = [];
@@ -65,7 +65,7 @@ export class TestClient {
     });
   }
 
-  async opened(): Promise<this> {
+  async waitForOpen(): Promise<this> {
     if (this.socket.readyState === WebSocket.OPEN) return this;
     await new Promise<void>((resolve) => {
       this.socket.once('open', () => resolve());
@@ -75,26 +75,26 @@ export class TestClient {
   }
 
   /** Connects, sends a hello and waits until caught up. */
-  async hello(token: string, hello: Record<string, unknown> = {}): Promise<Down> {
-    await this.opened();
-    const ready = await this.ask({ hello: { token, ...hello } });
-    if (ready.ready !== undefined) await this.until((frame) => frame.caughtUp !== undefined);
+  async hello(token: string, hello: Record<string, unknown> = {}): Promise<ReceivedFrame> {
+    await this.waitForOpen();
+    const ready = await this.request({ hello: { token, ...hello } });
+    if (ready.ready !== undefined) await this.waitFor((frame) => frame.caughtUp !== undefined);
     return ready;
   }
 
   /** Sends a frame with a unique ID and waits for its reply. */
-  ask(frame: Up): Promise<Down> {
+  request(frame: Up): Promise<ReceivedFrame> {
     const id = ++this.#lastId;
-    const reply = this.until((answer) => answer.id === id);
-    this.tell({ ...frame, id });
+    const reply = this.waitFor((answer) => answer.id === id);
+    this.sendFrame({ ...frame, id });
     return reply;
   }
 
   /** Sends a text message through the outbox, pipelined after the previous one. */
-  say(to: string, body: string): Promise<Down> {
+  sendText(to: string, body: string): Promise<ReceivedFrame> {
     const after = this.#clientSeq;
     const clientSeq = ++this.#clientSeq;
-    return this.ask({
+    return this.request({
       send: {
         to,
         outboxId: this.outboxId,
@@ -106,24 +106,24 @@ export class TestClient {
     });
   }
 
-  call(method: string, request: object): Promise<Down> {
+  call(method: string, request: object): Promise<ReceivedFrame> {
     if (this.#format === 'json')
-      return this.ask({ call: { method, request: request as Uint8Array } });
-    const bytes = methodNamed(method as 'Messages.List').input.encode(request as Uint8Array);
-    return this.ask({ call: { method, request: bytes } });
+      return this.request({ call: { method, request: request as Uint8Array } });
+    const bytes = getMethod(method as 'Messages.List').input.encode(request as Uint8Array);
+    return this.request({ call: { method, request: bytes } });
   }
 
-  tell(frame: Up): void {
-    if (this.#format === 'proto') this.raw(delimited(up.encode(frame)));
-    else this.raw(JSON.stringify(up.toJson(frame)));
+  sendFrame(frame: Up): void {
+    if (this.#format === 'proto') this.sendRaw(addLengthPrefix(up.encode(frame)));
+    else this.sendRaw(JSON.stringify(up.toJson(frame)));
   }
 
-  raw(data: Buffer | string): void {
+  sendRaw(data: Buffer | string): void {
     this.socket.send(data);
   }
 
   /** Resolves with the first matching frame, waiting for it if it has not arrived yet. */
-  until(wanted: (frame: Down) => boolean): Promise<Down> {
+  waitFor(wanted: (frame: ReceivedFrame) => boolean): Promise<ReceivedFrame> {
     const known = this.frames.find(wanted);
     if (known !== undefined) return Promise.resolve(known);
     return new Promise((found) => this.#waits.push({ wanted, found }));
@@ -144,8 +144,8 @@ export class TestClient {
   }
 
   /** Waits until a row with this sequence number has been pushed. */
-  row(conversationId: string, sequence: number): Promise<Down> {
-    return this.until(
+  waitForRow(conversationId: string, sequence: number): Promise<ReceivedFrame> {
+    return this.waitFor(
       (frame) =>
         frame.rows?.items.some(
           (item) =>
@@ -163,7 +163,7 @@ export class TestClient {
     this.messageSizes.push(data.length);
     for (const frame of isBinary ? protoFrames(data) : jsonFrames(data)) {
       this.frames.push(frame);
-      if (frame.ping !== undefined) this.tell({ pong: {} });
+      if (frame.ping !== undefined) this.sendFrame({ pong: {} });
       for (const wait of this.#waits.slice()) {
         if (!wait.wanted(frame)) continue;
         this.#waits.splice(this.#waits.indexOf(wait), 1);
@@ -173,7 +173,7 @@ export class TestClient {
   }
 }
 
-function jsonFrames(data: Buffer): Down[] {
+function jsonFrames(data: Buffer): ReceivedFrame[] {
   const value: unknown = JSON.parse(data.toString());
   return (Array.isArray(value) ? value : [value]).map((frame) => jsonFrame(frame as object));
 }
@@ -182,14 +182,14 @@ function jsonFrames(data: Buffer): Down[] {
  * In JSON, a call's result is the method's response object itself. This function moves it to the field that would hold
  * its encoded bytes.
  */
-function jsonFrame(frame: object): Down {
+function jsonFrame(frame: object): ReceivedFrame {
   if (!('result' in frame)) return down.fromJson(frame);
   const { result, ...rest } = frame;
-  return { ...down.fromJson(rest), result: { response: result } } as unknown as Down;
+  return { ...down.fromJson(rest), result: { response: result } } as unknown as ReceivedFrame;
 }
 
-function protoFrames(data: Buffer): Down[] {
-  const frames: Down[] = [];
+function protoFrames(data: Buffer): ReceivedFrame[] {
+  const frames: ReceivedFrame[] = [];
   for (let at = 0; at < data.length; ) {
     let length = 0;
     for (let shift = 0; ; shift += 7) {

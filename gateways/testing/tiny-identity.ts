@@ -3,22 +3,22 @@ import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, encodeId, newRawId } from '../../core/ids.ts';
 import type {
-  Acquaintance,
-  ChosenPresence,
+  Relationship,
+  PresenceSettings,
   IdentityContext,
   HookVerifier,
   IdentityPort,
-  SignInWays,
-  SignupTerms,
+  SignInMethods,
+  SignupPolicy,
   TokenVerifier,
   VerifiedHook,
   UserStatus,
 } from '../ports.ts';
 import type { IdentityMethod } from '../api/method-names.ts';
 import type { Caller } from '../api/caller.ts';
-import type { ReportedMatter } from '../api/routine.ts';
+import type { ReportSubject } from '../api/routine.ts';
 
-export interface Person extends Caller {
+export interface TestUser extends Caller {
   readonly token: string;
 }
 
@@ -32,7 +32,7 @@ interface Account {
 
 const HOUR_MS = 3_600_000;
 
-export class TinyIdentity implements IdentityPort, TokenVerifier, HookVerifier {
+export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
   readonly #accounts = new Map<string, Account>();
   readonly #callers = new Map<string, Caller>();
   readonly refused: Map<string, ParleyError> = new Map();
@@ -42,7 +42,7 @@ export class TinyIdentity implements IdentityPort, TokenVerifier, HookVerifier {
   readonly hiding: Set<string> = new Set();
   /** Relationships between users, keyed by the concatenated hex IDs of owner and contact. */
   readonly contacts: Map<string, 'friend' | 'blocked'> = new Map();
-  readonly reports: ReportedMatter[] = [];
+  readonly reports: ReportSubject[] = [];
   /** The invite codes used in sign-ups. */
   readonly inviteCodes: unknown[] = [];
   /** Bot commands, keyed by bot ID. */
@@ -52,12 +52,12 @@ export class TinyIdentity implements IdentityPort, TokenVerifier, HookVerifier {
   readonly disabled: Set<string> = new Set();
   /** Guests whose sessions ended. */
   readonly ended: string[] = [];
-  readonly #guests = new Map<string, Person>();
+  readonly #guests = new Map<string, TestUser>();
   /** The callers' addresses, in call order. */
   readonly addresses: string[] = [];
 
   /** Creates a user with one device and a token that is valid for an hour. */
-  person(username: string, life: number = HOUR_MS): Person {
+  person(username: string, life: number = HOUR_MS): TestUser {
     const user = newRawId(Date.now());
     const status = {
       userId: encodeId('usr', user),
@@ -66,23 +66,23 @@ export class TinyIdentity implements IdentityPort, TokenVerifier, HookVerifier {
       lastSeenTimeMs: 0,
     };
     this.#accounts.set(hex(user), { user, username, displayName: username, version: 1, status });
-    return this.deviceOf(user, life);
+    return this.addDevice(user, life);
   }
 
   /** Creates a guest without an account. The same request returns the same guest. */
-  guest(displayName: string, request: string): Person {
+  guest(displayName: string, request: string): TestUser {
     const known = this.#guests.get(request);
     if (known !== undefined) return known;
     const { user, device } = this.person(displayName);
-    const guest = this.tokenOf({ user, device, scopes: ['guest'] });
+    const guest = this.issueToken({ user, device, scopes: ['guest'] });
     this.#guests.set(request, guest);
     return guest;
   }
 
   /** Creates a bot with its own token. */
-  bot(username: string, scope: 'chat' | 'send' = 'chat'): Person {
+  bot(username: string, scope: 'chat' | 'send' = 'chat'): TestUser {
     const { user, device } = this.person(username);
-    return this.tokenOf({ user, device, scopes: [scope, 'bot'] });
+    return this.issueToken({ user, device, scopes: [scope, 'bot'] });
   }
 
   async verifyHook(secret: string): Promise<VerifiedHook> {
@@ -92,15 +92,15 @@ export class TinyIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     return hook;
   }
 
-  deviceOf(user: Uint8Array, life: number = HOUR_MS): Person {
+  addDevice(user: Uint8Array, life: number = HOUR_MS): TestUser {
     const device = newRawId(Date.now());
-    return this.tokenOf({ user, device }, life);
+    return this.issueToken({ user, device }, life);
   }
 
-  tokenOf(
+  issueToken(
     of: { user: Uint8Array; device: Uint8Array; scopes?: readonly string[] },
     life: number = HOUR_MS,
-  ): Person {
+  ): TestUser {
     const session = newRawId(Date.now());
     const caller: Caller = {
       userId: encodeId('usr', of.user),
@@ -120,30 +120,30 @@ export class TinyIdentity implements IdentityPort, TokenVerifier, HookVerifier {
   async verify(token: string): Promise<Caller> {
     await Promise.resolve();
     if (this.isDown) throw new ParleyError('BACKEND_UNAVAILABLE', 'accounts are away');
-    const refusal = this.refused.get(token);
-    if (refusal !== undefined) throw refusal;
+    const rejection = this.refused.get(token);
+    if (rejection !== undefined) throw rejection;
     const caller = this.#callers.get(token);
     if (caller === undefined) throw new ParleyError('TOKEN_INVALID', 'not a token of this server');
     if (caller.expiresAtMs <= Date.now()) throw new ParleyError('TOKEN_EXPIRED', 'expired');
     return caller;
   }
 
-  async unknownUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
+  async findUnknownUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
     await Promise.resolve();
     this.lookUps++;
     return users.filter((user) => !this.#accounts.has(hex(user)));
   }
 
-  hidingReads(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
+  findHidingReads(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
     return Promise.resolve(users.filter((user) => this.hiding.has(encodeId('usr', user))));
   }
 
-  presences(users: readonly Uint8Array[]): Promise<readonly ChosenPresence[]> {
+  getPresenceSettings(users: readonly Uint8Array[]): Promise<readonly PresenceSettings[]> {
     const found = users.flatMap((user) => this.#accounts.get(hex(user)) ?? []);
     return Promise.resolve(
       found.map(({ user, version, status: { status, lastSeenTimeMs } }) => ({
         user,
-        status: status as ChosenPresence['status'],
+        status: status as PresenceSettings['status'],
         lastSeenTimeMs: status === 'hidden' ? 0 : lastSeenTimeMs,
         friendsOnly: false,
         version,
@@ -151,10 +151,10 @@ export class TinyIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     );
   }
 
-  acquaintances(
+  getRelationships(
     viewer: Uint8Array,
     users: readonly Uint8Array[],
-  ): Promise<readonly Acquaintance[]> {
+  ): Promise<readonly Relationship[]> {
     const states = (a: Uint8Array, b: Uint8Array): unknown => this.contacts.get(hex(a) + hex(b));
     const known = users.map((user) => ({
       user,
@@ -164,7 +164,7 @@ export class TinyIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     return Promise.resolve(known.filter((one) => one.isBlocked || one.isFriend));
   }
 
-  report(_caller: Caller, matter: ReportedMatter): Promise<object> {
+  report(_caller: Caller, matter: ReportSubject): Promise<object> {
     this.reports.push(matter);
     return Promise.resolve({ reportId: `rpt_${this.reports.length}` });
   }
@@ -208,13 +208,13 @@ export class TinyIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     }
   }
 
-  async signupTerms(): Promise<SignupTerms> {
+  async getSignupPolicy(): Promise<SignupPolicy> {
     await Promise.resolve();
     if (this.isDown) throw new ParleyError('BACKEND_UNAVAILABLE', 'accounts are away');
     return { mode: 'open', isFirst: this.#accounts.size === 0 };
   }
 
-  signInWays(): Promise<SignInWays> {
+  getSignInMethods(): Promise<SignInMethods> {
     return Promise.resolve({ passwords: true, emails: false, signupDomains: [] });
   }
 
@@ -234,11 +234,11 @@ export class TinyIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     return this.#account(userId, caller).status;
   }
 
-  disabledUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
+  findDisabledUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
     return Promise.resolve(users.filter((user) => this.disabled.has(encodeId('usr', user))));
   }
 
-  endGuests(users: readonly Uint8Array[]): Promise<void> {
+  revokeGuests(users: readonly Uint8Array[]): Promise<void> {
     this.ended.push(...users.map((user) => encodeId('usr', user)));
     return Promise.resolve();
   }
@@ -253,7 +253,7 @@ export class TinyIdentity implements IdentityPort, TokenVerifier, HookVerifier {
 
   #hook(name: string, conversationId: string, context: IdentityContext): object {
     const { user, device } = this.person(name);
-    const caller = this.tokenOf({ user, device, scopes: ['hook', 'bot'] });
+    const caller = this.issueToken({ user, device, scopes: ['hook', 'bot'] });
     const secret = `phk_${this.#hooks.size}`;
     this.#hooks.set(secret, { caller, conversationId, creatorId: context.caller?.userId ?? '' });
     return { hookId: caller.userId, name, path: `/hooks/${secret}` };
@@ -272,18 +272,18 @@ export class TinyIdentity implements IdentityPort, TokenVerifier, HookVerifier {
   #signIn(username: string, isNew: boolean): object {
     const known = [...this.#accounts.values()].find((account) => account.username === username);
     if (known === undefined && !isNew) throw new ParleyError('LOGIN_FAILED', 'wrong');
-    const person = known === undefined ? this.person(username) : this.deviceOf(known.user);
+    const person = known === undefined ? this.person(username) : this.addDevice(known.user);
     return this.#signedIn(person);
   }
 
   #refresh(refreshToken: string): object {
     const caller = this.#callers.get(refreshToken.replace('refresh.', ''));
     if (caller === undefined) throw new ParleyError('TOKEN_INVALID', 'not a refresh token');
-    return this.#signedIn(this.tokenOf(caller));
+    return this.#signedIn(this.issueToken(caller));
   }
 
-  #signedIn(person: Person): object {
-    const { token, userId, deviceId, sessionId } = person;
+  #signedIn(user: TestUser): object {
+    const { token, userId, deviceId, sessionId } = user;
     return {
       tokens: {
         accessToken: token,
@@ -293,7 +293,7 @@ export class TinyIdentity implements IdentityPort, TokenVerifier, HookVerifier {
         deviceId,
         sessionId,
       },
-      user: this.#userOf(this.#account(userId, person)),
+      user: this.#userOf(this.#account(userId, user)),
     };
   }
 

@@ -1,8 +1,8 @@
 /** Test helper: a media service that tracks only the owners of files and the messages that reference them. */
 import { encodeId, newRawId } from '../../core/ids.ts';
-import type { ListedMedia, MediaNaming, MediaPort, MediaTrouble } from '../ports.ts';
+import type { ListedMedia, MediaReferences, MediaPort, MediaProblem } from '../ports.ts';
 
-export class TinyMedia implements MediaPort {
+export class FakeMedia implements MediaPort {
   /** Owners, keyed by file ID. */
   readonly owners: Map<string, string> = new Map();
   readonly unfinished: Set<string> = new Set();
@@ -10,7 +10,7 @@ export class TinyMedia implements MediaPort {
   readonly types: Map<string, string> = new Map();
   /** The places to search for messages that reference a file. */
   readonly places: Map<string, readonly object[]> = new Map();
-  readonly named: MediaNaming[] = [];
+  readonly named: MediaReferences[] = [];
   readonly changes: object[] = [];
   /** The parts uploaded through the gateway. */
   readonly taken: Buffer[] = [];
@@ -45,16 +45,16 @@ export class TinyMedia implements MediaPort {
     return Promise.resolve(this.places.get(mediaId) ?? []);
   }
 
-  nameMedia(owner: string, naming: MediaNaming): Promise<readonly MediaTrouble[]> {
-    const troubles = naming.mediaIds.flatMap((mediaId): MediaTrouble[] => {
+  nameMedia(owner: string, naming: MediaReferences): Promise<readonly MediaProblem[]> {
+    const problems = naming.mediaIds.flatMap((mediaId): MediaProblem[] => {
       const found = this.owners.get(mediaId);
       if (found === undefined) return [{ mediaId, trouble: 'unknown' }];
       if (found !== owner && !naming.readable.includes(mediaId))
         return [{ mediaId, trouble: 'foreign' }];
       return this.unfinished.has(mediaId) ? [{ mediaId, trouble: 'not-ready' }] : [];
     });
-    if (troubles.length === 0) this.named.push(naming);
-    return Promise.resolve(troubles);
+    if (problems.length === 0) this.named.push(naming);
+    return Promise.resolve(problems);
   }
 
   mediaChanged(place: object): Promise<void> {
@@ -62,7 +62,7 @@ export class TinyMedia implements MediaPort {
     return Promise.resolve();
   }
 
-  takeMediaPart(
+  putMediaPart(
     _owner: string,
     _mediaId: string,
     _number: number,
@@ -72,11 +72,11 @@ export class TinyMedia implements MediaPort {
     return Promise.resolve();
   }
 
-  pictureLink(mediaId: string): Promise<string> {
+  getImageUrl(mediaId: string): Promise<string> {
     return Promise.resolve(`/picture/${mediaId}`);
   }
 
-  fitMedia(): Promise<void> {
+  setMediaSize(): Promise<void> {
     return Promise.resolve();
   }
 

@@ -2,15 +2,15 @@
 import type { Link } from '../../core/link.ts';
 import { MemoryLink } from '../../core/testing/memory-link.ts';
 import { REAL_TIMERS } from '../../services/system/real-time.ts';
-import { Guests } from '../sessions/guests.ts';
-import { SessionsElsewhere } from '../sessions/sessions-elsewhere.ts';
-import { startCarriers, type AllCarriers } from './carriers.ts';
-import { runGatewayOf, type RunningGateway } from './running-gateway.ts';
+import { ForwardedHandler } from '../sessions/guests.ts';
+import { SessionForwarder } from '../sessions/sessions-elsewhere.ts';
+import { startTransports, type AllTransports } from './carriers.ts';
+import { runGatewayNode, type RunningGateway } from './running-gateway.ts';
 
 export interface SecondGateway {
   readonly running: RunningGateway;
-  readonly carriers: AllCarriers;
-  readonly elsewhere: SessionsElsewhere;
+  readonly carriers: AllTransports;
+  readonly elsewhere: SessionForwarder;
   /** The remote and local ends of the Links from this gateway to the first gateway. */
   readonly links: readonly Link[];
   readonly nearEnds: readonly MemoryLink[];
@@ -20,15 +20,15 @@ export interface SecondGateway {
 /** `first`: the transports of a gateway from `runGateway`. Both gateways share the same users. */
 export async function startSecondGateway(
   { identity }: RunningGateway,
-  first: AllCarriers,
+  first: AllTransports,
 ): Promise<SecondGateway> {
   const links: Link[] = [];
   const nearEnds: MemoryLink[] = [];
-  const elsewhere = new SessionsElsewhere({
+  const elsewhere = new SessionForwarder({
     place: { node: 2, gateway: 0 },
     connect: ({ node }) => {
-      const [near, far] = MemoryLink.pair(REAL_TIMERS);
-      if (node === 1) new Guests({ ...first, link: far, timers: REAL_TIMERS }).serve();
+      const [near, far] = MemoryLink.createPair(REAL_TIMERS);
+      if (node === 1) new ForwardedHandler({ ...first, link: far, timers: REAL_TIMERS }).serve();
       else far.close();
       links.push(far);
       nearEnds.push(near);
@@ -36,18 +36,18 @@ export async function startSecondGateway(
     },
     timers: REAL_TIMERS,
   });
-  const running = runGatewayOf(2, identity);
-  const carriers = await startCarriers(running, elsewhere);
+  const running = runGatewayNode(2, identity);
+  const transports = await startTransports(running, elsewhere);
   return {
     running,
-    carriers,
+    carriers: transports,
     elsewhere,
     links,
     nearEnds,
     stop: async () => {
       elsewhere.stop();
       await running.gateway.stop();
-      await carriers.stop();
+      await transports.stop();
     },
   };
 }

@@ -4,7 +4,7 @@ import type { SearchPort } from '../ports.ts';
 
 const ROWS_MAX = 64;
 
-export const WHOLE_INDEX: SearchPort = {
+export const MATCH_ALL_INDEX: SearchPort = {
   findParts: ({ conversations, after }) =>
     Promise.resolve(
       after !== undefined

@@ -2,86 +2,89 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
 import { ALLOWED_ORIGIN } from '../testing/running-gateway.ts';
-import { abuses } from '../testing/abuse-contract.ts';
-import { CarrierHouse, type StartCarrier } from '../testing/carrier-house.ts';
-import { liveProtocol } from '../testing/live-contract.ts';
+import { abuseSuite } from '../testing/abuse-contract.ts';
+import { TransportFixture, type StartTransport } from '../testing/carrier-house.ts';
+import { liveProtocolSuite } from '../testing/live-contract.ts';
 
-export function webSocketSuite(name: string, start: StartCarrier): void {
+export function webSocketSuite(name: string, start: StartTransport): void {
   for (const format of ['json', 'proto'] as const) {
     describe(`WebSocket over ${name}, parley.v1.${format}`, () => {
-      const house = new CarrierHouse(start, format);
-      afterEach(() => house.end());
-      liveProtocol(house);
-      endings(house);
-      handshakes(house);
-      abuses(house);
+      const fixture = new TransportFixture(start, format);
+      afterEach(() => fixture.close());
+      liveProtocolSuite(fixture);
+      closeSuite(fixture);
+      handshakeSuite(fixture);
+      abuseSuite(fixture);
     });
   }
 }
 
-function endings(house: CarrierHouse): void {
+function closeSuite(fixture: TransportFixture): void {
   it('closes with 4007 if no hello arrives (case 20)', async () => {
-    await house.open({ helloTimeoutMs: 150 });
-    const client = await house.client().opened();
+    await fixture.open({ helloTimeoutMs: 150 });
+    const client = await fixture.createClient().waitForOpen();
     assert.deepEqual(await client.ended, { code: 4007, reason: 'HELLO_TIMEOUT' });
     assert.equal(client.frames.at(-1)?.close?.reason, 'HELLO_TIMEOUT');
   });
   it('closes with 4500 on an invalid frame or a frame before the hello (case 21)', async () => {
-    await house.open();
-    const bad = await house.client().opened();
-    bad.raw(house.format === 'json' ? '{' : Buffer.from([5, 1, 2]));
+    await fixture.open();
+    const bad = await fixture.createClient().waitForOpen();
+    bad.sendRaw(fixture.format === 'json' ? '{' : Buffer.from([5, 1, 2]));
     assert.equal((await bad.ended).code, 4500);
-    const early = await house.client().opened();
-    early.tell({ id: 1, ping: {} });
+    const early = await fixture.createClient().waitForOpen();
+    early.sendFrame({ id: 1, ping: {} });
     assert.equal((await early.ended).code, 4500);
-    const other = await house.client().opened();
-    other.raw(house.format === 'json' ? Buffer.from('{}') : '{}');
+    const other = await fixture.createClient().waitForOpen();
+    other.sendRaw(fixture.format === 'json' ? Buffer.from('{}') : '{}');
     assert.equal((await other.ended).code, 4500);
   });
   it('closes with 4003 if the client does not respond to a ping', async () => {
-    await house.open({ pingIntervalMs: 100, pingTimeoutMs: 150 });
-    const ann = house.running.identity.person('ann');
-    const client = house.client();
+    await fixture.open({ pingIntervalMs: 100, pingTimeoutMs: 150 });
+    const ann = fixture.running.identity.person('ann');
+    const client = fixture.createClient();
     await client.hello(ann.token);
-    client.tell = () => undefined;
+    client.sendFrame = () => undefined;
     assert.deepEqual(await client.ended, { code: 4003, reason: 'PING_TIMEOUT' });
   });
   it('tells clients to move and rejects new ones with 4001 while draining (case 31)', async () => {
-    await house.open();
-    const { identity, gateway } = house.running;
-    const client = house.client();
+    await fixture.open();
+    const { identity, gateway } = fixture.running;
+    const client = fixture.createClient();
     await client.hello(identity.person('ann').token);
     gateway.drain();
-    await client.until((frame) => frame.drain !== undefined);
-    assert.deepEqual(await house.client().ended, { code: 4001, reason: 'DRAINING' });
-    client.tell({ bye: {} });
+    await client.waitFor((frame) => frame.drain !== undefined);
+    assert.deepEqual(await fixture.createClient().ended, { code: 4001, reason: 'DRAINING' });
+    client.sendFrame({ bye: {} });
     assert.equal((await client.ended).code, 1000);
   });
   it('rejects connections with 4009 when the server is full', async () => {
-    await house.open({ connectionsMax: 1 });
-    await house.client().hello(house.running.identity.person('ann').token);
-    assert.deepEqual(await house.client().ended, { code: 4009, reason: 'TOO_MANY_CONNECTIONS' });
+    await fixture.open({ connectionsMax: 1 });
+    await fixture.createClient().hello(fixture.running.identity.person('ann').token);
+    assert.deepEqual(await fixture.createClient().ended, {
+      code: 4009,
+      reason: 'TOO_MANY_CONNECTIONS',
+    });
   });
 }
 
-function handshakes(house: CarrierHouse): void {
+function handshakeSuite(fixture: TransportFixture): void {
   it('closes with 4508 for a foreign origin, and accepts its own and allowed origins', async () => {
-    await house.open();
-    const refused = house.client({ headers: { origin: 'https://evil.example' } });
+    await fixture.open();
+    const refused = fixture.createClient({ headers: { origin: 'https://evil.example' } });
     assert.deepEqual(await refused.ended, { code: 4508, reason: 'ORIGIN_DENIED' });
-    const { token } = house.running.identity.person('ann');
-    const own = house.client({ headers: { origin: `http://127.0.0.1:${house.port}` } });
+    const { token } = fixture.running.identity.person('ann');
+    const own = fixture.createClient({ headers: { origin: `http://127.0.0.1:${fixture.port}` } });
     assert.notEqual((await own.hello(token)).ready, undefined);
-    const page = house.client({ headers: { origin: 'http://127.0.0.1:8080' } });
+    const page = fixture.createClient({ headers: { origin: 'http://127.0.0.1:8080' } });
     assert.notEqual((await page.hello(token)).ready, undefined);
-    const allowed = house.client({ headers: { origin: ALLOWED_ORIGIN } });
+    const allowed = fixture.createClient({ headers: { origin: ALLOWED_ORIGIN } });
     assert.notEqual((await allowed.hello(token)).ready, undefined);
-    const neighbour = house.client({ headers: { origin: 'http://127.0.0.1:9999' } });
+    const neighbour = fixture.createClient({ headers: { origin: 'http://127.0.0.1:9999' } });
     assert.equal((await neighbour.ended).code, 4508);
   });
   it('uses the address that a trusted proxy added, whether or not it is on a separate header line', async () => {
-    await house.open();
-    const { identity } = house.running;
+    await fixture.open();
+    const { identity } = fixture.running;
     const { token } = identity.person('ann');
     for (const [lines, address] of [
       [['203.0.113.9'], '203.0.113.9'],
@@ -89,15 +92,15 @@ function handshakes(house: CarrierHouse): void {
       [['6.6.6.6', '2001:db8:1:2::3'], '2001:db8:1:2::/64'],
       [[], '127.0.0.1'],
     ] as const) {
-      const client = house.client({ headers: { 'x-forwarded-for': [...lines] } });
+      const client = fixture.createClient({ headers: { 'x-forwarded-for': [...lines] } });
       await client.hello(token);
       await client.call('Auth.ListSessions', {});
       assert.equal(identity.addresses.at(-1), address);
     }
   });
   it('closes with 4506 for an unknown subprotocol', async () => {
-    await house.open();
-    const client = house.client({ protocols: ['parley.v9.xml'] });
+    await fixture.open();
+    const client = fixture.createClient({ protocols: ['parley.v9.xml'] });
     assert.deepEqual(await client.ended, { code: 4506, reason: 'PROTOCOL_UNSUPPORTED' });
   });
 }

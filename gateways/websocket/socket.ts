@@ -9,7 +9,7 @@ import type { Batch, Format } from '../wire.ts';
  * The largest message that a transport accepts. A client that exceeds FRAME_BYTES_MAX receives FRAME_TOO_LARGE. A
  * client that exceeds this limit is disconnected by the transport.
  */
-export const CARRIER_BYTES_MAX: number = 1024 * 1024;
+export const TRANSPORT_BYTES_MAX: number = 1024 * 1024;
 
 export interface Socket {
   readonly format: Format;
@@ -29,9 +29,9 @@ export interface SocketEvents {
   /** `isText` is false for a binary message. The bytes are valid until the handler returns. */
   message(data: Buffer, isText: boolean): void;
   /** Called when some of the buffered bytes have been flushed. */
-  drained(): void;
+  onDrain(): void;
   /** Called when the socket has been closed by either side. */
-  closed(): void;
+  onClose(): void;
 }
 
 /** The fields of the client's handshake. */
@@ -50,6 +50,6 @@ export interface HandshakeVerdict {
 
 /** Accepts new sockets. Implemented by the gateway. */
 export interface SocketAcceptor {
-  judge(handshake: Handshake): HandshakeVerdict;
-  accept(socket: Socket, refusal: Reason | undefined): SocketEvents;
+  checkHandshake(handshake: Handshake): HandshakeVerdict;
+  accept(socket: Socket, rejection: Reason | undefined): SocketEvents;
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { DEFAULT_LIMITS } from '../testing/default-limits.ts';
-import { idleTimeoutS } from './uws-socket.ts';
+import { computeIdleTimeoutS } from './uws-socket.ts';
 
 describe('an idle connection on the fast port', () => {
   it('stays open between pings, whatever their interval', () => {
@@ -11,7 +11,7 @@ describe('an idle connection on the fast port', () => {
       [120_000, 10_000],
       [300_000, 300_000],
     ] as const) {
-      const seconds = idleTimeoutS({ ...DEFAULT_LIMITS, pingIntervalMs, pingTimeoutMs });
+      const seconds = computeIdleTimeoutS({ ...DEFAULT_LIMITS, pingIntervalMs, pingTimeoutMs });
       assert.ok(seconds * 1000 > pingIntervalMs + pingTimeoutMs + 10_000, `${pingIntervalMs}`);
       assert.ok(seconds <= 960, 'the library takes no more');
     }

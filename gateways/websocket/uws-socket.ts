@@ -3,11 +3,11 @@
  * The library is optional. If it cannot be loaded, only `ws` is used.
  */
 import type { ClientAddresses } from '../client-addresses.ts';
-import { cannotListen } from '../listening.ts';
+import { listenError } from '../listening.ts';
 import type { ConnectionLimits } from '../api/limits.ts';
 import { WEBSOCKET_PATH, type Batch, type Format } from '../wire.ts';
 import {
-  CARRIER_BYTES_MAX,
+  TRANSPORT_BYTES_MAX,
   type HandshakeVerdict,
   type Socket,
   type SocketAcceptor,
@@ -55,12 +55,15 @@ const IDLE_MARGIN_S = 60;
  * The protocol has its own ping frames. The library's timeout must be longer, and only closes sockets that the protocol
  * has lost track of.
  */
-export function idleTimeoutS({ pingIntervalMs, pingTimeoutMs }: UwsOptions['limits']): number {
+export function computeIdleTimeoutS({
+  pingIntervalMs,
+  pingTimeoutMs,
+}: UwsOptions['limits']): number {
   const pingS = Math.ceil((pingIntervalMs + pingTimeoutMs) / 1000);
   return Math.max(IDLE_MIN_S, pingS + IDLE_MARGIN_S);
 }
 
-export class UwsCarrier {
+export class UwsTransport {
   readonly #library: UwsLibrary;
   readonly #acceptor: SocketAcceptor;
   readonly #options: UwsOptions;
@@ -84,11 +87,11 @@ export class UwsCarrier {
         : this.#library.SSLApp({ cert_file_name: tls.certFile, key_file_name: tls.keyFile });
     this.#apps.push(app);
     app.ws<SocketState>(WEBSOCKET_PATH, {
-      maxPayloadLength: CARRIER_BYTES_MAX,
+      maxPayloadLength: TRANSPORT_BYTES_MAX,
       // Set higher than the protocol's own limit, so that the protocol's limit is reached first.
       maxBackpressure: limits.socketBufferHardBytes * 2,
       closeOnBackpressureLimit: true,
-      idleTimeout: idleTimeoutS(limits),
+      idleTimeout: computeIdleTimeoutS(limits),
       sendPingsAutomatically: false,
       upgrade: (response, request, context) => this.#upgrade(response, request, context),
       open: (websocket) => this.#accept(websocket),
@@ -96,14 +99,14 @@ export class UwsCarrier {
         const { events, socket } = websocket.getUserData();
         if (socket?.isOpen === true) events?.message(Buffer.from(message), !isBinary);
       },
-      drain: (websocket) => websocket.getUserData().events?.drained(),
+      drain: (websocket) => websocket.getUserData().events?.onDrain(),
       close: (websocket) => {
         const { events, socket } = websocket.getUserData();
         if (socket !== undefined) {
-          socket.ended();
+          socket.markClosed();
           this.#open.delete(socket);
         }
-        events?.closed();
+        events?.onClose();
       },
     });
     app.any('/*', (response) => {
@@ -114,7 +117,7 @@ export class UwsCarrier {
       app.listen(host, port, (listening) => {
         if (!listening) {
           reject(
-            cannotListen({
+            listenError({
               ...WEBSOCKET_LISTENER,
               host,
               port,
@@ -136,14 +139,14 @@ export class UwsCarrier {
    * Reloads the certificate from its files for new connections. Requires an explicit port, because the library cannot
    * share a port assigned by the OS.
    */
-  async renew(): Promise<void> {
+  async reloadCertificate(): Promise<void> {
     if (this.#listening !== undefined) await this.start();
   }
 
   stop(): void {
     if (this.#listening !== undefined) this.#library.us_listen_socket_close(this.#listening);
     this.#listening = undefined;
-    for (const socket of this.#open) socket.cut();
+    for (const socket of this.#open) socket.terminate();
     for (const app of this.#apps) app.close();
     this.#apps = [];
   }
@@ -151,13 +154,13 @@ export class UwsCarrier {
   #upgrade(response: UwsResponse, request: UwsRequest, context: UwsHandle): void {
     const named = request.getHeader('sec-websocket-protocol');
     const protocols = named.split(',').map((name) => name.trim());
-    const verdict = this.#acceptor.judge({
+    const verdict = this.#acceptor.checkHandshake({
       origin: request.getHeader('origin'),
       host: request.getHeader('host'),
       protocols: protocols.filter(Boolean),
     });
     const peer = Buffer.from(response.getRemoteAddressAsText()).toString();
-    const address = this.#options.addresses.of(peer, forwardedForIn(request));
+    const address = this.#options.addresses.resolve(peer, readForwardedFor(request));
     response.upgrade<SocketState>(
       { verdict, address, socket: undefined, events: undefined },
       request.getHeader('sec-websocket-key'),
@@ -177,7 +180,7 @@ export class UwsCarrier {
 }
 
 /** Returns all lines of the header. `getHeader` returns only the first, but a proxy appends its own line at the end. */
-function forwardedForIn(request: UwsRequest): string {
+function readForwardedFor(request: UwsRequest): string {
   const lines: string[] = [];
   request.forEach((name, value) => {
     if (name === 'x-forwarded-for') lines.push(value);
@@ -218,11 +221,11 @@ class UwsSocket implements Socket {
     this.#websocket.end(code, reason);
   }
 
-  cut(): void {
+  terminate(): void {
     if (this.#isOpen) this.#websocket.close();
   }
 
-  ended(): void {
+  markClosed(): void {
     this.#isOpen = false;
   }
 }

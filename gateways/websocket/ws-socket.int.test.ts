@@ -8,11 +8,11 @@ import { ClientAddresses } from '../client-addresses.ts';
 import { EdgePort } from '../http/edge-port.ts';
 import { ANY_PORT } from '../testing/listening-house.ts';
 import { runGateway } from '../testing/running-gateway.ts';
-import { handshakeOf } from '../testing/abuse-contract.ts';
+import { buildHandshake } from '../testing/abuse-contract.ts';
 import { Batch } from '../wire.ts';
 import { webSocketSuite } from './contract.ts';
 import type { Socket, SocketAcceptor, SocketEvents } from './socket.ts';
-import { WsCarrier } from './ws-socket.ts';
+import { WsTransport } from './ws-socket.ts';
 
 interface Listening {
   readonly port: number;
@@ -23,15 +23,15 @@ interface Listening {
 
 async function listen(acceptor: SocketAcceptor, addresses: ClientAddresses): Promise<Listening> {
   const streams: Duplex[] = [];
-  class ToldCarrier extends WsCarrier {
-    override upgrade(...[request, stream, head]: Parameters<WsCarrier['upgrade']>): void {
+  class ToldTransport extends WsTransport {
+    override upgrade(...[request, stream, head]: Parameters<WsTransport['upgrade']>): void {
       streams.push(stream);
       super.upgrade(request, stream, head);
     }
   }
-  const webSockets = new ToldCarrier(acceptor, addresses);
+  const webSockets = new ToldTransport(acceptor, addresses);
   const edge = new EdgePort({
-    answer: () => Promise.resolve({ status: 200 }),
+    handle: () => Promise.resolve({ status: 200 }),
     webSockets,
     idleTimeoutMs: 65_000,
   });
@@ -68,18 +68,18 @@ describe('WebSocket over ws', () => {
         socket.send(Batch.root('json').append(Buffer.from(data)));
         if (data.toString() === 'end') socket.close(1000, '');
       },
-      drained: () => undefined,
-      closed: () => undefined,
+      onDrain: () => undefined,
+      onClose: () => undefined,
     });
     const { port, stop } = await listen(
       {
-        judge: () => ({ format: 'json', protocol: 'parley.v1.json', refusal: undefined }),
+        checkHandshake: () => ({ format: 'json', protocol: 'parley.v1.json', refusal: undefined }),
         accept: echo,
       },
       new ClientAddresses([]),
     );
     const peer = connect(port, '127.0.0.1');
-    peer.write(handshakeOf(port, 'json'));
+    peer.write(buildHandshake(port, 'json'));
     await once(peer, 'data');
     const masked = (opcode: number, text: string): Buffer =>
       Buffer.from([0x80 | opcode, 0x80 | text.length, 0, 0, 0, 0, ...Buffer.from(text)]);
@@ -115,7 +115,7 @@ describe('WebSocket over ws', () => {
     const { port, streams, stop } = await listen(gateway, addresses);
     const peer = connect(port, '127.0.0.1');
     peer.on('error', () => undefined);
-    peer.write(handshakeOf(port, 'json'));
+    peer.write(buildHandshake(port, 'json'));
     await once(peer, 'data');
     const [stream] = streams;
     assert.ok(stream);

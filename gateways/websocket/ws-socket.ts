@@ -9,7 +9,7 @@ import { WebSocketServer, type RawData, type WebSocket } from 'ws';
 import type { ClientAddresses } from '../client-addresses.ts';
 import type { Batch, Format } from '../wire.ts';
 import {
-  CARRIER_BYTES_MAX,
+  TRANSPORT_BYTES_MAX,
   type Socket,
   type SocketAcceptor,
   type SocketEvents,
@@ -18,12 +18,12 @@ import {
 /** The time a peer has to respond to a close frame before its socket is destroyed. */
 const CLOSE_TIMEOUT_MS = 2000;
 /** Our clients send unfragmented messages. Fragments of an incomplete message use more memory than their size in bytes. */
-const MESSAGE_BOUNDS = { maxPayload: CARRIER_BYTES_MAX, maxFragments: 64 } as const;
+const MESSAGE_BOUNDS = { maxPayload: TRANSPORT_BYTES_MAX, maxFragments: 64 } as const;
 /** Pongs are not sent to a peer that has this much unread data, because it would not read them. */
 const PONG_BUFFER_BYTES_MAX = 64 * 1024;
 
 /** Handles upgrade requests from the edge server. */
-export class WsCarrier {
+export class WsTransport {
   readonly #acceptor: SocketAcceptor;
   readonly #addresses: ClientAddresses;
   readonly #server: WebSocketServer;
@@ -39,7 +39,7 @@ export class WsCarrier {
       clientTracking: false,
       // Pongs accumulate in memory while the peer is not reading, so pings are handled below, with a limit.
       autoPong: false,
-      handleProtocols: (_offered, request) => this.#judge(request).protocol,
+      handleProtocols: (_offered, request) => this.#checkHandshake(request).protocol,
     });
   }
 
@@ -56,16 +56,16 @@ export class WsCarrier {
     this.#server.close();
   }
 
-  #judge(request: IncomingMessage): ReturnType<SocketAcceptor['judge']> {
+  #checkHandshake(request: IncomingMessage): ReturnType<SocketAcceptor['checkHandshake']> {
     const { origin = '', host = '' } = request.headers;
     const named = request.headers['sec-websocket-protocol'] ?? '';
     const protocols = named.split(',').map((name) => name.trim());
-    return this.#acceptor.judge({ origin, host, protocols: protocols.filter(Boolean) });
+    return this.#acceptor.checkHandshake({ origin, host, protocols: protocols.filter(Boolean) });
   }
 
   #accept(websocket: WebSocket, request: IncomingMessage, stream: Duplex): void {
-    const verdict = this.#judge(request);
-    const address = this.#addresses.ofRequest(request);
+    const verdict = this.#checkHandshake(request);
+    const address = this.#addresses.resolveRequest(request);
     const socket = new WsSocket({ websocket, stream, format: verdict.format, address });
     this.#sockets.add(stream);
     stream.on('close', () => this.#sockets.delete(stream));
@@ -73,7 +73,7 @@ export class WsCarrier {
   }
 }
 
-interface WsSocketParts {
+interface WsSocketOptions {
   readonly websocket: WebSocket;
   readonly stream: Duplex;
   readonly format: Format;
@@ -87,11 +87,11 @@ class WsSocket implements Socket {
   readonly #stream: Duplex;
   #isClosing = false;
 
-  constructor(parts: WsSocketParts) {
-    this.format = parts.format;
-    this.address = parts.address;
-    this.#websocket = parts.websocket;
-    this.#stream = parts.stream;
+  constructor(options: WsSocketOptions) {
+    this.format = options.format;
+    this.address = options.address;
+    this.#websocket = options.websocket;
+    this.#stream = options.stream;
   }
 
   get bufferedBytes(): number {
@@ -114,19 +114,19 @@ class WsSocket implements Socket {
 
   listen(events: SocketEvents): void {
     this.#websocket.on('message', (data: RawData, isBinary: boolean) => {
-      if (!this.#isClosing) events.message(bufferOf(data), !isBinary);
+      if (!this.#isClosing) events.message(toBuffer(data), !isBinary);
     });
     this.#websocket.on('ping', (data: Buffer) => {
       if (this.#stream.writableLength <= PONG_BUFFER_BYTES_MAX) this.#websocket.pong(data);
     });
-    this.#stream.on('drain', () => events.drained());
-    this.#websocket.on('close', () => events.closed());
+    this.#stream.on('drain', () => events.onDrain());
+    this.#websocket.on('close', () => events.onClose());
     // On a framing error, `ws` closes the socket itself with 1002, 1007 or 1009, and a `close` event follows.
     this.#websocket.on('error', () => undefined);
   }
 }
 
-function bufferOf(data: RawData): Buffer {
+function toBuffer(data: RawData): Buffer {
   if (Buffer.isBuffer(data)) return data;
   return Array.isArray(data) ? Buffer.concat(data) : Buffer.from(data);
 }

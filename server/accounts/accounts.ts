@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
-import { SILENT, type Logger } from '../../core/observe.ts';
+import { NOOP_LOGGER, type Logger } from '../../core/observe.ts';
 import { Tasks } from '../../core/tasks.ts';
 import type { Stores } from '../../gateways/stores.ts';
 import type { AuditWriter } from '../../services/audit/audit-writer.ts';
@@ -17,7 +17,7 @@ import type { AuditStore } from '../../services/audit/contract.ts';
 import { ArgonPasswords } from '../../services/identity/adapters/argon-passwords.ts';
 import { copyAccounts } from '../../services/identity/adapters/copy-accounts.ts';
 import { Database } from '../../services/database/database.ts';
-import { riskOf, type DatabaseTarget } from '../../services/database/database-target.ts';
+import { describeTlsRisk, type DatabaseTarget } from '../../services/database/database-target.ts';
 import { migrate } from '../../services/database/migrate.ts';
 import type { PgSettings } from '../../services/identity/adapters/pg-settings.ts';
 import { MIGRATIONS, PgStores } from '../../services/identity/adapters/pg-stores.ts';
@@ -29,16 +29,16 @@ import type { ProviderFailure } from '../../services/identity/sign-in/provider.t
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { identitySlice } from '../config/config-slices.ts';
 import type { Config } from '../config/config-table.ts';
-import { takeDataDirectory } from '../storage/data-directory.ts';
+import { lockDataDirectory } from '../storage/data-directory.ts';
 import {
   EmbeddedPostgres,
-  runningPostgres,
+  findRunningPostgres,
   type PostgresConnection,
 } from '../postgres/embedded-postgres.ts';
-import { secretWrap, type SecretWrap } from '../storage/key-wrap.ts';
+import { createSecretWrap, type SecretWrap } from '../storage/key-wrap.ts';
 import { ProviderGroups } from './provider-groups.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
-import { mailerOf, providerOf } from './sign-in-parts.ts';
+import { loadMailer, loadOidcProvider } from './sign-in-parts.ts';
 
 export interface AccountsOptions {
   readonly config: Config;
@@ -46,10 +46,10 @@ export interface AccountsOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly audit: AuditWriter;
-  /** Called for each revocation once its row is durable. A missed revocation stays in `pendingRevocations`. */
+  /** Called for each revocation once its row is durable. A missed revocation stays in `listPendingRevocations`. */
   readonly onRevoked?: (revocations: readonly Revocation[]) => void;
   /** Propagates a contact change to the conversation log. */
-  readonly tellLog: (contact: ContactChange) => Promise<void>;
+  readonly propagateContact: (contact: ContactChange) => Promise<void>;
   /** Returns the conversation log, for groups that mirror an identity provider's groups. Undefined if it is not available yet. */
   readonly chats: () => Stores | undefined;
   /** Whether every node that uses the accounts has reached this feature level. */
@@ -75,11 +75,11 @@ const MAILS_MAX = 50;
 /** An unresponsive mail server must not delay shutdown. */
 const MAILS_STOP_MS = 500;
 /** The polling interval while any node runs an older version, is holding the upgrade, or is unreachable. */
-const NODES_ASKED_MS = 5_000;
+const NODE_POLL_MS = 5_000;
 
 export async function startAccounts(options: AccountsOptions): Promise<Accounts> {
   const { config, log } = options;
-  const postgres = config.postgresUrl.isEmpty() ? embedded(config, log) : undefined;
+  const postgres = config.postgresUrl.isEmpty() ? createEmbedded(config, log) : undefined;
   const settings = identitySlice(config);
   let stores: PgStores | undefined;
   let passwords: ArgonPasswords | undefined;
@@ -99,38 +99,39 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
     await postgres?.stop(postgresDeadlineMs);
   };
   try {
-    const target = postgres === undefined ? external(config) : targetOf(await postgres.start());
-    const risk = riskOf(target);
+    const target =
+      postgres === undefined ? externalTarget(config) : toTarget(await postgres.start());
+    const risk = describeTlsRisk(target);
     if (risk !== undefined) log.warn(risk);
     stores = new PgStores({ target, poolMax: config.postgresPoolMax, keyWrap: options.keyWrap });
     const opened = stores;
     await opened.start();
-    options.audit.use(opened.audit);
+    options.audit.start(opened.audit);
     const isSealed =
       config.clusterNodes.length === 0 && (await options.areNodesUpgraded(FEATURE_LEVEL.people));
-    if (isSealed) await opened.beginSealing();
+    if (isSealed) await opened.beginNameEncryption();
     tasks.run('migrating existing accounts', () =>
-      catchUp(opened, { ...options, isSealed }, stopping.signal),
+      migrateAccounts(opened, { ...options, isSealed }, stopping.signal),
     );
-    passwords = passwordThreads(config, Math.max(1, Math.floor(availableParallelism() / 2)));
-    const mailer = await mailerOf(config, log);
-    const provider = await providerOf(config, log, options.clock);
+    passwords = createPasswordHasher(config, Math.max(1, Math.floor(availableParallelism() / 2)));
+    const mailer = await loadMailer(config, log);
+    const provider = await loadOidcProvider(config, log, options.clock);
     const identity = await Identity.open({
       ...{ ...options, stores, passwords, settings, mailer, provider },
       background: (name, work) => mails.run(name, work),
-      followGroups: (userId, named) => groups.follow(userId, named),
+      syncGroups: (userId, named) => groups.sync(userId, named),
     });
     const tidyUp = async (): Promise<void> => {
       await identity.maintain();
       await opened.audit.prune(options.clock.nowMs() - config.auditMs);
     };
-    maintenance = setInterval(() => maintain(tidyUp, log), MAINTAIN_PERIOD_MS).unref();
+    maintenance = setInterval(() => runMaintenance(tidyUp, log), MAINTAIN_PERIOD_MS).unref();
     const administration = new Administration({
       stores,
       passwords,
       clock: options.clock,
       onRevoked: options.onRevoked ?? ((): void => undefined),
-      forgetFailures: (userId) => identity.forgetFailures(userId),
+      clearFailures: (userId) => identity.clearFailures(userId),
       erasedMs: config.erasedMs,
       mailer,
       publicUrl: config.publicUrl,
@@ -144,7 +145,7 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
 }
 
 /** Migrates existing accounts after an upgrade, in the background. */
-async function catchUp(
+async function migrateAccounts(
   stores: PgStores,
   { isSealed, log, areNodesUpgraded }: AccountsOptions & { readonly isSealed: boolean },
   signal: AbortSignal,
@@ -152,15 +153,15 @@ async function catchUp(
   /** Returns false if the node stops first. */
   const waitForLevel = async (level: number): Promise<boolean> => {
     while (!signal.aborted && !(await areNodesUpgraded(level)))
-      await sleep(NODES_ASKED_MS, undefined, { signal, ref: false }).catch(() => undefined);
+      await sleep(NODE_POLL_MS, undefined, { signal, ref: false }).catch(() => undefined);
     return !signal.aborted;
   };
   if (!isSealed) {
-    await stores.catchUp(signal);
+    await stores.runBackfills(signal);
     if (!(await waitForLevel(FEATURE_LEVEL.people))) return;
-    await stores.beginSealing();
+    await stores.beginNameEncryption();
   }
-  if ((await stores.sealNames(signal)) === 'traces')
+  if ((await stores.encryptNames(signal)) === 'traces')
     log.warn(
       'all names in the accounts database are now encrypted; to remove the old values from free space, run `vacuum full` there, which blocks sign-ins while it runs',
     );
@@ -172,10 +173,10 @@ async function catchUp(
 }
 
 /** Returns the running accounts database, or undefined if none is running. */
-export function databaseOf(config: Config): DatabaseTarget | undefined {
-  if (!config.postgresUrl.isEmpty()) return external(config);
-  const connection = runningPostgres(config.dataDir);
-  return connection === undefined ? undefined : targetOf(connection);
+export function findRunningDatabase(config: Config): DatabaseTarget | undefined {
+  if (!config.postgresUrl.isEmpty()) return externalTarget(config);
+  const connection = findRunningPostgres(config.dataDir);
+  return connection === undefined ? undefined : toTarget(connection);
 }
 
 export interface OpenAdministration {
@@ -192,17 +193,17 @@ interface OpenDatabase {
 
 /** Opens the running accounts database. If none is running, starts the embedded one until this handle is closed. */
 export async function openAccountsDatabase(config: Config): Promise<OpenDatabase> {
-  const running = databaseOf(config);
+  const running = findRunningDatabase(config);
   if (running !== undefined) return { target: running, close: () => Promise.resolve() };
   // The lock prevents a server that starts in the meantime from stopping this PostgreSQL.
-  const data = takeDataDirectory(config.dataDir);
+  const data = lockDataDirectory(config.dataDir);
   const started = new EmbeddedPostgres({ dataDir: config.dataDir });
   const close = async (): Promise<void> => {
     await started.stop();
     data.release();
   };
   try {
-    return { target: targetOf(await started.start()), close };
+    return { target: toTarget(await started.start()), close };
   } catch (thrown) {
     await close();
     throw thrown;
@@ -217,7 +218,7 @@ export async function openAdministration(config: Config): Promise<OpenAdministra
   const database = await openAccountsDatabase(config);
   try {
     const explained = config.postgresUrl.isEmpty() ? undefined : withAdvice;
-    const open = await administrationOn(config, database.target, explained);
+    const open = await connectAdministration(config, database.target, explained);
     const close = async (): Promise<void> => {
       try {
         await open.close();
@@ -245,7 +246,7 @@ export async function copyEmbeddedAccounts(config: Config): Promise<number> {
       'BAD_FIELD',
       `${dataDir} contains no accounts: no server has run there without PARLEY_POSTGRES_URL`,
     );
-  const data = takeDataDirectory(dataDir);
+  const data = lockDataDirectory(dataDir);
   const postgres = new EmbeddedPostgres({ dataDir });
   const databases: Database[] = [];
   const open = async (target: DatabaseTarget): Promise<Database> => {
@@ -255,10 +256,10 @@ export async function copyEmbeddedAccounts(config: Config): Promise<number> {
     return database;
   };
   try {
-    const to = await open(external(config)).catch((thrown: unknown) => {
+    const to = await open(externalTarget(config)).catch((thrown: unknown) => {
       throw withAdvice(toParleyError(thrown));
     });
-    return await copyAccounts(await open(targetOf(await postgres.start())), to);
+    return await copyAccounts(await open(toTarget(await postgres.start())), to);
   } finally {
     await Promise.all(databases.map((database) => database.stop()));
     await postgres.stop();
@@ -267,19 +268,19 @@ export async function copyEmbeddedAccounts(config: Config): Promise<number> {
 }
 
 /** Returns the key wrapper for the accounts' own keys. The server must have run before. */
-export function keyWrapOf({ keyFile }: Config): SecretWrap {
-  return secretWrap(
+export function createKeyWrap({ keyFile }: Config): SecretWrap {
+  return createSecretWrap(
     openKeyFile(keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM }).secret,
   );
 }
 
-async function administrationOn(
+async function connectAdministration(
   config: Config,
   target: DatabaseTarget,
   explained: (error: ParleyError) => ParleyError = (error) => error,
 ): Promise<OpenAdministration> {
-  const stores = new PgStores({ target, poolMax: 1, keyWrap: keyWrapOf(config) });
-  const passwords = passwordThreads(config, 1);
+  const stores = new PgStores({ target, poolMax: 1, keyWrap: createKeyWrap(config) });
+  const passwords = createPasswordHasher(config, 1);
   const close = async (): Promise<void> => {
     await passwords.stop();
     await stores.stop();
@@ -296,16 +297,16 @@ async function administrationOn(
     passwords,
     clock: REAL_CLOCK,
     onRevoked: nothing,
-    forgetFailures: nothing,
+    clearFailures: nothing,
     erasedMs: config.erasedMs,
-    mailer: await mailerOf(config, SILENT),
+    mailer: await loadMailer(config, NOOP_LOGGER),
     publicUrl: config.publicUrl,
   });
   const { audit, settings } = stores;
   return { administration, audit, settings, close };
 }
 
-function passwordThreads(config: Config, threads: number): ArgonPasswords {
+function createPasswordHasher(config: Config, threads: number): ArgonPasswords {
   const { passwordQueueMax, passwordMemoryKib } = config;
   return new ArgonPasswords({ threads, passwordQueueMax, memoryKib: passwordMemoryKib });
 }
@@ -325,22 +326,22 @@ function withAdvice(error: ParleyError): ParleyError {
   );
 }
 
-function embedded(config: Config, log: Logger): EmbeddedPostgres {
+function createEmbedded(config: Config, log: Logger): EmbeddedPostgres {
   return new EmbeddedPostgres({
     dataDir: config.dataDir,
-    onTrouble: (trouble) => log.error(trouble.message, { part: 'postgres' }),
+    onError: (problem) => log.error(problem.message, { part: 'postgres' }),
   });
 }
 
-function external(config: Config): DatabaseTarget {
+function externalTarget(config: Config): DatabaseTarget {
   return { url: config.postgresUrl.reveal() };
 }
 
-function targetOf(connection: PostgresConnection): DatabaseTarget {
+function toTarget(connection: PostgresConnection): DatabaseTarget {
   return { ...connection, password: connection.password.reveal() };
 }
 
-function maintain(tidyUp: () => Promise<void>, log: Logger): void {
+function runMaintenance(tidyUp: () => Promise<void>, log: Logger): void {
   tidyUp().catch((thrown: unknown) => {
     log.warn('account cleanup failed', { reason: toParleyError(thrown).reason });
   });

@@ -9,16 +9,16 @@ import { ParleyError } from '../../core/errors.ts';
 import type { SessionId } from '../../core/ids.ts';
 import type { BotSession } from '../../services/identity/contract.ts';
 
-interface BotSessionsParts {
+interface BotSessionsOptions {
   /** Rejects with TOKEN_INVALID or SESSION_REVOKED. */
-  readonly ask: (token: string) => Promise<BotSession>;
+  readonly lookUp: (token: string) => Promise<BotSession>;
   readonly isRevoked: (sessionId: SessionId) => boolean;
   readonly clock: Clock;
   /** Must not exceed the time for which revocations are retained. */
   readonly lifeMs: number;
 }
 
-interface Known {
+interface CachedSession {
   readonly session: Promise<BotSession>;
   readonly untilMs: number;
 }
@@ -28,39 +28,39 @@ const KNOWN_MAX = 10_000;
  * The maximum number of lookups in flight. Anyone can send made-up tokens, and the accounts service has other callers
  * to serve.
  */
-const ASKED_MAX = 256;
+const IN_FLIGHT_MAX = 256;
 
 export class BotSessions {
-  readonly #parts: BotSessionsParts;
-  readonly #known = new BoundedMap<string, Known>(KNOWN_MAX);
-  #asked = 0;
+  readonly #options: BotSessionsOptions;
+  readonly #cache = new BoundedMap<string, CachedSession>(KNOWN_MAX);
+  #inFlight = 0;
 
-  constructor(parts: BotSessionsParts) {
-    this.#parts = parts;
+  constructor(options: BotSessionsOptions) {
+    this.#options = options;
   }
 
   async find(token: string): Promise<BotSession> {
-    const { clock, isRevoked } = this.#parts;
-    const known = this.#known.get(token);
+    const { clock, isRevoked } = this.#options;
+    const known = this.#cache.get(token);
     const isFresh = known !== undefined && known.untilMs > clock.monotonicMs();
-    const session = await (isFresh ? known.session : this.#ask(token));
+    const session = await (isFresh ? known.session : this.#load(token));
     if (!isRevoked(session.sessionId)) return session;
     throw new ParleyError('SESSION_REVOKED', 'this token was revoked: request a new one');
   }
 
   /** Concurrent requests share one lookup. Rejections are not cached. Can throw OVERLOADED. */
-  #ask(token: string): Promise<BotSession> {
-    const { ask, clock, lifeMs } = this.#parts;
-    if (this.#asked >= ASKED_MAX) {
+  #load(token: string): Promise<BotSession> {
+    const { lookUp, clock, lifeMs } = this.#options;
+    if (this.#inFlight >= IN_FLIGHT_MAX) {
       const text = 'too many token lookups are in progress';
       throw new ParleyError('OVERLOADED', text, {}, { retryAfterMs: 1000 });
     }
-    this.#asked++;
-    const session = ask(token).finally(() => this.#asked--);
+    this.#inFlight++;
+    const session = lookUp(token).finally(() => this.#inFlight--);
     const known = { session, untilMs: clock.monotonicMs() + lifeMs };
-    this.#known.set(token, known);
+    this.#cache.set(token, known);
     session.catch(() => {
-      if (this.#known.get(token) === known) this.#known.delete(token);
+      if (this.#cache.get(token) === known) this.#cache.delete(token);
     });
     return session;
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { encodeId, newRawId, type UserId } from '../../core/ids.ts';
 import { RouteTable } from '../../gateways/rest/routes.ts';
-import { methodNamed } from '../../gateways/methods.ts';
+import { getMethod } from '../../gateways/methods.ts';
 import type { IdentityMethod } from '../../gateways/api/method-names.ts';
 import type { IdentityService } from '../../services/identity/contract.ts';
 import { IdentityGateway } from './identity-port.ts';
@@ -22,8 +22,8 @@ async function patched(path: string, body: object): Promise<unknown[]> {
   };
   const service = { updateMe: keep, updateDevice: keep } as unknown as IdentityService;
   const found = new RouteTable().match('PATCH', path) ?? assert.fail('no route');
-  const { method, shape } = found.route;
-  const request = methodNamed(method).input.fromJson(shape({ ...found.path, ...body }));
+  const { method, toRequest } = found.route;
+  const request = getMethod(method).input.fromJson(toRequest({ ...found.path, ...body }));
   const context = { caller, address: '' };
   await new IdentityGateway(service, CLOCK).call(method as IdentityMethod, request, context);
   return asked[0] ?? assert.fail('nothing was asked');
@@ -60,9 +60,9 @@ describe('the identity port for gateways', () => {
 
   it('tells gateways which users hide their read receipts', async () => {
     const [open, hidden] = [newRawId(1), newRawId(2)];
-    const hidingReads = async (asked: readonly UserId[]): Promise<readonly UserId[]> =>
+    const findHidingReads = async (asked: readonly UserId[]): Promise<readonly UserId[]> =>
       asked.filter((id) => id === encodeId('usr', hidden));
-    const gateway = new IdentityGateway({ hidingReads } as unknown as IdentityService, CLOCK);
-    assert.deepEqual(await gateway.hidingReads([open, hidden]), [hidden]);
+    const gateway = new IdentityGateway({ findHidingReads } as unknown as IdentityService, CLOCK);
+    assert.deepEqual(await gateway.findHidingReads([open, hidden]), [hidden]);
   });
 });

@@ -15,56 +15,63 @@ import type {
 import type { SendNotificationRequest } from '../../proto/gen/parley/client/v1/notify_pb.ts';
 import type * as types from '../../proto/gen/parley/v1/types_pb.ts';
 import type {
-  Acquaintance,
-  ChosenPresence,
+  Relationship,
+  PresenceSettings,
   IdentityContext,
   IdentityPort,
-  Sighting,
-  SignupTerms,
+  LastSeenUpdate,
+  SignupPolicy,
   UserStatus,
 } from '../../gateways/ports.ts';
 import type { IdentityMethod } from '../../gateways/api/method-names.ts';
 import type { Caller as SessionCaller } from '../../gateways/api/caller.ts';
-import type { ReportedMatter } from '../../gateways/api/routine.ts';
+import type { ReportSubject } from '../../gateways/api/routine.ts';
 import { decodeId, encodeId, type UserId } from '../../core/ids.ts';
 import type {
   Caller,
   Device,
   DevicePatch,
   IdentityService,
-  PeopleNews,
+  UserEvents,
   Seen,
   Session,
   SignUpRequest,
   UserPatch,
 } from '../../services/identity/contract.ts';
 import type { TopicCalls } from '../../services/events/contract.ts';
-import type { SignInService, SignInWays } from '../../services/identity/sign-in/contract.ts';
+import type { SignInService, SignInMethods } from '../../services/identity/sign-in/contract.ts';
 import type { PushCalls } from '../../services/push/contract.ts';
-import { authResponse, callerOf, deviceOf, given, signedIn, userShape } from './identity-shapes.ts';
+import {
+  toAuthResponse,
+  toIdentityCaller,
+  toDeviceInput,
+  omitEmpty,
+  requireCaller,
+  toApiUser,
+} from './identity-shapes.ts';
 import { RecentUsers } from './recent-users.ts';
 import { Relations } from './relations.ts';
-import { signInMethods } from './sign-in-port.ts';
+import { createSignInHandlers } from './sign-in-port.ts';
 
 type Handler = (request: never, context: IdentityContext) => Promise<object>;
 
 /** Services other than accounts that users and programs call. */
-type MoreServices = PushCalls & TopicCalls & SignInService;
+type ExtraServices = PushCalls & TopicCalls & SignInService;
 
 export class IdentityGateway implements IdentityPort {
   readonly #identity: IdentityService;
-  readonly #more: MoreServices | undefined;
+  readonly #extraServices: ExtraServices | undefined;
   readonly #recentUsers: RecentUsers;
   readonly #relations: Relations;
   readonly #handlers: Readonly<Record<IdentityMethod, Handler>>;
 
   /** `more` is absent if those services are not called through this port. */
-  constructor(identity: IdentityService, clock: Clock, more?: MoreServices) {
+  constructor(identity: IdentityService, clock: Clock, more?: ExtraServices) {
     this.#identity = identity;
     this.#relations = new Relations(identity, clock);
     this.#recentUsers = new RecentUsers(identity, clock, this.#relations);
-    this.#more = more;
-    this.#handlers = this.#methods();
+    this.#extraServices = more;
+    this.#handlers = this.#createHandlers();
   }
 
   call(method: IdentityMethod, request: object, context: IdentityContext): Promise<object> {
@@ -73,37 +80,37 @@ export class IdentityGateway implements IdentityPort {
     return this.#handlers[method](request as never, context);
   }
 
-  async unknownUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
-    return rawOf(await this.#identity.unknownUsers(userIdsOf(users)));
+  async findUnknownUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
+    return toRawIds(await this.#identity.findUnknownUsers(toUserIds(users)));
   }
 
-  async hidingReads(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
-    return rawOf(await this.#identity.hidingReads(userIdsOf(users)));
+  async findHidingReads(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
+    return toRawIds(await this.#identity.findHidingReads(toUserIds(users)));
   }
 
-  async disabledUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
-    return rawOf(await this.#identity.disabledUsers({ among: userIdsOf(users) }));
+  async findDisabledUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
+    return toRawIds(await this.#identity.findDisabledUsers({ among: toUserIds(users) }));
   }
 
-  endGuests(users: readonly Uint8Array[]): Promise<void> {
-    return this.#identity.endGuests(userIdsOf(users));
+  revokeGuests(users: readonly Uint8Array[]): Promise<void> {
+    return this.#identity.revokeGuestSessions(toUserIds(users));
   }
 
-  async presences(users: readonly Uint8Array[]): Promise<readonly ChosenPresence[]> {
-    const found = await this.#identity.presences(userIdsOf(users));
+  async getPresenceSettings(users: readonly Uint8Array[]): Promise<readonly PresenceSettings[]> {
+    const found = await this.#identity.getPresenceSettings(toUserIds(users));
     return found.map(({ userId, ...presence }) => ({
       user: decodeId('usr', userId) ?? new Uint8Array(16),
       ...presence,
     }));
   }
 
-  async acquaintances(
+  async getRelationships(
     viewer: Uint8Array,
     users: readonly Uint8Array[],
-  ): Promise<readonly Acquaintance[]> {
-    const [viewerId] = userIdsOf([viewer]);
+  ): Promise<readonly Relationship[]> {
+    const [viewerId] = toUserIds([viewer]);
     const relations =
-      viewerId === undefined ? [] : await this.#relations.of(viewerId, userIdsOf(users));
+      viewerId === undefined ? [] : await this.#relations.get(viewerId, toUserIds(users));
     return relations.map(({ userId, isBlocked, isFriend }) => ({
       user: decodeId('usr', userId) ?? new Uint8Array(16),
       isBlocked,
@@ -111,188 +118,194 @@ export class IdentityGateway implements IdentityPort {
     }));
   }
 
-  report(caller: SessionCaller, matter: ReportedMatter): Promise<object> {
-    return this.#identity.report(callerOf(caller), matter);
+  report(caller: SessionCaller, matter: ReportSubject): Promise<object> {
+    return this.#identity.report(toIdentityCaller(caller), matter);
   }
 
   /** Invalidates cached contacts and profiles that changed on any node, so that they are fetched again. */
-  learn({ contacts, profiles }: PeopleNews): void {
-    for (const contact of contacts) this.#relations.changed(contact);
-    for (const profile of profiles) this.#recentUsers.changed(profile);
+  invalidate({ contacts, profiles }: UserEvents): void {
+    for (const contact of contacts) this.#relations.invalidate(contact);
+    for (const profile of profiles) this.#recentUsers.invalidate(profile);
   }
 
   webPushKey(): Promise<string> {
-    return this.#others().webPushKey();
+    return this.#requireExtraServices().webPushKey();
   }
 
-  signupTerms(): Promise<SignupTerms> {
-    return this.#identity.signupTerms();
+  getSignupPolicy(): Promise<SignupPolicy> {
+    return this.#identity.getSignupPolicy();
   }
 
-  signInWays(): Promise<SignInWays> {
-    return this.#others().signInWays();
+  getSignInMethods(): Promise<SignInMethods> {
+    return this.#requireExtraServices().getSignInMethods();
   }
 
   async setStatus(
     caller: SessionCaller,
     change: { status?: string; statusText?: string },
   ): Promise<UserStatus> {
-    const own = callerOf(caller);
-    return statusOf(await this.#changing(own, this.#identity.setStatus(own, change)));
+    const own = toIdentityCaller(caller);
+    return toUserStatus(await this.#invalidateAfter(own, this.#identity.setStatus(own, change)));
   }
 
   async getStatus(caller: SessionCaller, userId: string): Promise<UserStatus> {
-    return statusOf(await this.#identity.getStatus(callerOf(caller), userId));
+    return toUserStatus(await this.#identity.getStatus(toIdentityCaller(caller), userId));
   }
 
-  recordSeen(seen: readonly Sighting[]): Promise<void> {
+  recordSeen(seen: readonly LastSeenUpdate[]): Promise<void> {
     // The ids come from verified tokens.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    return this.#identity.recordSeen(seen as readonly Seen[]);
+    return this.#identity.recordLastSeen(seen as readonly Seen[]);
   }
 
-  #methods(): Readonly<Record<IdentityMethod, Handler>> {
+  #createHandlers(): Readonly<Record<IdentityMethod, Handler>> {
     const identity = this.#identity;
     return {
       'Auth.SignUp': async (request: Plain<pb.SignUpRequest>, { address }) =>
-        authResponse(await identity.signUp(signUpOf(request), { address })),
+        toAuthResponse(await identity.signUp(toSignUpRequest(request), { address })),
       'Auth.LogIn': async (request: Plain<pb.LogInRequest>, { address }) => {
         const { username, password, device } = request;
-        return authResponse(
-          await identity.logIn({ username, password, ...deviceOf(device) }, { address }),
+        return toAuthResponse(
+          await identity.logIn({ username, password, ...toDeviceInput(device) }, { address }),
         );
       },
       'Auth.CreateGuest': async (request: Plain<pb.CreateGuestRequest>) => {
         const { displayName, requestId, device } = request;
-        return authResponse(
-          await identity.createGuest({ displayName, ...given({ requestId }), ...deviceOf(device) }),
+        return toAuthResponse(
+          await identity.createGuest({
+            displayName,
+            ...omitEmpty({ requestId }),
+            ...toDeviceInput(device),
+          }),
         );
       },
       'Auth.Refresh': async (request: Plain<pb.RefreshRequest>) =>
-        authResponse(await identity.refresh(request.refreshToken)),
+        toAuthResponse(await identity.refresh(request.refreshToken)),
       'Auth.ChangePassword': async (request: Plain<pb.ChangePasswordRequest>, context) =>
-        authResponse(await identity.changePassword(signedIn(context), request)),
+        toAuthResponse(await identity.changePassword(requireCaller(context), request)),
       'Auth.ListSessions': async (_request: never, context) => ({
-        sessions: (await identity.listSessions(signedIn(context))).map(sessionShape),
+        sessions: (await identity.listSessions(requireCaller(context))).map(toApiSession),
       }),
       'Auth.RevokeSession': async (request: Plain<pb.RevokeSessionRequest>, context) => {
-        await identity.revokeSession(signedIn(context), request.sessionId);
+        await identity.revokeSession(requireCaller(context), request.sessionId);
         return {};
       },
       'Users.Get': async (request: Plain<pb.GetUserRequest>, context) =>
-        userShape(await identity.getUser(signedIn(context), request.userId)),
+        toApiUser(await identity.getUser(requireCaller(context), request.userId)),
       'Users.Search': (request: Plain<pb.SearchUsersRequest>, context) =>
-        this.#search(request, signedIn(context)),
+        this.#search(request, requireCaller(context)),
       'Users.UpdateMe': async (request: Plain<pb.UpdateMeRequest>, context) => {
         const { user, updateMask, ifMatch } = request;
-        const caller = signedIn(context);
-        const patch = userPatchOf(user, updateMask);
-        const changed = identity.updateMe(caller, patch, unquoted(ifMatch));
-        return userShape(await this.#changing(caller, changed));
+        const caller = requireCaller(context);
+        const patch = buildUserPatch(user, updateMask);
+        const changed = identity.updateMe(caller, patch, parseEtag(ifMatch));
+        return toApiUser(await this.#invalidateAfter(caller, changed));
       },
       'Users.DeleteMe': async (request: Plain<pb.DeleteMeRequest>, context) => {
-        const caller = signedIn(context);
-        await this.#changing(caller, identity.deleteMe(caller, request));
+        const caller = requireCaller(context);
+        await this.#invalidateAfter(caller, identity.deleteMe(caller, request));
         return {};
       },
       'Users.SetContact': async (request: Plain<pb.SetContactRequest>, context) => {
-        const caller = signedIn(context);
+        const caller = requireCaller(context);
         const { userId, state } = request;
         const contact = await identity.setContact(caller, userId, state);
-        this.#relations.changed({ ownerId: caller.userId, userId: contact.userId });
+        this.#relations.invalidate({ ownerId: caller.userId, userId: contact.userId });
         return { ...contact };
       },
       'Users.ListContacts': async (request: Plain<pb.ListContactsRequest>, context) => ({
-        ...(await identity.listContacts(signedIn(context), request)),
+        ...(await identity.listContacts(requireCaller(context), request)),
       }),
-      ...this.#deviceMethods(),
-      ...this.#serviceMethods(),
-      ...this.#botMethods(),
-      ...this.#keyMethods(),
-      ...signInMethods(() => this.#others()),
+      ...this.#createDeviceHandlers(),
+      ...this.#createServiceHandlers(),
+      ...this.#createBotHandlers(),
+      ...this.#createKeyHandlers(),
+      ...createSignInHandlers(() => this.#requireExtraServices()),
     };
   }
 
-  #keyMethods(): Pick<
+  #createKeyHandlers(): Pick<
     Readonly<Record<IdentityMethod, Handler>>,
     'Keys.Put' | 'Keys.Get' | 'Keys.Claim' | 'Keys.PutVault' | 'Keys.GetVault'
   > {
     const identity = this.#identity;
     return {
       'Keys.Put': async (request: Plain<keys.PutKeysRequest>, context) =>
-        identity.putKeys(signedIn(context), request),
+        identity.putKeys(requireCaller(context), request),
       'Keys.Get': async (request: Plain<keys.GetKeysRequest>, context) => ({
-        accounts: await identity.findKeys(signedIn(context), request.userIds),
+        accounts: await identity.findKeys(requireCaller(context), request.userIds),
       }),
       'Keys.Claim': async (request: Plain<keys.ClaimKeysRequest>) => ({
         packages: await identity.claimKeys(request.userIds),
       }),
       'Keys.PutVault': async (request: Plain<keys.PutVaultRequest>, context) =>
-        identity.putVault(signedIn(context), request),
+        identity.putVault(requireCaller(context), request),
       'Keys.GetVault': async (request: Plain<keys.GetVaultRequest>, context) =>
-        identity.getVault(signedIn(context), request),
+        identity.getVault(requireCaller(context), request),
     };
   }
 
-  #deviceMethods(): Pick<
+  #createDeviceHandlers(): Pick<
     Readonly<Record<IdentityMethod, Handler>>,
     'Devices.List' | 'Devices.Update' | 'Devices.Remove' | 'Devices.TestPush'
   > {
     const identity = this.#identity;
     return {
       'Devices.List': async (_request: never, context) => ({
-        devices: (await identity.listDevices(signedIn(context))).map(deviceShape),
+        devices: (await identity.listDevices(requireCaller(context))).map(toApiDevice),
       }),
       'Devices.Update': async (request: Plain<pb.UpdateDeviceRequest>, context) => {
         const { deviceId, device, updateMask, ifMatch } = request;
-        const patch = devicePatchOf(device, updateMask);
-        const caller = signedIn(context);
-        return deviceShape(await identity.updateDevice(caller, deviceId, patch, unquoted(ifMatch)));
+        const patch = buildDevicePatch(device, updateMask);
+        const caller = requireCaller(context);
+        return toApiDevice(
+          await identity.updateDevice(caller, deviceId, patch, parseEtag(ifMatch)),
+        );
       },
       'Devices.Remove': async (request: Plain<pb.RemoveDeviceRequest>, context) => {
-        await identity.removeDevice(signedIn(context), request.deviceId);
+        await identity.removeDevice(requireCaller(context), request.deviceId);
         return {};
       },
       'Devices.TestPush': async (request: Plain<pb.TestPushRequest>, context) =>
-        this.#others().testPush(signedIn(context), request.deviceId),
+        this.#requireExtraServices().testPush(requireCaller(context), request.deviceId),
     };
   }
 
   /** Methods for other services, which authenticate with service tokens. */
-  #serviceMethods(): Pick<
+  #createServiceHandlers(): Pick<
     Readonly<Record<IdentityMethod, Handler>>,
     'Notify.Send' | 'Topics.List' | 'Topics.Read' | 'Topics.Commit'
   > {
     return {
       'Notify.Send': async (request: Plain<SendNotificationRequest>, context) =>
-        this.#others().notify(serviceTokenOf(context), request),
+        this.#requireExtraServices().notify(requireServiceToken(context), request),
       'Topics.List': async (_request: never, context) => ({
-        topics: await this.#others().listTopics(serviceTokenOf(context)),
+        topics: await this.#requireExtraServices().listTopics(requireServiceToken(context)),
       }),
       'Topics.Read': async (request: Plain<ReadTopicRequest>, context) =>
-        this.#others().readTopic(serviceTokenOf(context), request),
+        this.#requireExtraServices().readTopic(requireServiceToken(context), request),
       'Topics.Commit': async (request: Plain<CommitTopicRequest>, context) => {
-        await this.#others().commitTopic(serviceTokenOf(context), request);
+        await this.#requireExtraServices().commitTopic(requireServiceToken(context), request);
         return {};
       },
     };
   }
 
   /** The caller's permission to manage the conversation's webhooks has already been checked against its log. */
-  #botMethods(): Pick<
+  #createBotHandlers(): Pick<
     Readonly<Record<IdentityMethod, Handler>>,
     'Bots.SetCommands' | 'Bots.CreateHook' | 'Bots.ListHooks' | 'Bots.RevokeHook'
   > {
     const identity = this.#identity;
     return {
       'Bots.SetCommands': async (request: Plain<bots.SetCommandsRequest>, context) => {
-        const caller = signedIn(context);
-        return userShape(
-          await this.#changing(caller, identity.setCommands(caller, request.commands)),
+        const caller = requireCaller(context);
+        return toApiUser(
+          await this.#invalidateAfter(caller, identity.setCommands(caller, request.commands)),
         );
       },
       'Bots.CreateHook': async (request: Plain<bots.CreateHookRequest>, context) => ({
-        ...(await identity.createHook(signedIn(context), request)),
+        ...(await identity.createHook(requireCaller(context), request)),
       }),
       'Bots.ListHooks': async (request: Plain<bots.ListHooksRequest>) => ({
         hooks: await identity.listHooks(request.conversationId),
@@ -304,17 +317,17 @@ export class IdentityGateway implements IdentityPort {
     };
   }
 
-  #others(): MoreServices {
-    if (this.#more !== undefined) return this.#more;
+  #requireExtraServices(): ExtraServices {
+    if (this.#extraServices !== undefined) return this.#extraServices;
     throw new ParleyError('FEATURE_DISABLED', 'this method is not available on this endpoint');
   }
 
   /** Invalidates the cached profile even on failure, because the change may still have been applied. */
-  async #changing<T>(caller: Caller, change: Promise<T>): Promise<T> {
+  async #invalidateAfter<T>(caller: Caller, change: Promise<T>): Promise<T> {
     try {
       return await change;
     } finally {
-      this.#recentUsers.changed(caller);
+      this.#recentUsers.invalidate(caller);
     }
   }
 
@@ -331,28 +344,28 @@ export class IdentityGateway implements IdentityPort {
             query: request.query,
             ...(request.pageSize > 0 ? { pageSize: request.pageSize } : {}),
           });
-    return { users: users.map(userShape) };
+    return { users: users.map(toApiUser) };
   }
 }
 
-function signUpOf(request: Plain<pb.SignUpRequest>): SignUpRequest {
+function toSignUpRequest(request: Plain<pb.SignUpRequest>): SignUpRequest {
   const { username, password, displayName, inviteCode, email, language, device } = request;
-  const more = given({ displayName, inviteCode, email, language });
-  return { username, password, ...more, ...deviceOf(device) };
+  const more = omitEmpty({ displayName, inviteCode, email, language });
+  return { username, password, ...more, ...toDeviceInput(device) };
 }
 
 /** Returns the service token. Rejects signed-in callers that are not services. */
-function serviceTokenOf({ serviceToken }: IdentityContext): string {
+function requireServiceToken({ serviceToken }: IdentityContext): string {
   if (serviceToken !== undefined) return serviceToken;
   throw new ParleyError('SCOPE_REQUIRED', 'this method requires a service token');
 }
 
-export function userIdsOf(users: readonly Uint8Array[]): UserId[] {
+export function toUserIds(users: readonly Uint8Array[]): UserId[] {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   return users.map((user) => encodeId('usr', user) as UserId);
 }
 
-export function rawOf(ids: readonly UserId[]): Uint8Array[] {
+export function toRawIds(ids: readonly UserId[]): Uint8Array[] {
   return ids.map((id) => decodeId('usr', id) ?? new Uint8Array(16));
 }
 
@@ -375,7 +388,7 @@ const DEVICE_FIELDS = ['name', 'platform', 'push'] as const;
  * With a mask, returns the fields that the mask lists, and absent fields are cleared. Without a mask, returns the
  * fields that are set. Rejects an empty patch.
  */
-function patchOf<R extends object, F extends string & keyof R>(
+function buildPatch<R extends object, F extends string & keyof R>(
   resource: R | undefined,
   known: readonly F[],
   mask: readonly string[],
@@ -395,17 +408,17 @@ function patchOf<R extends object, F extends string & keyof R>(
 }
 
 /**
- * Like `patchOf`, but the fields of `privacy` are updated individually. If the mask lists `privacy.lastSeen`, an absent
+ * Like `buildPatch`, but the fields of `privacy` are updated individually. If the mask lists `privacy.lastSeen`, an absent
  * value clears that field. If the mask lists only `privacy`, an absent value leaves the field unchanged.
  */
-function userPatchOf(
+function buildUserPatch(
   user: Plain<types.User> | undefined,
   mask: readonly string[],
 ): UserPatch & Record<string, unknown> {
   const named = PRIVACY_FIELDS.filter((field) => mask.includes(`privacy.${field}`));
   const outer = mask.filter((name) => !named.some((field) => name === `privacy.${field}`));
   if (named.length > 0) outer.push('privacy');
-  const patch = patchOf(user, USER_FIELDS, outer);
+  const patch = buildPatch(user, USER_FIELDS, outer);
   const given = user?.privacy;
   if (named.length === 0 && given === undefined) return patch;
   const privacy: Record<string, string | null> = {};
@@ -418,31 +431,31 @@ function userPatchOf(
 }
 
 /** In the API types, an absent string is ''. */
-function devicePatchOf(
+function buildDevicePatch(
   device: Plain<types.Device> | undefined,
   mask: readonly string[],
 ): DevicePatch {
-  const patch = patchOf(device, DEVICE_FIELDS, mask);
+  const patch = buildPatch(device, DEVICE_FIELDS, mask);
   const { push } = device ?? {};
   if (push === undefined || patch['push'] === undefined) return patch;
   const { provider, token, preview } = push;
-  return { ...patch, push: given({ provider, token, preview }) };
+  return { ...patch, push: omitEmpty({ provider, token, preview }) };
 }
 
 /** Returns undefined for "any version", which is also the meaning of `*` (RFC 9110 §13.1.1). */
-function unquoted(etag: string): string | undefined {
+function parseEtag(etag: string): string | undefined {
   return etag === '' || etag === '*' ? undefined : etag.replace(/^"(.*)"$/, '$1');
 }
 
-function deviceShape(device: Device): Fields<types.Device> {
+function toApiDevice(device: Device): Fields<types.Device> {
   return { ...device };
 }
 
-function sessionShape(session: Session): Fields<types.Session> {
+function toApiSession(session: Session): Fields<types.Session> {
   return { ...session };
 }
 
-function statusOf(status: {
+function toUserStatus(status: {
   userId: string;
   status: string;
   statusText: string;

@@ -6,10 +6,12 @@ import type { Caller as SessionCaller } from '../../gateways/api/caller.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/client/v1/users_pb.ts';
 import type * as types from '../../proto/gen/parley/v1/types_pb.ts';
-import type { Caller, SignedIn, User } from '../../services/identity/contract.ts';
+import type { Caller, SignInResult, User } from '../../services/identity/contract.ts';
 
 /** Converts the caller to the identity service's type. */
-export function callerOf(caller: Pick<SessionCaller, 'userId' | 'deviceId' | 'sessionId'>): Caller {
+export function toIdentityCaller(
+  caller: Pick<SessionCaller, 'userId' | 'deviceId' | 'sessionId'>,
+): Caller {
   // The session's ids were parsed when its token was verified.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   return {
@@ -19,31 +21,31 @@ export function callerOf(caller: Pick<SessionCaller, 'userId' | 'deviceId' | 'se
   };
 }
 
-export function signedIn(context: IdentityContext): Caller {
+export function requireCaller(context: IdentityContext): Caller {
   if (context.caller === undefined) throw new ParleyError('TOKEN_INVALID', 'sign in first');
-  return callerOf(context.caller);
+  return toIdentityCaller(context.caller);
 }
 
 /** Returns the string fields that were provided. In the API types, an absent string is ''. */
-export function given<T extends Readonly<Record<string, string>>>(fields: T): Partial<T> {
+export function omitEmpty<T extends Readonly<Record<string, string>>>(fields: T): Partial<T> {
   return Object.fromEntries(
     Object.entries(fields).filter(([, value]) => value !== ''),
   ) as Partial<T>;
 }
 
-export function deviceOf(device: Plain<pb.DeviceInput> | undefined): {
+export function toDeviceInput(device: Plain<pb.DeviceInput> | undefined): {
   device?: { deviceId?: string; name?: string; platform?: string };
 } {
   if (device === undefined) return {};
   const { deviceId, name, platform } = device;
   if (deviceId !== '') parseId('dev', deviceId, 'device.deviceId');
-  return { device: given({ deviceId, name, platform }) };
+  return { device: omitEmpty({ deviceId, name, platform }) };
 }
 
-export function authResponse({ tokens, user }: SignedIn): Fields<pb.AuthResponse> {
-  return { tokens, user: userShape(user) };
+export function toAuthResponse({ tokens, user }: SignInResult): Fields<pb.AuthResponse> {
+  return { tokens, user: toApiUser(user) };
 }
 
-export function userShape(user: User): Fields<types.User> {
+export function toApiUser(user: User): Fields<types.User> {
   return { ...user };
 }

@@ -9,12 +9,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { VerificationKeys } from '../../services/identity/contract.ts';
 import type { SecretWrap } from '../storage/key-wrap.ts';
-import { writeWhole } from '../../services/system/whole-file.ts';
+import { writeFileAtomic } from '../../services/system/whole-file.ts';
 
 const FILE = 'known-keys.json';
 const VERSION = 1;
 
-export interface KnownKeysParts {
+export interface KeyCacheOptions {
   readonly dataDir: string;
   readonly wrap: SecretWrap;
   /** The URL of the accounts database. Keys from a different database cannot be used. */
@@ -22,32 +22,32 @@ export interface KnownKeysParts {
 }
 
 /** Returns undefined if this node has not used the database yet. */
-export function readKnownKeys({
+export function readCachedKeys({
   dataDir,
   wrap,
   url,
-}: KnownKeysParts): VerificationKeys | undefined {
+}: KeyCacheOptions): VerificationKeys | undefined {
   try {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     const file = JSON.parse(readFileSync(join(dataDir, FILE), 'utf8')) as { sealed: string };
     const text = Buffer.from(wrap.unwrap(Buffer.from(file.sealed, 'base64'))).toString();
-    // Anything that decrypts here was written by `keepKnownKeys`.
+    // Anything that decrypts here was written by `writeCachedKeys`.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     const known = JSON.parse(text) as { database: string; keys: VerificationKeys };
-    return known.database === hashOf(url) ? known.keys : undefined;
+    return known.database === hashUrl(url) ? known.keys : undefined;
   } catch {
     return undefined;
   }
 }
 
-export function keepKnownKeys(parts: KnownKeysParts, keys: VerificationKeys): void {
-  if (JSON.stringify(readKnownKeys(parts)) === JSON.stringify(keys)) return;
-  const { dataDir, wrap, url } = parts;
-  const text = JSON.stringify({ database: hashOf(url), keys });
+export function writeCachedKeys(options: KeyCacheOptions, keys: VerificationKeys): void {
+  if (JSON.stringify(readCachedKeys(options)) === JSON.stringify(keys)) return;
+  const { dataDir, wrap, url } = options;
+  const text = JSON.stringify({ database: hashUrl(url), keys });
   const sealed = Buffer.from(wrap.wrap(Buffer.from(text))).toString('base64');
-  writeWhole(join(dataDir, FILE), `${JSON.stringify({ version: VERSION, sealed })}\n`);
+  writeFileAtomic(join(dataDir, FILE), `${JSON.stringify({ version: VERSION, sealed })}\n`);
 }
 
-function hashOf(url: string): string {
+function hashUrl(url: string): string {
   return createHash('sha256').update(url).digest('hex');
 }

@@ -12,59 +12,62 @@ import { Identity } from '../../services/identity/identity.ts';
 import type { SignInService } from '../../services/identity/sign-in/contract.ts';
 import { SignIn } from '../../services/identity/sign-in/sign-in.ts';
 import { startAccounts, type Accounts, type AccountsOptions } from './accounts.ts';
-import { ActivePeople } from '../monitoring/active-people.ts';
-import { keepKnownKeys, readKnownKeys, type KnownKeysParts } from './known-keys.ts';
+import { ActiveUsers } from '../monitoring/active-people.ts';
+import { writeCachedKeys, readCachedKeys, type KeyCacheOptions } from './known-keys.ts';
 
 /** The maximum time that an unresponsive host can delay startup. */
 const FIRST_MS_MAX = 5000;
 const AGAIN_MS = 2000;
 
-export class LateAccounts {
+export class DeferredAccounts {
   readonly #options: AccountsOptions;
-  readonly #isOwnDatabase: boolean;
-  readonly #known: KnownKeysParts;
-  readonly #active: ActivePeople;
+  readonly #isEmbedded: boolean;
+  readonly #knownKeys: KeyCacheOptions;
+  readonly #activeUsers: ActiveUsers;
   /** The latest attempt to open the accounts. */
   #opening: Promise<unknown> = Promise.resolve();
   #isStopped = false;
   /** Set while the accounts are open. */
   opened: Accounts | undefined;
   /** Delegates to the accounts once they are open. Until then, all calls fail with BACKEND_UNAVAILABLE. */
-  readonly identity: IdentityService = later(Identity, () => this.opened?.identity);
-  readonly signIn: SignInService = later(SignIn, () => this.opened?.identity.signIn);
+  readonly identity: IdentityService = createDeferredProxy(Identity, () => this.opened?.identity);
+  readonly signIn: SignInService = createDeferredProxy(SignIn, () => this.opened?.identity.signIn);
 
   constructor(options: AccountsOptions) {
     const { config, keyWrap } = options;
     this.#options = options;
-    this.#active = new ActivePeople(options.clock);
-    this.#isOwnDatabase = config.postgresUrl.isEmpty();
+    this.#activeUsers = new ActiveUsers(options.clock);
+    this.#isEmbedded = config.postgresUrl.isEmpty();
     const url = config.postgresUrl.reveal();
-    this.#known = { dataDir: config.dataDir, wrap: keyWrap, url };
+    this.#knownKeys = { dataDir: config.dataDir, wrap: keyWrap, url };
   }
 
   /** Resolves to the keys that verify access tokens, once the accounts are open or known to be unavailable. */
   async start(): Promise<VerificationKeys> {
-    const known = this.#isOwnDatabase ? undefined : readKnownKeys(this.#known);
+    const known = this.#isEmbedded ? undefined : readCachedKeys(this.#knownKeys);
     const first = this.#open();
     if (known === undefined) await first;
     else {
       const late = sleep(FIRST_MS_MAX, 'no response', { ref: false });
-      const away = await Promise.race([first.then(() => undefined, passing), late]);
-      if (away !== undefined) {
+      const unavailable = await Promise.race([
+        first.then(() => undefined, getTransientMessage),
+        late,
+      ]);
+      if (unavailable !== undefined) {
         this.#options.log.warn(
           'the accounts database is unavailable: messaging continues, but sign-ins must wait',
           {
-            cause: away,
+            cause: unavailable,
           },
         );
-        void this.#openLater(first);
+        void this.#retryOpen(first);
         return known;
       }
     }
-    return this.identity.verificationKeys();
+    return this.identity.getVerificationKeys();
   }
 
-  mustBeOpen(): Accounts {
+  requireOpen(): Accounts {
     if (this.opened !== undefined) return this.opened;
     throw new ParleyError(
       'BACKEND_UNAVAILABLE',
@@ -73,7 +76,7 @@ export class LateAccounts {
   }
 
   async metrics(): Promise<readonly MetricSample[]> {
-    return this.opened === undefined ? [] : this.#active.metrics(this.opened.administration);
+    return this.opened === undefined ? [] : this.#activeUsers.metrics(this.opened.administration);
   }
 
   /** Stops everything. PostgreSQL is stopped last, within the deadline. Idempotent. */
@@ -87,11 +90,12 @@ export class LateAccounts {
   async #open(): Promise<void> {
     const opened = await startAccounts(this.#options);
     if (this.#isStopped) return opened.stop();
-    if (!this.#isOwnDatabase) keepKnownKeys(this.#known, await opened.identity.verificationKeys());
+    if (!this.#isEmbedded)
+      writeCachedKeys(this.#knownKeys, await opened.identity.getVerificationKeys());
     this.opened = opened;
   }
 
-  async #openLater(first: Promise<void>): Promise<void> {
+  async #retryOpen(first: Promise<void>): Promise<void> {
     for (let attempt = first; !this.#isStopped; attempt = this.#open()) {
       const settled = attempt.then(
         () => true,
@@ -109,13 +113,16 @@ export class LateAccounts {
 }
 
 /** Returns the message of a transient error. Rethrows permanent errors. */
-function passing(thrown: unknown): string {
+function getTransientMessage(thrown: unknown): string {
   const error = toParleyError(thrown);
   if ((error.retryAfterMs ?? 0) === 0) throw thrown;
   return error.message;
 }
 
-function later<T extends object>(part: { readonly prototype: T }, current: () => T | undefined): T {
+function createDeferredProxy<T extends object>(
+  part: { readonly prototype: T },
+  current: () => T | undefined,
+): T {
   const called =
     (name: string) =>
     async (...args: unknown[]): Promise<unknown> => {

@@ -13,13 +13,13 @@ import type { Stores } from '../../gateways/stores.ts';
 import type {
   ContactChange,
   IdentityService,
-  PeopleNews,
+  UserEvents,
 } from '../../services/identity/contract.ts';
 
-interface PeopleNewsParts {
-  readonly identity: () => Pick<IdentityService, 'newsSince' | 'settleContacts'>;
+interface UserWatcherDependencies {
+  readonly identity: () => Pick<IdentityService, 'listEventsSince' | 'reconcileContacts'>;
   readonly stores: () => Pick<Stores, 'command'> | undefined;
-  readonly tellGateway: (news: PeopleNews) => Promise<void>;
+  readonly notifyGateway: (changes: UserEvents) => Promise<void>;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -30,26 +30,26 @@ const SETTLE_MS = 60_000;
 /** A failure is logged at most this often, although it is retried every second. */
 const FAILED_MS = 60_000;
 
-export class PeopleWatch {
-  readonly #parts: PeopleNewsParts;
+export class UserWatcher {
+  readonly #deps: UserWatcherDependencies;
   /** All changes before this time are known locally. */
-  #lookedMs: number;
+  #polledMs: number;
   /** The changes already sent to the gateway, with their timestamps. They are retained for as long as a poll could return them again. */
-  readonly #told = new Map<string, number>();
-  #looking: Promise<void> | undefined;
-  #isWanted = false;
+  readonly #notified = new Map<string, number>();
+  #polling: Promise<void> | undefined;
+  #isPollRequested = false;
   #settledMs: number;
   #failedMs = -Infinity;
   #isStopped = false;
 
-  constructor(parts: PeopleNewsParts) {
-    this.#parts = parts;
-    this.#lookedMs = parts.clock.nowMs();
-    this.#settledMs = parts.clock.monotonicMs();
+  constructor(deps: UserWatcherDependencies) {
+    this.#deps = deps;
+    this.#polledMs = deps.clock.nowMs();
+    this.#settledMs = deps.clock.monotonicMs();
   }
 
   /** Resolves once the change is in the log, and rejects if that cannot be confirmed. Retries are harmless. */
-  async tellLog({ ownerId, userId, state }: ContactChange): Promise<void> {
+  async propagateContact({ ownerId, userId, state }: ContactChange): Promise<void> {
     const caller = parseId('usr', ownerId, 'ownerId');
     const peer = parseId('usr', userId, 'userId');
     const command = encodeCommand({
@@ -60,7 +60,7 @@ export class PeopleWatch {
       peer,
       blocked: state === 'blocked',
     });
-    const stores = this.#parts.stores();
+    const stores = this.#deps.stores();
     if (stores === undefined)
       throw new ParleyError('BACKEND_UNAVAILABLE', 'the server is starting: try again in a moment');
     await new Promise<void>((done, fail) =>
@@ -69,63 +69,63 @@ export class PeopleWatch {
         else done();
       }),
     );
-    this.look();
+    this.poll();
   }
 
   /** Polls for changes and notifies the gateway. Call it periodically. Never throws. */
-  look(): void {
-    this.#isWanted = true;
-    if (this.#isStopped || this.#looking !== undefined) return;
-    this.#looking = this.#run()
-      .catch((error: unknown) => this.#failed(error))
+  poll(): void {
+    this.#isPollRequested = true;
+    if (this.#isStopped || this.#polling !== undefined) return;
+    this.#polling = this.#run()
+      .catch((error: unknown) => this.#logFailure(error))
       .finally(() => {
-        this.#looking = undefined;
+        this.#polling = undefined;
       });
   }
 
   /** Stops starting new work and waits for running work to finish. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    await this.#looking;
+    await this.#polling;
   }
 
   async #run(): Promise<void> {
-    const { identity, clock } = this.#parts;
-    while (this.#isWanted && !this.#isStopped) {
-      this.#isWanted = false;
-      await this.#tellNew();
+    const { identity, clock } = this.#deps;
+    while (this.#isPollRequested && !this.#isStopped) {
+      this.#isPollRequested = false;
+      await this.#notifyChanges();
     }
     if (clock.monotonicMs() - this.#settledMs < SETTLE_MS) return;
     this.#settledMs = clock.monotonicMs();
-    await identity().settleContacts();
+    await identity().reconcileContacts();
   }
 
-  async #tellNew(): Promise<void> {
-    const { identity, tellGateway, clock } = this.#parts;
+  async #notifyChanges(): Promise<void> {
+    const { identity, notifyGateway, clock } = this.#deps;
     const nowMs = clock.nowMs();
-    const sinceMs = this.#lookedMs - LATE_MS;
-    const news = await identity().newsSince(sinceMs);
-    const isNew = (name: string, timeMs: number): boolean => this.#told.get(name) !== timeMs;
-    const contacts = news.contacts.filter((one) => isNew(nameOf(one), one.updateTimeMs));
-    const profiles = news.profiles.filter((one) => isNew(one.userId, one.updateTimeMs));
-    if (contacts.length + profiles.length > 0) await tellGateway({ contacts, profiles });
-    for (const one of contacts) this.#told.set(nameOf(one), one.updateTimeMs);
-    for (const { userId, updateTimeMs } of profiles) this.#told.set(userId, updateTimeMs);
-    for (const [name, timeMs] of this.#told) if (timeMs < sinceMs) this.#told.delete(name);
-    this.#lookedMs = nowMs;
+    const sinceMs = this.#polledMs - LATE_MS;
+    const changes = await identity().listEventsSince(sinceMs);
+    const isNew = (name: string, timeMs: number): boolean => this.#notified.get(name) !== timeMs;
+    const contacts = changes.contacts.filter((one) => isNew(contactKey(one), one.updateTimeMs));
+    const profiles = changes.profiles.filter((one) => isNew(one.userId, one.updateTimeMs));
+    if (contacts.length + profiles.length > 0) await notifyGateway({ contacts, profiles });
+    for (const one of contacts) this.#notified.set(contactKey(one), one.updateTimeMs);
+    for (const { userId, updateTimeMs } of profiles) this.#notified.set(userId, updateTimeMs);
+    for (const [name, timeMs] of this.#notified) if (timeMs < sinceMs) this.#notified.delete(name);
+    this.#polledMs = nowMs;
   }
 
-  #failed(error: unknown): void {
+  #logFailure(error: unknown): void {
     const { reason } = toParleyError(error);
-    const nowMs = this.#parts.clock.monotonicMs();
+    const nowMs = this.#deps.clock.monotonicMs();
     if (nowMs - this.#failedMs < FAILED_MS) return;
     this.#failedMs = nowMs;
-    this.#parts.log.warn('publishing contact and name changes failed and will be retried', {
+    this.#deps.log.warn('publishing contact and name changes failed and will be retried', {
       reason,
     });
   }
 }
 
-function nameOf({ ownerId, userId }: ContactChange): string {
+function contactKey({ ownerId, userId }: ContactChange): string {
   return `${ownerId} ${userId}`;
 }

@@ -15,17 +15,17 @@ import { Tasks } from '../../core/tasks.ts';
 import type { Stores } from '../../gateways/stores.ts';
 import type { AuditLog } from '../../services/audit/contract.ts';
 import { BrokerReader } from '../broker-client/broker-reader.ts';
-import { chatGroupIn, type Config } from '../config/config-table.ts';
+import { parseChatGroup, type Config } from '../config/config-table.ts';
 
-interface ProviderGroupsParts {
+interface ProviderGroupsOptions {
   readonly config: Pick<Config, 'oidcChatGroups'>;
   /** Returns undefined while the node is starting. */
   readonly chats: () => Stores | undefined;
-  readonly audit: Pick<AuditLog, 'note'>;
+  readonly audit: Pick<AuditLog, 'enqueue'>;
   readonly log: Logger;
 }
 
-interface Place {
+interface Membership {
   readonly userId: UserId;
   readonly conversationId: string;
   readonly belongs: boolean;
@@ -36,27 +36,27 @@ const WAIT_MS = 2_000;
 const SIGN_INS_MAX = 200;
 
 export class ProviderGroups {
-  readonly #parts: ProviderGroupsParts;
+  readonly #options: ProviderGroupsOptions;
   readonly #tasks: Tasks;
 
-  constructor(parts: ProviderGroupsParts) {
-    this.#parts = parts;
-    this.#tasks = new Tasks({ max: SIGN_INS_MAX, log: parts.log });
+  constructor(options: ProviderGroupsOptions) {
+    this.#options = options;
+    this.#tasks = new Tasks({ max: SIGN_INS_MAX, log: options.log });
   }
 
   /**
    * `groups` lists all groups that the provider reports. Never rejects. Failures are recorded and retried at the next
    * sign-in.
    */
-  async follow(userId: UserId, groups: readonly string[]): Promise<void> {
-    const places = this.#placesOf(userId, groups);
+  async sync(userId: UserId, groups: readonly string[]): Promise<void> {
+    const places = this.#getMemberships(userId, groups);
     if (places.length === 0) return;
     const settled = new Promise<unknown>((done) => {
       this.#tasks.run('SSO group sync', async () =>
-        done(await Promise.all(places.map((place) => this.#settle(place)))),
+        done(await Promise.all(places.map((place) => this.#reconcile(place)))),
       );
     }).catch((thrown: unknown) => {
-      for (const place of places) this.#failed(place, thrown);
+      for (const place of places) this.#onFailure(place, thrown);
     });
     await Promise.race([settled, sleep(WAIT_MS, undefined, { ref: false })]);
   }
@@ -67,8 +67,8 @@ export class ProviderGroups {
   }
 
   /** Several provider groups may map to one local group, and membership in any of them is enough. */
-  #placesOf(userId: UserId, groups: readonly string[]): readonly Place[] {
-    const pairs = this.#parts.config.oidcChatGroups.flatMap((text) => chatGroupIn(text) ?? []);
+  #getMemberships(userId: UserId, groups: readonly string[]): readonly Membership[] {
+    const pairs = this.#options.config.oidcChatGroups.flatMap((text) => parseChatGroup(text) ?? []);
     const theirs = pairs.filter(({ group }) => groups.includes(group));
     return [...new Set(pairs.map((pair) => pair.conversationId))].map((conversationId) => ({
       userId,
@@ -77,25 +77,25 @@ export class ProviderGroups {
     }));
   }
 
-  async #settle(place: Place): Promise<void> {
+  async #reconcile(membership: Membership): Promise<void> {
     try {
-      if (await this.#change(place)) this.#note(place, 'done');
+      if (await this.#applyMembership(membership)) this.#audit(membership, 'done');
     } catch (thrown) {
       // A group that does not exist has no members to remove.
-      if (place.belongs || toParleyError(thrown).reason !== 'CONVERSATION_UNKNOWN')
-        this.#failed(place, thrown);
+      if (membership.belongs || toParleyError(thrown).reason !== 'CONVERSATION_UNKNOWN')
+        this.#onFailure(membership, thrown);
     }
   }
 
   /** Returns false if no change was needed. */
-  async #change({ userId, conversationId, belongs }: Place): Promise<boolean> {
-    const stores = this.#parts.chats();
+  async #applyMembership({ userId, conversationId, belongs }: Membership): Promise<boolean> {
+    const stores = this.#options.chats();
     if (stores === undefined) throw new ParleyError('BACKEND_UNAVAILABLE', 'the node is starting');
     const broker = new BrokerReader(stores);
     const key = parseId('cnv', conversationId, 'conversationId');
     if ((await broker.isMember(key, userId)) === belongs) return false;
     const user = parseId('usr', userId, 'userId');
-    const head = { timeMs: 0, key, caller: await ownerBeside(broker, key, user, belongs) };
+    const head = { timeMs: 0, key, caller: await findActingOwner(broker, key, user, belongs) };
     const command = encodeCommand(
       belongs
         ? { ...head, kind: COMMAND_KIND.addMembers, users: [user], role: ROLE.member }
@@ -109,11 +109,11 @@ export class ProviderGroups {
     return true;
   }
 
-  #failed(place: Place, thrown: unknown): void {
+  #onFailure(membership: Membership, thrown: unknown): void {
     const { reason, message: cause } = toParleyError(thrown);
-    const { userId, conversationId } = place;
-    this.#note(place, reason);
-    this.#parts.log.warn(
+    const { userId, conversationId } = membership;
+    this.#audit(membership, reason);
+    this.#options.log.warn(
       'cannot sync a group with the identity provider (PARLEY_OIDC_CHAT_GROUPS)',
       {
         userId,
@@ -124,15 +124,15 @@ export class ProviderGroups {
     );
   }
 
-  #note({ userId, conversationId, belongs }: Place, outcome: string): void {
+  #audit({ userId, conversationId, belongs }: Membership, outcome: string): void {
     const act = belongs ? 'user.group.added' : 'user.group.removed';
     const details = { group: conversationId };
-    this.#parts.audit.note({ act, by: '', from: 'provider', about: userId, outcome, details });
+    this.#options.audit.enqueue({ act, by: '', from: 'provider', about: userId, outcome, details });
   }
 }
 
 /** Returns the owner on whose behalf the user is added or removed. Rejects changes that the server must not make. */
-async function ownerBeside(
+async function findActingOwner(
   broker: BrokerReader,
   key: Uint8Array,
   user: Uint8Array,

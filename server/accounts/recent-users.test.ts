@@ -7,7 +7,7 @@ import { IdentityGateway } from './identity-port.ts';
 const NAMES = ['ann', 'bob', 'cid'];
 
 /** A fake accounts service that records its queries. Ids are the same as names. */
-class House {
+class Fixture {
   nowMs = 1;
   readonly asked: string[] = [];
   readonly names = new Map(NAMES.map((name) => [name, name]));
@@ -59,38 +59,38 @@ class House {
 }
 
 describe('users displayed by many clients', () => {
-  let house: House;
+  let fixture: Fixture;
   beforeEach(() => {
-    house = new House();
+    fixture = new Fixture();
   });
 
   it('are read from the accounts database once for all clients, except for a user’s own private view', async () => {
     for (let i = 0; i < 3; i++) {
-      assert.equal(await house.seenBy('ann'), 'ann!,bob,cid');
-      assert.equal(await house.seenBy('bob'), 'ann,bob!,cid');
+      assert.equal(await fixture.seenBy('ann'), 'ann!,bob,cid');
+      assert.equal(await fixture.seenBy('bob'), 'ann,bob!,cid');
     }
-    assert.deepEqual(house.asked, ['ann,bob,cid', 'ann,bob']);
-    house.nowMs += 30_000;
-    await house.seenBy('ann');
-    assert.equal(house.asked.length, 3);
+    assert.deepEqual(fixture.asked, ['ann,bob,cid', 'ann,bob']);
+    fixture.nowMs += 30_000;
+    await fixture.seenBy('ann');
+    assert.equal(fixture.asked.length, 3);
   });
 
   it('show a new name immediately, even to a caller that asked during the change', async () => {
-    await house.seenBy('ann');
-    await house.rename('bob', 'Bobby');
-    assert.equal(await house.seenBy('ann'), 'ann!,Bobby,cid');
-    house.nowMs += 30_000;
-    house.beforeAnswer = () => house.rename('bob', 'Rob');
-    await house.seenBy('ann');
-    house.beforeAnswer = () => Promise.resolve();
-    assert.equal(await house.seenBy('ann'), 'ann!,Rob,cid');
+    await fixture.seenBy('ann');
+    await fixture.rename('bob', 'Bobby');
+    assert.equal(await fixture.seenBy('ann'), 'ann!,Bobby,cid');
+    fixture.nowMs += 30_000;
+    fixture.beforeAnswer = () => fixture.rename('bob', 'Rob');
+    await fixture.seenBy('ann');
+    fixture.beforeAnswer = () => Promise.resolve();
+    assert.equal(await fixture.seenBy('ann'), 'ann!,Rob,cid');
   });
 
   it('are looked up again if they do not exist, and are still rejected if there are too many', async () => {
-    assert.equal(await house.seenBy('ann', ['dan']), '');
-    house.names.set('dan', 'Dan');
-    assert.equal(await house.seenBy('ann', ['dan']), 'Dan');
+    assert.equal(await fixture.seenBy('ann', ['dan']), '');
+    fixture.names.set('dan', 'Dan');
+    assert.equal(await fixture.seenBy('ann', ['dan']), 'Dan');
     const many = Array.from({ length: 201 }, () => 'dan');
-    await assert.rejects(house.seenBy('ann', many), { reason: 'BAD_FIELD' });
+    await assert.rejects(fixture.seenBy('ann', many), { reason: 'BAD_FIELD' });
   });
 });

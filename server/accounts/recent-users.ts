@@ -10,12 +10,12 @@ import type { Caller, IdentityService, Relation, User } from '../../services/ide
 import { USERS_MAX } from '../../services/identity/profiles.ts';
 import type { Relations } from './relations.ts';
 
-interface Known {
+interface CacheEntry {
   readonly user: User;
   readonly sinceMs: number;
 }
 
-type KeyOf = (id: string) => string;
+type CacheKeyFn = (id: string) => string;
 
 const FRESH_MS = 30_000;
 const REMEMBERED_MAX = 20_000;
@@ -23,15 +23,15 @@ const REMEMBERED_MAX = 20_000;
 export class RecentUsers {
   readonly #identity: Pick<IdentityService, 'getUsers'>;
   readonly #clock: Clock;
-  readonly #relations: Pick<Relations, 'of'>;
+  readonly #relations: Pick<Relations, 'get'>;
   /** Oldest first. */
-  readonly #known = new BoundedMap<string, Known>(REMEMBERED_MAX);
-  #changes = 0;
+  readonly #cache = new BoundedMap<string, CacheEntry>(REMEMBERED_MAX);
+  #generation = 0;
 
   constructor(
     identity: Pick<IdentityService, 'getUsers'>,
     clock: Clock,
-    relations: Pick<Relations, 'of'>,
+    relations: Pick<Relations, 'get'>,
   ) {
     this.#identity = identity;
     this.#clock = clock;
@@ -43,53 +43,53 @@ export class RecentUsers {
     if (ids.length > USERS_MAX) return this.#identity.getUsers(caller, ids);
     const nowMs = this.#clock.monotonicMs();
     const users: User[] = [];
-    const asked: string[] = [];
-    const keyOf = await this.#keys(caller, ids);
+    const missing: string[] = [];
+    const getKey = await this.#createKeyFn(caller, ids);
     for (const id of new Set(ids)) {
-      const known = this.#known.get(keyOf(id));
+      const known = this.#cache.get(getKey(id));
       if (known !== undefined && nowMs - known.sinceMs < FRESH_MS) users.push(known.user);
-      else asked.push(id);
+      else missing.push(id);
     }
-    if (asked.length > 0) users.push(...(await this.#ask(caller, asked, { nowMs, keyOf })));
+    if (missing.length > 0) users.push(...(await this.#fetch(caller, missing, { nowMs, getKey })));
     return users.sort((a, b) => (a.username < b.username ? -1 : 1));
   }
 
-  changed({ userId }: Pick<Caller, 'userId'>): void {
-    this.#changes++;
-    for (const key of [userId, `=${userId}`, `+${userId}`, `-${userId}`]) this.#known.delete(key);
+  invalidate({ userId }: Pick<Caller, 'userId'>): void {
+    this.#generation++;
+    for (const key of [userId, `=${userId}`, `+${userId}`, `-${userId}`]) this.#cache.delete(key);
   }
 
   /**
    * The cache key depends on the viewer. Users see more of their own profile, friends may see more than strangers, and
    * some users see less.
    */
-  async #keys(caller: Caller, ids: readonly string[]): Promise<KeyOf> {
+  async #createKeyFn(caller: Caller, ids: readonly string[]): Promise<CacheKeyFn> {
     // Invalid IDs are rejected later, by the accounts lookup.
     const userIds = ids.filter((id) => decodeId('usr', id) !== undefined);
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    const relations = await this.#relations.of(caller.userId, userIds as UserId[]);
-    const signs = new Map<string, string>(relations.map((one) => [one.userId, signOf(one)]));
+    const relations = await this.#relations.get(caller.userId, userIds as UserId[]);
+    const signs = new Map<string, string>(relations.map((one) => [one.userId, getKeyPrefix(one)]));
     return (id) => (id === caller.userId ? `=${id}` : `${signs.get(id) ?? ''}${id}`);
   }
 
-  async #ask(
+  async #fetch(
     caller: Caller,
     ids: readonly string[],
-    { nowMs, keyOf }: { readonly nowMs: number; readonly keyOf: KeyOf },
+    { nowMs, getKey }: { readonly nowMs: number; readonly getKey: CacheKeyFn },
   ): Promise<readonly User[]> {
-    const changes = this.#changes;
+    const changes = this.#generation;
     const users = await this.#identity.getUsers(caller, ids);
     // A change arrived in the meantime and the response may predate it, so do not cache the response.
-    if (changes !== this.#changes) return users;
+    if (changes !== this.#generation) return users;
     for (const user of users) {
-      const key = keyOf(user.userId);
-      this.#known.set(key, { user, sinceMs: nowMs });
+      const key = getKey(user.userId);
+      this.#cache.set(key, { user, sinceMs: nowMs });
     }
     return users;
   }
 }
 
-function signOf({ isBlocked, isFriend }: Relation): string {
+function getKeyPrefix({ isBlocked, isFriend }: Relation): string {
   if (isBlocked) return '-';
   return isFriend ? '+' : '';
 }

@@ -14,7 +14,7 @@ describe('relationships between users who are viewing each other', () => {
     let isBlocked = false;
     const relations = new Relations(
       {
-        relations: async (_viewer, userIds): Promise<readonly Relation[]> => {
+        getRelations: async (_viewer, userIds): Promise<readonly Relation[]> => {
           asked.push(userIds);
           await Promise.resolve();
           return isBlocked ? [{ userId: BOB, isBlocked, isFriend: false }] : [];
@@ -22,16 +22,16 @@ describe('relationships between users who are viewing each other', () => {
       },
       time,
     );
-    const seen = async (): Promise<number> => (await relations.of(ANN, [BOB, CID])).length;
+    const seen = async (): Promise<number> => (await relations.get(ANN, [BOB, CID])).length;
     assert.deepEqual([await seen(), await seen()], [0, 0]);
     isBlocked = true;
-    relations.changed({ ownerId: BOB, userId: ANN });
+    relations.invalidate({ ownerId: BOB, userId: ANN });
     assert.deepEqual([await seen(), await seen()], [1, 1]);
     assert.deepEqual(asked, [[BOB, CID], [BOB]]);
     // A change happens while the response is in flight. The response may be stale, so it is not cached.
-    relations.changed({ ownerId: ANN, userId: BOB });
+    relations.invalidate({ ownerId: ANN, userId: BOB });
     const late = seen();
-    relations.changed({ ownerId: BOB, userId: ANN });
+    relations.invalidate({ ownerId: BOB, userId: ANN });
     await late;
     await seen();
     assert.equal(asked.length, 4);

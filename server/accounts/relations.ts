@@ -7,7 +7,7 @@ import type { Clock } from '../../core/clock.ts';
 import type { UserId } from '../../core/ids.ts';
 import type { ContactChange, IdentityService, Relation } from '../../services/identity/contract.ts';
 
-interface Known {
+interface CacheEntry {
   readonly relation: Relation | undefined;
   readonly sinceMs: number;
 }
@@ -15,54 +15,54 @@ interface Known {
 /** If a change notification is lost, the change takes effect after this time. */
 const FRESH_MS = 300_000;
 const REMEMBERED_MAX = 200_000;
-const ASKED_MAX = 500;
+const BATCH_MAX = 500;
 
 export class Relations {
-  readonly #identity: Pick<IdentityService, 'relations'>;
+  readonly #identity: Pick<IdentityService, 'getRelations'>;
   readonly #clock: Clock;
   /** Oldest first. */
-  readonly #known = new BoundedMap<string, Known>(REMEMBERED_MAX);
-  #changes = 0;
+  readonly #cache = new BoundedMap<string, CacheEntry>(REMEMBERED_MAX);
+  #generation = 0;
 
-  constructor(identity: Pick<IdentityService, 'relations'>, clock: Clock) {
+  constructor(identity: Pick<IdentityService, 'getRelations'>, clock: Clock) {
     this.#identity = identity;
     this.#clock = clock;
   }
 
   /** Returns the viewer's relations with the given users, omitting users with no relation. */
-  async of(viewer: UserId, userIds: readonly UserId[]): Promise<readonly Relation[]> {
+  async get(viewer: UserId, userIds: readonly UserId[]): Promise<readonly Relation[]> {
     const nowMs = this.#clock.monotonicMs();
     const found: Relation[] = [];
-    const asked: UserId[] = [];
+    const missing: UserId[] = [];
     for (const userId of new Set(userIds)) {
-      const known = this.#known.get(`${viewer} ${userId}`);
-      if (known === undefined || nowMs - known.sinceMs >= FRESH_MS) asked.push(userId);
+      const known = this.#cache.get(`${viewer} ${userId}`);
+      if (known === undefined || nowMs - known.sinceMs >= FRESH_MS) missing.push(userId);
       else if (known.relation !== undefined) found.push(known.relation);
     }
-    for (let at = 0; at < asked.length; at += ASKED_MAX)
-      found.push(...(await this.#ask(viewer, asked.slice(at, at + ASKED_MAX), nowMs)));
+    for (let at = 0; at < missing.length; at += BATCH_MAX)
+      found.push(...(await this.#fetch(viewer, missing.slice(at, at + BATCH_MAX), nowMs)));
     return found;
   }
 
-  changed({ ownerId, userId }: Pick<ContactChange, 'ownerId' | 'userId'>): void {
-    this.#changes++;
-    this.#known.delete(`${ownerId} ${userId}`);
-    this.#known.delete(`${userId} ${ownerId}`);
+  invalidate({ ownerId, userId }: Pick<ContactChange, 'ownerId' | 'userId'>): void {
+    this.#generation++;
+    this.#cache.delete(`${ownerId} ${userId}`);
+    this.#cache.delete(`${userId} ${ownerId}`);
   }
 
-  async #ask(
+  async #fetch(
     viewer: UserId,
     userIds: readonly UserId[],
     nowMs: number,
   ): Promise<readonly Relation[]> {
-    const changes = this.#changes;
-    const relations = await this.#identity.relations(viewer, userIds);
+    const changes = this.#generation;
+    const relations = await this.#identity.getRelations(viewer, userIds);
     // A change arrived during the query, so the result may be stale and is not cached.
-    if (changes !== this.#changes) return relations;
+    if (changes !== this.#generation) return relations;
     const byUser = new Map(relations.map((relation) => [relation.userId, relation]));
     for (const userId of userIds) {
       const key = `${viewer} ${userId}`;
-      this.#known.set(key, { relation: byUser.get(userId), sinceMs: nowMs });
+      this.#cache.set(key, { relation: byUser.get(userId), sinceMs: nowMs });
     }
     return relations;
   }

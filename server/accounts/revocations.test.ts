@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { newId, type SessionId, type UserId } from '../../core/ids.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { Revocation } from '../../services/identity/contract.ts';
 import { Revocations } from './revocations.ts';
@@ -16,7 +16,7 @@ function revocation(): Revocation {
 }
 
 /** Fakes for the rows, the gateway and the account logs. */
-class House {
+class Fixture {
   readonly rows: Revocation[] = [];
   /** Sessions that another node has revoked and announced. */
   readonly elsewhere: Revocation[] = [];
@@ -26,7 +26,7 @@ class House {
   down: 'nothing' | 'gateway' | 'database' | 'log' = 'nothing';
   readonly clock = new VirtualTime();
   readonly revocations = new Revocations({
-    pending: async (limit) => {
+    listPending: async (limit) => {
       this.#fail('database');
       return this.rows.slice(0, limit);
     },
@@ -38,13 +38,13 @@ class House {
           1,
         );
     },
-    revokedSince: async (timeMs) => {
+    listRevokedSince: async (timeMs) => {
       this.#fail('database');
       return this.elsewhere.filter((one) => one.timeMs >= timeMs);
     },
     clock: this.clock,
     tokenTtlMs: 600_000,
-    refuse: async (ended) => {
+    rejectSessions: async (ended) => {
       this.#fail('gateway');
       this.refusals += ended.length;
       for (const { sessionId } of ended) this.refused.add(sessionId);
@@ -54,13 +54,13 @@ class House {
       this.logged.add(sessionId);
       return true;
     },
-    log: SILENT,
+    log: NOOP_LOGGER,
   });
 
   end(): Revocation {
     const one = revocation();
     this.rows.push(one);
-    this.revocations.ended([one]);
+    this.revocations.announce([one]);
     return one;
   }
 
@@ -70,7 +70,7 @@ class House {
     return one;
   }
 
-  #fail(what: House['down']): void {
+  #fail(what: Fixture['down']): void {
     if (this.down === what) throw new ParleyError('BACKEND_UNAVAILABLE', 'away');
   }
 }
@@ -81,62 +81,65 @@ function settled(): Promise<void> {
 
 describe('revocations', () => {
   it('reject and announce a thousand sessions that end at once, without any failures', async () => {
-    const house = new House();
-    for (let i = 0; i < 1000; i++) house.end();
+    const fixture = new Fixture();
+    for (let i = 0; i < 1000; i++) fixture.end();
     await settled();
-    assert.deepEqual([house.refused.size, house.logged.size, house.rows.length], [1000, 1000, 0]);
+    assert.deepEqual(
+      [fixture.refused.size, fixture.logged.size, fixture.rows.length],
+      [1000, 1000, 0],
+    );
   });
   it('are announced by the next sweep if the first announcement failed (case 32)', async () => {
     for (const down of ['gateway', 'database', 'log'] as const) {
-      const house = new House();
-      house.down = down;
-      const { sessionId } = house.end();
+      const fixture = new Fixture();
+      fixture.down = down;
+      const { sessionId } = fixture.end();
       await settled();
-      assert.equal(house.rows.length, 1, `${down}: it must not count as announced`);
-      house.down = 'nothing';
-      house.revocations.sweep();
+      assert.equal(fixture.rows.length, 1, `${down}: it must not count as announced`);
+      fixture.down = 'nothing';
+      fixture.revocations.sweep();
       await settled();
-      assert.ok(house.refused.has(sessionId) && house.logged.has(sessionId), down);
-      assert.equal(house.rows.length, 0);
+      assert.ok(fixture.refused.has(sessionId) && fixture.logged.has(sessionId), down);
+      assert.equal(fixture.rows.length, 0);
     }
   });
   it('reach the account log, which carries no reason, only after all nodes can report the reason', async () => {
-    const house = new House();
-    const timeMs = house.clock.nowMs();
+    const fixture = new Fixture();
+    const timeMs = fixture.clock.nowMs();
     const suspended = { ...revocation(), timeMs, reason: 'ACCOUNT_SUSPENDED' } as const;
-    house.rows.push(suspended);
-    house.revocations.ended([suspended]);
+    fixture.rows.push(suspended);
+    fixture.revocations.announce([suspended]);
     await settled();
-    assert.deepEqual([house.refused.size, house.logged.size], [1, 0]);
-    await house.clock.advance(3000);
-    house.revocations.sweep();
+    assert.deepEqual([fixture.refused.size, fixture.logged.size], [1, 0]);
+    await fixture.clock.advance(3000);
+    fixture.revocations.sweep();
     await settled();
-    assert.deepEqual([house.logged.size, house.rows.length], [1, 0]);
+    assert.deepEqual([fixture.logged.size, fixture.rows.length], [1, 0]);
   });
   it('from another node are enforced here once, at the next poll (case 32)', async () => {
-    const house = new House();
+    const fixture = new Fixture();
     for (const down of ['nothing', 'gateway', 'database'] as const) {
-      await house.clock.advance(1000);
-      const { sessionId } = house.endElsewhere();
-      house.down = down;
-      house.revocations.look();
+      await fixture.clock.advance(1000);
+      const { sessionId } = fixture.endElsewhere();
+      fixture.down = down;
+      fixture.revocations.poll();
       await settled();
-      house.down = 'nothing';
-      house.revocations.look();
+      fixture.down = 'nothing';
+      fixture.revocations.poll();
       await settled();
-      assert.ok(house.refused.has(sessionId), down);
+      assert.ok(fixture.refused.has(sessionId), down);
     }
-    await house.clock.advance(30_000);
-    house.revocations.look();
+    await fixture.clock.advance(30_000);
+    fixture.revocations.poll();
     await settled();
-    assert.equal(house.refused.size, 3);
-    assert.equal(house.refusals, 3);
+    assert.equal(fixture.refused.size, 3);
+    assert.equal(fixture.refusals, 3);
   });
   it('start no work after a stop', async () => {
-    const house = new House();
-    await house.revocations.stop();
-    house.end();
+    const fixture = new Fixture();
+    await fixture.revocations.stop();
+    fixture.end();
     await settled();
-    assert.equal(house.rows.length, 1);
+    assert.equal(fixture.rows.length, 1);
   });
 });

@@ -14,14 +14,14 @@ import type { Logger } from '../../core/observe.ts';
 import type { Stores } from '../../gateways/stores.ts';
 import type { Revocation } from '../../services/identity/contract.ts';
 
-interface RevocationParts {
+interface RevocationOptions {
   /** Returns revocations that have not been announced yet, oldest first. */
-  readonly pending: (limit: number) => Promise<readonly Revocation[]>;
+  readonly listPending: (limit: number) => Promise<readonly Revocation[]>;
   readonly markAnnounced: (sessionIds: readonly SessionId[]) => Promise<void>;
   /** Returns all sessions revoked since the given time, whether announced or not. */
-  readonly revokedSince: (timeMs: number) => Promise<readonly Revocation[]>;
+  readonly listRevokedSince: (timeMs: number) => Promise<readonly Revocation[]>;
   /** Makes the gateway reject the tokens and close the connections. */
-  readonly refuse: (revocations: readonly Revocation[]) => Promise<void>;
+  readonly rejectSessions: (revocations: readonly Revocation[]) => Promise<void>;
   /** Returns false if the revocation might not have reached the account log. */
   readonly append: (revocation: Revocation) => Promise<boolean>;
   readonly clock: Clock;
@@ -34,40 +34,40 @@ const PER_SWEEP_MAX = 500;
 /** The maximum delay before a row written by another node becomes visible. That node's clock may be behind, and its write may be slow. */
 const LATE_MS = 60_000;
 /** Every node will have polled within this time. */
-const LOOKED_MS = 3_000;
+const PROPAGATION_MS = 3_000;
 /** The interval between failure logs. Retries still happen every second. */
 const FAILED_MS = 60_000;
 
 export class Revocations {
-  readonly #parts: RevocationParts;
+  readonly #options: RevocationOptions;
   #sweeping: Promise<void> | undefined;
-  #looking: Promise<void> | undefined;
+  #polling: Promise<void> | undefined;
   /** This node has seen all revocations before this time. */
-  #lookedMs: number;
-  /** Sessions revoked since `#lookedMs` minus LATE_MS that were reported to the gateway, with their revocation times. */
-  readonly #told = new Map<SessionId, number>();
+  #polledMs: number;
+  /** Sessions revoked since `#polledMs` minus LATE_MS that were reported to the gateway, with their revocation times. */
+  readonly #reported = new Map<SessionId, number>();
   /** True if a session was revoked after the current sweep read its list. */
-  #isWanted = false;
+  #needsSweep = false;
   #isStopped = false;
   #failedMs = -Infinity;
 
-  constructor(parts: RevocationParts) {
-    this.#parts = parts;
-    this.#lookedMs = parts.clock.nowMs() - parts.tokenTtlMs;
+  constructor(options: RevocationOptions) {
+    this.#options = options;
+    this.#polledMs = options.clock.nowMs() - options.tokenTtlMs;
   }
 
   /** Announces revocations whose rows are durable. Never throws, because the sessions are revoked either way. */
-  ended(revocations: readonly Revocation[]): void {
-    this.#parts.refuse(revocations).catch((error: unknown) => this.#failed(error));
+  announce(revocations: readonly Revocation[]): void {
+    this.#options.rejectSessions(revocations).catch((error: unknown) => this.#logFailure(error));
     this.sweep();
   }
 
   /** Announces pending revocations, one sweep at a time. Call it periodically. Never throws. */
   sweep(): void {
-    this.#isWanted = true;
+    this.#needsSweep = true;
     if (this.#isStopped || this.#sweeping !== undefined) return;
     this.#sweeping = this.#run()
-      .catch((error: unknown) => this.#failed(error))
+      .catch((error: unknown) => this.#logFailure(error))
       .finally(() => {
         this.#sweeping = undefined;
       });
@@ -77,60 +77,60 @@ export class Revocations {
    * Makes the gateway reject sessions that were revoked on other nodes. Runs independently of the sweep, which can
    * block on leaderless shards. Call it periodically. Never throws.
    */
-  look(): void {
-    if (this.#isStopped || this.#looking !== undefined) return;
-    this.#looking = this.#refuseNew()
-      .catch((error: unknown) => this.#failed(error))
+  poll(): void {
+    if (this.#isStopped || this.#polling !== undefined) return;
+    this.#polling = this.#rejectNewlyRevoked()
+      .catch((error: unknown) => this.#logFailure(error))
       .finally(() => {
-        this.#looking = undefined;
+        this.#polling = undefined;
       });
   }
 
   /** Stops starting new work and waits for work in progress. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    await Promise.all([this.#sweeping, this.#looking]);
+    await Promise.all([this.#sweeping, this.#polling]);
   }
 
-  async #refuseNew(): Promise<void> {
-    const { revokedSince, refuse, clock } = this.#parts;
+  async #rejectNewlyRevoked(): Promise<void> {
+    const { listRevokedSince, rejectSessions, clock } = this.#options;
     const nowMs = clock.nowMs();
-    const sinceMs = this.#lookedMs - LATE_MS;
-    const found = await revokedSince(sinceMs);
-    const fresh = found.filter(({ sessionId }) => !this.#told.has(sessionId));
-    if (fresh.length > 0) await refuse(fresh);
-    for (const { sessionId, timeMs } of fresh) this.#told.set(sessionId, timeMs);
-    for (const [sessionId, timeMs] of this.#told)
-      if (timeMs < sinceMs) this.#told.delete(sessionId);
-    this.#lookedMs = nowMs;
+    const sinceMs = this.#polledMs - LATE_MS;
+    const found = await listRevokedSince(sinceMs);
+    const fresh = found.filter(({ sessionId }) => !this.#reported.has(sessionId));
+    if (fresh.length > 0) await rejectSessions(fresh);
+    for (const { sessionId, timeMs } of fresh) this.#reported.set(sessionId, timeMs);
+    for (const [sessionId, timeMs] of this.#reported)
+      if (timeMs < sinceMs) this.#reported.delete(sessionId);
+    this.#polledMs = nowMs;
   }
 
   async #run(): Promise<void> {
-    const { pending, markAnnounced, refuse, append, clock } = this.#parts;
-    while (this.#isWanted && !this.#isStopped) {
-      this.#isWanted = false;
-      const found = await pending(PER_SWEEP_MAX);
+    const { listPending, markAnnounced, rejectSessions, append, clock } = this.#options;
+    while (this.#needsSweep && !this.#isStopped) {
+      this.#needsSweep = false;
+      const found = await listPending(PER_SWEEP_MAX);
       if (found.length === 0) continue;
-      await refuse(found);
+      await rejectSessions(found);
       // The account log also closes connections, but it does not include a reason. If a revocation has a reason, delay
       // the append so that the gateways on all nodes can report the reason first.
       const nowMs = clock.nowMs();
       const known = found.filter(
-        ({ reason, timeMs }) => reason === undefined || Math.abs(nowMs - timeMs) >= LOOKED_MS,
+        ({ reason, timeMs }) => reason === undefined || Math.abs(nowMs - timeMs) >= PROPAGATION_MS,
       );
       const held = await Promise.all(known.map(append));
       await markAnnounced(known.filter((_, i) => held[i]).map(({ sessionId }) => sessionId));
       // A full page may be followed by another. If nothing on this page could be announced, the next sweep retries.
-      if (found.length === PER_SWEEP_MAX && held.includes(true)) this.#isWanted = true;
+      if (found.length === PER_SWEEP_MAX && held.includes(true)) this.#needsSweep = true;
     }
   }
 
-  #failed(error: unknown): void {
+  #logFailure(error: unknown): void {
     const { reason } = toParleyError(error);
-    const nowMs = this.#parts.clock.monotonicMs();
+    const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - this.#failedMs < FAILED_MS) return;
     this.#failedMs = nowMs;
-    this.#parts.log.warn('publishing session revocations failed and will be retried', { reason });
+    this.#options.log.warn('publishing session revocations failed and will be retried', { reason });
   }
 }
 

@@ -5,7 +5,7 @@ import type { OpenIdProvider } from '../../services/identity/adapters/open-id.ts
 import type { SmtpMailer } from '../../services/identity/adapters/smtp-mailer.ts';
 import type { Config } from '../config/config-table.ts';
 
-export async function providerOf(
+export async function loadOidcProvider(
   config: Config,
   log: Logger,
   clock: Clock,
@@ -19,7 +19,7 @@ export async function providerOf(
   return new adapter.OpenIdProvider(settings, log, clock);
 }
 
-export async function mailerOf(config: Config, log: Logger): Promise<SmtpMailer | undefined> {
+export async function loadMailer(config: Config, log: Logger): Promise<SmtpMailer | undefined> {
   if (config.smtpUrl.isEmpty()) return undefined;
   const adapter = await import('../../services/identity/adapters/smtp-mailer.ts');
   const { smtpUrl, mailFrom: from, publicUrl } = config;

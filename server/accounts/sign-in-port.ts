@@ -4,12 +4,12 @@ import type { IdentityMethod } from '../../gateways/api/method-names.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/client/v1/sign_in_pb.ts';
 import type { SignInService } from '../../services/identity/sign-in/contract.ts';
-import { authResponse, deviceOf, signedIn } from './identity-shapes.ts';
+import { toAuthResponse, toDeviceInput, requireCaller } from './identity-shapes.ts';
 
 type Handler = (request: never, context: IdentityContext) => Promise<object>;
 type SignInMethod = Extract<IdentityMethod, `SignIn.${string}`>;
 
-export function signInMethods(
+export function createSignInHandlers(
   service: () => SignInService,
 ): Readonly<Record<SignInMethod, Handler>> {
   return {
@@ -19,8 +19,11 @@ export function signInMethods(
     'SignIn.BeginPasskey': async () => ({ ...(await service().beginPasskey()) }),
     'SignIn.Continue': async (request: Plain<pb.ContinueRequest>, { address }) => {
       const { device, ...step } = request;
-      const entered = await service().continueSignIn({ ...step, ...deviceOf(device) }, { address });
-      return { ...authResponse(entered), recoveryCodes: entered.recoveryCodes };
+      const entered = await service().continueSignIn(
+        { ...step, ...toDeviceInput(device) },
+        { address },
+      );
+      return { ...toAuthResponse(entered), recoveryCodes: entered.recoveryCodes };
     },
     'SignIn.ForgotPassword': async (request: Plain<pb.ForgotPasswordRequest>, { address }) => {
       await service().forgotPassword(request, { address });
@@ -28,32 +31,35 @@ export function signInMethods(
     },
     'SignIn.ResetPassword': async (request: Plain<pb.ResetPasswordRequest>, { address }) => {
       const { device, ...reset } = request;
-      return authResponse(
-        await service().resetForgotten({ ...reset, ...deviceOf(device) }, { address }),
+      return toAuthResponse(
+        await service().resetForgottenPassword({ ...reset, ...toDeviceInput(device) }, { address }),
       );
     },
     'SignIn.GetOwn': async (_request: never, context) => ({
-      ...(await service().ownWays(signedIn(context))),
+      ...(await service().getAccountMethods(requireCaller(context))),
     }),
     'SignIn.SetEmail': async (request: Plain<pb.SetEmailRequest>, context) => ({
-      ticket: await service().setEmail(signedIn(context), request),
+      ticket: await service().setEmail(requireCaller(context), request),
     }),
     'SignIn.ConfirmEmail': async (request: Plain<pb.ConfirmEmailRequest>, context) => {
-      await service().confirmEmail(signedIn(context), request);
+      await service().confirmEmail(requireCaller(context), request);
       return {};
     },
     'SignIn.BeginFactor': async (request: Plain<pb.BeginFactorRequest>, context) => ({
-      ...(await service().beginFactor(signedIn(context), request)),
+      ...(await service().beginFactor(requireCaller(context), request)),
     }),
     'SignIn.AddFactor': async (request: Plain<pb.AddFactorRequest>, context) => ({
-      recoveryCodes: await service().addFactor(signedIn(context), request),
+      recoveryCodes: await service().addFactor(requireCaller(context), request),
     }),
     'SignIn.RemoveFactor': async (request: Plain<pb.RemoveFactorRequest>, context) => {
-      await service().removeFactor(signedIn(context), request);
+      await service().removeFactor(requireCaller(context), request);
       return {};
     },
     'SignIn.RenewRecoveryCodes': async (request: Plain<pb.RenewRecoveryCodesRequest>, context) => ({
-      recoveryCodes: await service().newRecoveryCodes(signedIn(context), request.password),
+      recoveryCodes: await service().regenerateRecoveryCodes(
+        requireCaller(context),
+        request.password,
+      ),
     }),
   };
 }

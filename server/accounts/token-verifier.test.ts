@@ -38,7 +38,7 @@ describe('the gateway token verifier', () => {
       time,
       verifier: new LocalVerifier({
         ...{ verifier, clock: time, timers: time, accessTokenTtlMs },
-        botSession: (token) => botSession(token),
+        getBotSession: (token) => botSession(token),
       }),
     };
   }
@@ -59,9 +59,9 @@ describe('the gateway token verifier', () => {
     const issuedMs = time.nowMs();
     const token = tokenOf(issuedMs, 10 * MINUTE_MS);
     assert.equal((await verifier.verify(token)).expiresAtMs, issuedMs + MINUTE_MS);
-    time.pass(MINUTE_MS - 1);
+    time.advanceSync(MINUTE_MS - 1);
     await verifier.verify(token);
-    time.pass(1);
+    time.advanceSync(1);
     await assert.rejects(verifier.verify(token), { reason: 'TOKEN_EXPIRED' });
   });
 
@@ -70,7 +70,7 @@ describe('the gateway token verifier', () => {
     const issuedMs = time.nowMs();
     const token = tokenOf(issuedMs, MINUTE_MS);
     assert.equal((await verifier.verify(token)).expiresAtMs, issuedMs + MINUTE_MS);
-    time.pass(MINUTE_MS);
+    time.advanceSync(MINUTE_MS);
     await assert.rejects(verifier.verify(token), { reason: 'TOKEN_EXPIRED' });
   });
 
@@ -80,7 +80,7 @@ describe('the gateway token verifier', () => {
     const [first] = await Promise.all([verifier.verify('pbt_good'), verifier.verify('pbt_good')]);
     assert.deepEqual([first.userId, first.scopes], [bot.userId, ['chat', 'bot']]);
     assert.equal(asked, 1);
-    time.pass(MINUTE_MS);
+    time.advanceSync(MINUTE_MS);
     await verifier.verify('pbt_good');
     assert.equal(asked, 2);
     verifier.revoke({ userId: bot.userId, sessionId: bot.sessionId, timeMs: time.nowMs() });

@@ -9,7 +9,7 @@ import type { AccessTokenVerifier } from '../../services/identity/access-token-v
 import type { BotSession, Revocation } from '../../services/identity/contract.ts';
 import { BotSessions } from './bot-sessions.ts';
 
-interface LocalVerifierParts {
+interface LocalVerifierOptions {
   readonly verifier: AccessTokenVerifier;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -20,7 +20,7 @@ interface LocalVerifierParts {
    */
   readonly accessTokenTtlMs: number;
   /** Looks up bot and webhook tokens in the accounts service. */
-  readonly botSession: (token: string) => Promise<BotSession>;
+  readonly getBotSession: (token: string) => Promise<BotSession>;
 }
 
 const PRUNE_PERIOD_MS = 60_000;
@@ -30,23 +30,23 @@ const CLOCK_SLACK_MS = 60_000;
 const BOT_TOKEN = 'pbt_';
 
 export class LocalVerifier implements TokenVerifier, HookVerifier {
-  readonly #parts: LocalVerifierParts;
+  readonly #options: LocalVerifierOptions;
   readonly #bots: BotSessions;
 
-  constructor(parts: LocalVerifierParts) {
-    this.#parts = parts;
+  constructor(options: LocalVerifierOptions) {
+    this.#options = options;
     this.#bots = new BotSessions({
-      ask: parts.botSession,
-      isRevoked: (sessionId) => parts.verifier.isRevoked(sessionId),
-      clock: parts.clock,
-      lifeMs: parts.accessTokenTtlMs,
+      lookUp: options.getBotSession,
+      isRevoked: (sessionId) => options.verifier.isRevoked(sessionId),
+      clock: options.clock,
+      lifeMs: options.accessTokenTtlMs,
     });
-    parts.timers.every(PRUNE_PERIOD_MS, () => parts.verifier.prune(parts.clock.nowMs()));
+    options.timers.every(PRUNE_PERIOD_MS, () => options.verifier.prune(options.clock.nowMs()));
   }
 
   async verify(token: string): Promise<Caller> {
-    if (token.startsWith(BOT_TOKEN)) return botOf(await this.#bots.find(token));
-    const { verifier, clock, accessTokenTtlMs } = this.#parts;
+    if (token.startsWith(BOT_TOKEN)) return toBotCaller(await this.#bots.find(token));
+    const { verifier, clock, accessTokenTtlMs } = this.#options;
     const nowMs = clock.nowMs();
     const claims = verifier.verify(token, nowMs);
     const { userId, deviceId, sessionId, scope } = claims;
@@ -68,16 +68,19 @@ export class LocalVerifier implements TokenVerifier, HookVerifier {
   async verifyHook(secret: string): Promise<VerifiedHook> {
     const session = await this.#bots.find(secret);
     const { conversationId, creatorId } = session;
-    return { caller: botOf(session), conversationId, creatorId };
+    return { caller: toBotCaller(session), conversationId, creatorId };
   }
 
   revoke({ sessionId, timeMs }: Revocation): void {
-    this.#parts.verifier.revoke(sessionId, timeMs + this.#parts.accessTokenTtlMs + CLOCK_SLACK_MS);
+    this.#options.verifier.revoke(
+      sessionId,
+      timeMs + this.#options.accessTokenTtlMs + CLOCK_SLACK_MS,
+    );
   }
 }
 
 /** A bot token expires only when its session ends. */
-function botOf({ userId, deviceId, sessionId, scope }: BotSession): Caller {
+function toBotCaller({ userId, deviceId, sessionId, scope }: BotSession): Caller {
   return {
     userId,
     user: parseId('usr', userId, 'userId'),

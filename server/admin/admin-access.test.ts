@@ -5,7 +5,7 @@ import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { newId, type UserId } from '../../core/ids.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { OperatorCall } from '../../gateways/ports.ts';
-import type { Act } from '../../services/audit/contract.ts';
+import type { AuditEvent } from '../../services/audit/contract.ts';
 import type { Administration } from '../../services/identity/administration.ts';
 import type { ServiceToken } from '../../services/identity/contract.ts';
 import {
@@ -13,8 +13,8 @@ import {
   requestCodec,
   type AdminHandlers,
 } from '../../services/admin/admin-calls.ts';
-import { AdminDesk } from './admin-desk.ts';
-import { Operators } from './operators.ts';
+import { AdminDispatcher } from './admin-desk.ts';
+import { OperatorAuthorizer } from './operators.ts';
 
 /** Methods that grant access or are irreversible. Callers who authenticate with an account must have signed in recently. */
 const GRAVE: ReadonlySet<string> = new Set([
@@ -77,9 +77,9 @@ const MINUTE = 60_000;
 
 describe('admin authorization over HTTP', () => {
   let time: VirtualTime;
-  let operators: Operators;
-  let desk: AdminDesk;
-  let acts: Act[];
+  let operators: OperatorAuthorizer;
+  let dispatcher: AdminDispatcher;
+  let acts: AuditEvent[];
   let called: string[];
   let isAuditAway: boolean;
   let users: Map<
@@ -107,10 +107,10 @@ describe('admin authorization over HTTP', () => {
         return Promise.resolve({});
       },
     });
-    desk = new AdminDesk({
+    dispatcher = new AdminDispatcher({
       handlers,
       audit: {
-        note: (act) => void acts.push(act),
+        enqueue: (act) => void acts.push(act),
         record: (act) => {
           if (isAuditAway) return Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'away'));
           acts.push(act);
@@ -120,8 +120,8 @@ describe('admin authorization over HTTP', () => {
       administration: () => Promise.resolve(administration),
       clock: time,
     });
-    operators = new Operators({
-      desk,
+    operators = new OperatorAuthorizer({
+      desk: dispatcher,
       identity: () => ({ verifyServiceToken: (text) => Promise.resolve(tokenOf(text)) }),
       administration: () => administration,
       clock: time,
@@ -144,7 +144,7 @@ describe('admin authorization over HTTP', () => {
     const descriptor = ADMIN_METHODS.find(({ name }) => name === method) ?? assert.fail(method);
     const blank = { address: '203.0.113.7', userId: '', sessionId: '', serviceToken: '' };
     const bytes = requestCodec(descriptor).encode(request);
-    return operators.answerOperator({ ...blank, method, request: bytes, ...caller }).then(
+    return operators.handleOperatorCall({ ...blank, method, request: bytes, ...caller }).then(
       () => 'done',
       (error: unknown) => toParleyError(error).reason,
     );

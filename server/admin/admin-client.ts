@@ -5,24 +5,24 @@
 import { readdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
-import { codeOf, ParleyError } from '../../core/errors.ts';
-import { SILENT } from '../../core/observe.ts';
-import { refusalOf } from '../../gateways/grpc/grpc-calls.ts';
+import { getErrorCode, ParleyError } from '../../core/errors.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
+import { toRejection } from '../../gateways/grpc/grpc-calls.ts';
 import type { OpenAdministration } from '../accounts/accounts.ts';
-import { configNames, settingsIn, type ConfigOrigins } from '../config/config.ts';
+import { listConfigNames, getNonDefaultSettings, type ConfigOrigins } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
 import { LiveSettings } from '../live/live-settings.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
-import { callsVia, type AdminCalls } from '../../services/admin/admin-calls.ts';
-import { AdminDesk } from './admin-desk.ts';
-import { adminSocketOf } from './admin-server.ts';
-import { adminHandlers } from './admin-service.ts';
-import { noCluster } from './cluster-service.ts';
+import { createAdminCalls, type AdminCalls } from '../../services/admin/admin-calls.ts';
+import { AdminDispatcher } from './admin-desk.ts';
+import { getAdminSocketPath } from './admin-server.ts';
+import { createAdminHandlers } from './admin-service.ts';
+import { noClusterHandlers } from './cluster-service.ts';
 import { callMethod, isUnknownMethod } from '../links/admin-wire.ts';
-import { clusterHint, nodeDirectoriesIn } from './local-nodes.ts';
-import { operatorName, systemUser } from './operator-name.ts';
-import { OwnAudit } from './own-audit.ts';
-import { stoppedStatus } from './server-status.ts';
+import { clusterHint, listNodeDirectories } from './local-nodes.ts';
+import { getOperatorName, formatSystemUser } from './operator-name.ts';
+import { LocalAudit } from './own-audit.ts';
+import { getStoppedStatus } from './server-status.ts';
 import { withSocketPath } from './socket-path.ts';
 
 const CALL_MS = 60_000;
@@ -31,19 +31,23 @@ export async function withAdmin<T>(
   config: Config,
   work: (calls: AdminCalls) => Promise<T>,
 ): Promise<T> {
-  for (const dataDir of [config.dataDir, ...nodeDirectoriesIn(config.dataDir)]) {
-    const served = await withSocketPath(adminSocketOf(dataDir), async (path) =>
-      (await isServed(path, config)) ? { answer: await viaSocket(path, work) } : undefined,
+  for (const dataDir of [config.dataDir, ...listNodeDirectories(config.dataDir)]) {
+    const served = await withSocketPath(getAdminSocketPath(dataDir), async (path) =>
+      (await isListening(path, config)) ? { answer: await runOverSocket(path, work) } : undefined,
     );
     if (served !== undefined) return served.answer;
   }
-  return inThisProcess(config, work);
+  return runInProcess(config, work);
 }
 
-async function viaSocket<T>(path: string, work: (calls: AdminCalls) => Promise<T>): Promise<T> {
+async function runOverSocket<T>(path: string, work: (calls: AdminCalls) => Promise<T>): Promise<T> {
   const client = new Client(`unix:${path}`, credentials.createInsecure());
-  const calls = callsVia((method, request) =>
-    callMethod(client, method, request, { deadlineMs: CALL_MS, operator: operatorName(), silence }),
+  const calls = createAdminCalls((method, request) =>
+    callMethod(client, method, request, {
+      deadlineMs: CALL_MS,
+      operator: getOperatorName(),
+      noResponseError,
+    }),
   );
   try {
     return await work(calls);
@@ -52,7 +56,7 @@ async function viaSocket<T>(path: string, work: (calls: AdminCalls) => Promise<T
   }
 }
 
-async function inThisProcess<T>(
+async function runInProcess<T>(
   config: Config,
   work: (calls: AdminCalls) => Promise<T>,
 ): Promise<T> {
@@ -60,47 +64,47 @@ async function inThisProcess<T>(
   // The accounts are opened lazily, so `parley status` does not start a database, and the database code is not even
   // loaded if a server is running.
   const accounts = (): Promise<OpenAdministration> => {
-    refuseNewDirectory(config);
+    assertExistingDirectory(config);
     open ??= import('../accounts/accounts.ts').then((module) => module.openAdministration(config));
     return open;
   };
   const administration = async (): Promise<OpenAdministration['administration']> =>
     (await accounts()).administration;
-  const store = async (): Promise<OpenAdministration['audit']> => (await accounts()).audit;
-  const audit = new OwnAudit({
-    store,
-    opened: () => (open === undefined ? undefined : store()),
+  const openStore = async (): Promise<OpenAdministration['audit']> => (await accounts()).audit;
+  const audit = new LocalAudit({
+    openStore,
+    getOpenStore: () => (open === undefined ? undefined : openStore()),
     clock: REAL_CLOCK,
   });
-  const live = new LiveSettings({ config, origins: originsOf(config), log: SILENT });
-  const handlers = adminHandlers({
+  const live = new LiveSettings({ config, origins: inferOrigins(config), log: NOOP_LOGGER });
+  const handlers = createAdminHandlers({
     administration,
-    audit: store,
+    audit: openStore,
     settings: {
       live,
       store: async () => (await accounts()).settings,
-      look: async () => live.take(await (await accounts()).settings.read()),
+      reload: async () => live.apply(await (await accounts()).settings.read()),
       clock: REAL_CLOCK,
     },
-    status: () => stoppedStatus(config),
-    cluster: noCluster(config),
-    members: noCluster(config),
+    status: () => getStoppedStatus(config),
+    cluster: noClusterHandlers(config),
+    members: noClusterHandlers(config),
     workers: () => undefined,
     backups: () => undefined,
     webhookPrivate: undefined,
   });
-  const desk = new AdminDesk({ handlers, audit, administration, clock: REAL_CLOCK });
-  const name = operatorName();
-  const operator = { by: systemUser(name), from: `node ${config.nodeId}`, name };
-  const calls = callsVia((method, request) =>
-    desk.answer(method, request, operator).catch((error: unknown) => {
-      throw refusalOf(error);
+  const dispatcher = new AdminDispatcher({ handlers, audit, administration, clock: REAL_CLOCK });
+  const name = getOperatorName();
+  const operator = { by: formatSystemUser(name), from: `node ${config.nodeId}`, name };
+  const calls = createAdminCalls((method, request) =>
+    dispatcher.handle(method, request, operator).catch((error: unknown) => {
+      throw toRejection(error);
     }),
   );
   try {
     return await work(calls);
   } finally {
-    await audit.end();
+    await audit.flush();
     // The call that needed the accounts has already reported this failure.
     await open?.then(
       (opened) => opened.close(),
@@ -110,16 +114,19 @@ async function inThisProcess<T>(
 }
 
 /** Without a running server, we can only tell whether each value is the default. */
-function originsOf(config: Config): ConfigOrigins {
-  const set = settingsIn(config);
-  const origins = configNames().map((name) => [name, set.has(name) ? 'environment' : 'default']);
+function inferOrigins(config: Config): ConfigOrigins {
+  const set = getNonDefaultSettings(config);
+  const origins = listConfigNames().map((name) => [
+    name,
+    set.has(name) ? 'environment' : 'default',
+  ]);
   // Every name in the table has an origin.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   return Object.fromEntries(origins) as ConfigOrigins;
 }
 
 /** If nothing is listening on the socket, it was left behind by a killed server. */
-function isServed(path: string, config: Config): Promise<boolean> {
+function isListening(path: string, config: Config): Promise<boolean> {
   return new Promise((done, fail) => {
     const socket = connect({ path });
     socket.on('connect', () => {
@@ -127,13 +134,13 @@ function isServed(path: string, config: Config): Promise<boolean> {
       done(true);
     });
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EACCES') fail(anothers(config));
+      if (error.code === 'EACCES') fail(wrongOwnerError(config));
       else done(false);
     });
   });
 }
 
-function silence(error: ServiceError | null): ParleyError {
+function noResponseError(error: ServiceError | null): ParleyError {
   if (isUnknownMethod(error))
     return new ParleyError(
       'PROTOCOL_UNSUPPORTED',
@@ -148,12 +155,12 @@ function silence(error: ServiceError | null): ParleyError {
 }
 
 /** A mistyped path must not create a second, empty installation. */
-function refuseNewDirectory(config: Config): void {
+function assertExistingDirectory(config: Config): void {
   if (!config.postgresUrl.isEmpty()) return;
   try {
     if (readdirSync(config.dataDir).includes('postgres')) return;
   } catch (error) {
-    if (codeOf(error) === 'EACCES') throw anothers(config);
+    if (getErrorCode(error) === 'EACCES') throw wrongOwnerError(config);
   }
   throw new ParleyError(
     'BAD_FIELD',
@@ -161,7 +168,7 @@ function refuseNewDirectory(config: Config): void {
   );
 }
 
-function anothers({ dataDir }: Config): ParleyError {
+function wrongOwnerError({ dataDir }: Config): ParleyError {
   return new ParleyError(
     'BAD_FIELD',
     `${dataDir} belongs to another user (EACCES): run this command as the user that runs the server, or as root`,

@@ -7,17 +7,17 @@ import type { Clock } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { decodeId } from '../../core/ids.ts';
 import { truncate } from '../../core/texts.ts';
-import { refusalOf } from '../../gateways/grpc/grpc-calls.ts';
-import type { Act, ActDetails, AuditLog } from '../../services/audit/contract.ts';
-import { Repeats } from '../../services/audit/repeats.ts';
+import { toRejection } from '../../gateways/grpc/grpc-calls.ts';
+import type { AuditEvent, AuditDetails, AuditLog } from '../../services/audit/contract.ts';
+import { RepeatFilter } from '../../services/audit/repeats.ts';
 import type { Administration } from '../../services/identity/administration.ts';
 import {
-  answerCall,
-  answerCodec,
+  handleCall,
+  responseCodec,
   requestCodec,
   type AdminHandlers,
 } from '../../services/admin/admin-calls.ts';
-import { actOf, ruleOf, type AdminRule } from './admin-rules.ts';
+import { toActionName, getRule, type AdminRule } from './admin-rules.ts';
 
 /** The caller's identity. */
 export interface Operator {
@@ -28,7 +28,7 @@ export interface Operator {
   readonly name: string;
 }
 
-interface AdminDeskParts {
+interface AdminDispatcherDependencies {
   readonly handlers: AdminHandlers;
   readonly audit: AuditLog;
   /** Rejects while the accounts are unavailable. */
@@ -38,131 +38,139 @@ interface AdminDeskParts {
 
 const TEXT_MAX = 200;
 const ITEMS_MAX = 50;
-const SOMEBODY: ReadonlySet<string> = new Set(['user', 'bot', 'of']);
+const USER_FIELDS: ReadonlySet<string> = new Set(['user', 'bot', 'of']);
 
-export class AdminDesk {
-  readonly #parts: AdminDeskParts;
-  readonly #known: Repeats;
+export class AdminDispatcher {
+  readonly #deps: AdminDispatcherDependencies;
+  readonly #repeats: RepeatFilter;
 
-  constructor(parts: AdminDeskParts) {
-    this.#parts = parts;
-    this.#known = new Repeats(parts.clock);
+  constructor(deps: AdminDispatcherDependencies) {
+    this.#deps = deps;
+    this.#repeats = new RepeatFilter(deps.clock);
   }
 
   /** Rejects with BACKEND_UNAVAILABLE, without doing anything, if the call cannot be recorded. */
-  async answer(method: DescMethod, request: Uint8Array, operator: Operator): Promise<Uint8Array> {
-    const rule = ruleOf(method);
-    const act = await this.#actOf(method, request, operator);
+  async handle(method: DescMethod, request: Uint8Array, operator: Operator): Promise<Uint8Array> {
+    const rule = getRule(method);
+    const act = await this.#buildAction(method, request, operator);
     const run = (): Promise<Uint8Array> =>
-      answerCall(this.#parts.handlers, method, signedBy(method, request, operator));
-    if (rule.kind === 'acts') return this.#noteBoth(method, act, run);
-    const isLook = rule.kind === 'looks' || rule.isMachine;
-    return isLook ? this.#noteOnce(rule, act, run) : this.#noteFirst(method, act, run);
+      handleCall(this.#deps.handlers, method, withOperator(method, request, operator));
+    if (rule.kind === 'acts') return this.#auditBeforeAndAfter(method, act, run);
+    const isRead = rule.kind === 'looks' || rule.isMachine;
+    return isRead ? this.#auditOnce(rule, act, run) : this.#auditFirst(method, act, run);
   }
 
   /**
    * Handles a call that the operator is not authorized to make. Any account can attempt such a call, so untrusted
    * request content is kept out of the log.
    */
-  async refuse(
+  async reject(
     { method, operator }: { readonly method: DescMethod; readonly operator: Operator },
     request: Uint8Array,
-    refusal: Error,
+    rejection: Error,
   ): Promise<never> {
-    const outcome = toParleyError(refusal).reason;
+    const outcome = toParleyError(rejection).reason;
     const isStranger = outcome !== 'STEP_UP_REQUIRED';
-    const asked = await this.#actOf(method, request, operator);
-    const act = { ...asked, outcome, ...(isStranger ? { details: {} } : {}) };
-    const key = keyOf(isStranger ? { ...act, about: '' } : act);
-    if (this.#known.isNew(key)) this.#parts.audit.note(act);
-    throw refusal;
+    const attempted = await this.#buildAction(method, request, operator);
+    const act = { ...attempted, outcome, ...(isStranger ? { details: {} } : {}) };
+    const key = dedupKey(isStranger ? { ...act, about: '' } : act);
+    if (this.#repeats.isNew(key)) this.#deps.audit.enqueue(act);
+    throw rejection;
   }
 
-  async #noteBoth(
+  async #auditBeforeAndAfter(
     method: DescMethod,
-    act: Omit<Act, 'outcome'>,
+    act: Omit<AuditEvent, 'outcome'>,
     run: () => Promise<Uint8Array>,
   ): Promise<Uint8Array> {
-    const { audit } = this.#parts;
-    const { isMachine } = ruleOf(method);
+    const { audit } = this.#deps;
+    const { isMachine } = getRule(method);
     const begun = isMachine ? undefined : await audit.record({ ...act, outcome: 'begun' });
     const ended = begun === undefined ? act : { ...act, closes: begun };
     try {
       const answer = await run();
-      audit.note({ ...ended, about: madeBy(method, answer) ?? act.about, outcome: 'done' });
+      audit.enqueue({
+        ...ended,
+        about: findCreatedId(method, answer) ?? act.about,
+        outcome: 'done',
+      });
       return answer;
     } catch (thrown) {
-      audit.note({ ...ended, outcome: refusalOf(thrown).reason });
+      audit.enqueue({ ...ended, outcome: toRejection(thrown).reason });
       throw thrown;
     }
   }
 
   /** An import makes hundreds of calls, so only the first in each interval is recorded, before it starts. */
-  async #noteFirst(
+  async #auditFirst(
     method: DescMethod,
-    act: Omit<Act, 'outcome'>,
+    act: Omit<AuditEvent, 'outcome'>,
     run: () => Promise<Uint8Array>,
   ): Promise<Uint8Array> {
-    const key = keyOf(act);
-    if (!this.#known.isNew(key)) return run();
+    const key = dedupKey(act);
+    if (!this.#repeats.isNew(key)) return run();
     try {
-      return await this.#noteBoth(method, act, run);
+      return await this.#auditBeforeAndAfter(method, act, run);
     } catch (thrown) {
-      this.#known.forget(key);
+      this.#repeats.forget(key);
       throw thrown;
     }
   }
 
   /** Identical reads by the same operator are recorded only once per interval. */
-  async #noteOnce(
+  async #auditOnce(
     { isMachine }: AdminRule,
-    act: Omit<Act, 'outcome'>,
+    act: Omit<AuditEvent, 'outcome'>,
     run: () => Promise<Uint8Array>,
   ): Promise<Uint8Array> {
-    const { audit } = this.#parts;
-    const key = keyOf(act);
-    if (!this.#known.isNew(key)) return run();
+    const { audit } = this.#deps;
+    const key = dedupKey(act);
+    if (!this.#repeats.isNew(key)) return run();
     if (isMachine) {
-      audit.note({ ...act, outcome: 'done' });
+      audit.enqueue({ ...act, outcome: 'done' });
       return run();
     }
     const answer = await run().catch((thrown: unknown) => {
-      this.#known.forget(key);
-      audit.note({ ...act, outcome: refusalOf(thrown).reason });
+      this.#repeats.forget(key);
+      audit.enqueue({ ...act, outcome: toRejection(thrown).reason });
       throw thrown;
     });
     try {
       await audit.record({ ...act, outcome: 'done' });
     } catch (unwritten) {
-      this.#known.forget(key);
+      this.#repeats.forget(key);
       throw unwritten;
     }
     return answer;
   }
 
-  async #actOf(
+  async #buildAction(
     method: DescMethod,
     request: Uint8Array,
     { by, from }: Operator,
-  ): Promise<Omit<Act, 'outcome'>> {
-    const { about: field, notes, told } = ruleOf(method);
-    const act = { act: actOf(method), by, from };
+  ): Promise<Omit<AuditEvent, 'outcome'>> {
+    const { about: field, notes, redact } = getRule(method);
+    const act = { act: toActionName(method), by, from };
     if (field === '' && notes.length === 0) return { ...act, about: '' };
-    const asked = readable(method, request);
-    const details: Record<string, ActDetails[string]> = {};
+    const attempted = tryDecodeRequest(method, request);
+    const details: Record<string, AuditDetails[string]> = {};
     for (const name of notes) {
-      const value = shortened(asked[name], told);
+      const value = toAuditDetail(attempted[name], redact);
       if (value !== undefined) details[name] = value;
     }
-    const about = String(shortened(asked[field]) ?? '');
-    return { ...act, about: SOMEBODY.has(field) ? await this.#idOf(about) : about, details };
+    const about = String(toAuditDetail(attempted[field]) ?? '');
+    return {
+      ...act,
+      about: USER_FIELDS.has(field) ? await this.#resolveUserId(about) : about,
+      details,
+    };
   }
 
   /** Requests identify users by name, but names can change, so the log stores user IDs instead. */
-  async #idOf(named: string): Promise<string> {
+  async #resolveUserId(named: string): Promise<string> {
     if (named === '' || decodeId('usr', named) !== undefined) return named;
     try {
-      return (await (await this.#parts.administration()).user(named)).userId;
+      return (await (await this.#deps.administration()).user(named)).userId;
     } catch {
       return named;
     }
@@ -170,7 +178,10 @@ export class AdminDesk {
 }
 
 /** An unreadable request is rejected by the call's handler. */
-function readable(method: DescMethod, request: Uint8Array): Readonly<Record<string, unknown>> {
+function tryDecodeRequest(
+  method: DescMethod,
+  request: Uint8Array,
+): Readonly<Record<string, unknown>> {
   try {
     return { ...requestCodec(method).decode(request) };
   } catch {
@@ -179,31 +190,31 @@ function readable(method: DescMethod, request: Uint8Array): Readonly<Record<stri
 }
 
 /** Returns undefined if the method does not create a resource for the audit entry to reference. */
-function madeBy(method: DescMethod, answer: Uint8Array): string | undefined {
-  const { makes } = ruleOf(method);
+function findCreatedId(method: DescMethod, answer: Uint8Array): string | undefined {
+  const { makes } = getRule(method);
   if (makes === undefined) return undefined;
-  const fields: Readonly<Record<string, unknown>> = { ...answerCodec(method).decode(answer) };
+  const fields: Readonly<Record<string, unknown>> = { ...responseCodec(method).decode(answer) };
   return String(fields[makes]);
 }
 
 /** Sets the operator field from the known caller, regardless of what the request contains. */
-function signedBy(method: DescMethod, request: Uint8Array, { name }: Operator): Uint8Array {
+function withOperator(method: DescMethod, request: Uint8Array, { name }: Operator): Uint8Array {
   if (name === '' || !method.input.fields.some((field) => field.localName === 'operator'))
     return request;
   const codec = requestCodec(method);
   return codec.encode({ ...codec.decode(request), operator: name });
 }
 
-function shortened(
+function toAuditDetail(
   value: unknown,
-  told = (text: string): string => text,
-): ActDetails[string] | undefined {
+  redact = (text: string): string => text,
+): AuditDetails[string] | undefined {
   if (typeof value === 'number' || typeof value === 'boolean') return value;
-  if (typeof value === 'string') return truncate(told(value), TEXT_MAX) || undefined;
+  if (typeof value === 'string') return truncate(redact(value), TEXT_MAX) || undefined;
   if (!Array.isArray(value) || value.length === 0) return undefined;
-  return value.slice(0, ITEMS_MAX).map((item) => truncate(told(String(item)), TEXT_MAX));
+  return value.slice(0, ITEMS_MAX).map((item) => truncate(redact(String(item)), TEXT_MAX));
 }
 
-function keyOf(act: Omit<Act, 'outcome'> & { readonly outcome?: string }): string {
+function dedupKey(act: Omit<AuditEvent, 'outcome'> & { readonly outcome?: string }): string {
   return JSON.stringify([act.act, act.by, act.from, act.about, act.details, act.outcome]);
 }

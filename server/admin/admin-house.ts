@@ -9,68 +9,68 @@ import type { AuditLog } from '../../services/audit/contract.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import { hasRole } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
-import type { LateAccounts } from '../accounts/late-accounts.ts';
+import type { DeferredAccounts } from '../accounts/late-accounts.ts';
 import type { NodeSettings } from '../live/node-settings.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
-import { AdminDesk } from './admin-desk.ts';
+import { AdminDispatcher } from './admin-desk.ts';
 import { AdminServer } from './admin-server.ts';
-import { adminHandlers, type AdminServiceParts } from './admin-service.ts';
+import { createAdminHandlers, type AdminServiceOptions } from './admin-service.ts';
 import type { ClusterService } from './cluster-service.ts';
-import { systemUser } from './operator-name.ts';
-import { Operators } from './operators.ts';
-import { runningStatus, type NodeState } from './server-status.ts';
+import { formatSystemUser } from './operator-name.ts';
+import { OperatorAuthorizer } from './operators.ts';
+import { getRunningStatus, type NodeState } from './server-status.ts';
 
-interface AdminHouseParts extends Pick<AdminServiceParts, 'members' | 'workers' | 'backups'> {
+interface AdminApiOptions extends Pick<AdminServiceOptions, 'members' | 'workers' | 'backups'> {
   readonly config: Config;
   readonly log: Logger;
   readonly audit: AuditLog;
   readonly cluster: ClusterService;
   readonly state: () => Promise<NodeState>;
   /** Returns undefined before the accounts are opened, and on nodes without accounts. */
-  readonly accounts: () => LateAccounts | undefined;
+  readonly accounts: () => DeferredAccounts | undefined;
   readonly settings: NodeSettings;
   readonly isStopping: () => boolean;
 }
 
-export class AdminHouse implements OperatorPort {
-  readonly #parts: AdminHouseParts;
-  readonly #desk: AdminDesk;
+export class AdminApi implements OperatorPort {
+  readonly #options: AdminApiOptions;
+  readonly #dispatcher: AdminDispatcher;
   readonly #server: AdminServer;
-  readonly #operators: Operators;
+  readonly #operators: OperatorAuthorizer;
 
-  constructor(parts: AdminHouseParts) {
-    const { config, cluster, members, workers, backups, log } = parts;
-    this.#parts = parts;
+  constructor(options: AdminApiOptions) {
+    const { config, cluster, members, workers, backups, log } = options;
+    this.#options = options;
     const hasAccounts = hasRole(config, 'gateway') || hasRole(config, 'worker');
-    const administration = (): Accounts['administration'] => this.#accounts().administration;
-    this.#desk = new AdminDesk({
-      handlers: adminHandlers({
+    const administration = (): Accounts['administration'] => this.#requireAccounts().administration;
+    this.#dispatcher = new AdminDispatcher({
+      handlers: createAdminHandlers({
         administration: async () => administration(),
-        audit: async () => this.#accounts().audit,
+        audit: async () => this.#requireAccounts().audit,
         settings: {
-          live: parts.settings.live,
-          store: async () => this.#accounts().settings,
-          look: () => parts.settings.look(),
+          live: options.settings.live,
+          store: async () => this.#requireAccounts().settings,
+          reload: () => options.settings.reload(),
           clock: REAL_CLOCK,
         },
-        status: async () => runningStatus(config, await parts.state(), cluster),
+        status: async () => getRunningStatus(config, await options.state(), cluster),
         cluster,
         members,
         workers,
         backups,
         webhookPrivate: config.webhookPrivate,
       }),
-      audit: hasAccounts ? parts.audit : inLog(log),
+      audit: hasAccounts ? options.audit : createLoggerAudit(log),
       administration: async () => administration(),
       clock: REAL_CLOCK,
     });
     const from = `node ${config.nodeId}`;
     this.#server = new AdminServer(config.dataDir, (method, request, name) =>
-      this.#desk.answer(method, request, { by: systemUser(name), from, name }),
+      this.#dispatcher.handle(method, request, { by: formatSystemUser(name), from, name }),
     );
-    this.#operators = new Operators({
-      desk: this.#desk,
-      identity: () => this.#accounts().identity,
+    this.#operators = new OperatorAuthorizer({
+      desk: this.#dispatcher,
+      identity: () => this.#requireAccounts().identity,
       administration,
       clock: REAL_CLOCK,
     });
@@ -80,12 +80,12 @@ export class AdminHouse implements OperatorPort {
   async start(): Promise<void> {
     await this.#server.start().catch((error: unknown) => {
       const cause = String(error);
-      this.#parts.log.warn('cannot open the admin socket', { cause });
+      this.#options.log.warn('cannot open the admin socket', { cause });
     });
   }
 
-  answerOperator(call: OperatorCall): Promise<Uint8Array> {
-    return this.#operators.answerOperator(call);
+  handleOperatorCall(call: OperatorCall): Promise<Uint8Array> {
+    return this.#operators.handleOperatorCall(call);
   }
 
   /** Closes the socket. Idempotent. */
@@ -93,29 +93,29 @@ export class AdminHouse implements OperatorPort {
     return this.#server.stop();
   }
 
-  #accounts(): Accounts {
-    const { config, accounts, isStopping } = this.#parts;
+  #requireAccounts(): Accounts {
+    const { config, accounts, isStopping } = this.#options;
     if (!hasRole(config, 'gateway'))
       throw new ParleyError(
         'BAD_FIELD',
         'this node has no access to accounts: use a gateway node (parley node list)',
       );
     const known = accounts();
-    if (known !== undefined && !isStopping()) return known.mustBeOpen();
+    if (known !== undefined && !isStopping()) return known.requireOpen();
     const what = isStopping() ? 'stopping' : 'starting';
     throw new ParleyError('BACKEND_UNAVAILABLE', `the server is ${what}: try again in a moment`);
   }
 }
 
 /** A broker-only node cannot reach the audit log, so it records operator actions in its own log. */
-function inLog(log: Logger): AuditLog {
-  const note: AuditLog['note'] = ({ act, by, about, outcome }) => {
+function createLoggerAudit(log: Logger): AuditLog {
+  const enqueue: AuditLog['enqueue'] = ({ act, by, about, outcome }) => {
     log.info('admin action', { act, by, about, outcome });
   };
   return {
-    note,
+    enqueue,
     record: (act) => {
-      note(act);
+      enqueue(act);
       return Promise.resolve('');
     },
   };

@@ -6,8 +6,8 @@ import type { DescMethod, MessageShape } from '@bufbuild/protobuf';
 import { ParleyError } from '../../core/errors.ts';
 import type { Fields } from '../../proto/codec.ts';
 import type { AdminService } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
-import { toldChange } from '../live/live-settings.ts';
-import { shownLogUrl } from '../storage/open-log-engine.ts';
+import { formatChange } from '../live/live-settings.ts';
+import { toDisplayUrl } from '../storage/open-log-engine.ts';
 
 export interface AdminRule<Field extends string = string> {
   /**
@@ -32,7 +32,7 @@ export interface AdminRule<Field extends string = string> {
   /** Other request fields to record. */
   readonly notes: readonly Field[];
   /** Redacts a recorded value before it is written to the log. */
-  readonly told?: (text: string) => string;
+  readonly redact?: (text: string) => string;
 }
 
 type Methods = typeof AdminService.method;
@@ -44,145 +44,148 @@ type Rules = {
 
 const PLAIN = { isGrave: false, isMachine: false } as const;
 
-function looks<F extends string>(about: F | '' = '', notes: readonly F[] = []): AdminRule<F> {
+function readRule<F extends string>(about: F | '' = '', notes: readonly F[] = []): AdminRule<F> {
   return { ...PLAIN, kind: 'looks', about, notes };
 }
-function acts<F extends string>(about: F | '' = '', notes: readonly F[] = []): AdminRule<F> {
+function writeRule<F extends string>(about: F | '' = '', notes: readonly F[] = []): AdminRule<F> {
   return { ...PLAIN, kind: 'acts', about, notes };
 }
-function grave<F extends string>(about: F | '' = '', notes: readonly F[] = []): AdminRule<F> {
-  return { ...acts(about, notes), isGrave: true };
+function sensitiveRule<F extends string>(
+  about: F | '' = '',
+  notes: readonly F[] = [],
+): AdminRule<F> {
+  return { ...writeRule(about, notes), isGrave: true };
 }
-function repeats<F extends string>(about: F | '' = ''): AdminRule<F> {
+function bulkRule<F extends string>(about: F | '' = ''): AdminRule<F> {
   return { ...PLAIN, kind: 'repeats', about, notes: [] };
 }
-function machine<F extends string>(rule: AdminRule<F>): AdminRule<F> {
+function machineRule<F extends string>(rule: AdminRule<F>): AdminRule<F> {
   return { ...rule, isMachine: true };
 }
 
 /** An engine URL contains a password. An empty URL means the nodes' own logs. */
-function toldLogUrl(url: string): string {
-  return url === '' ? 'own' : shownLogUrl(url);
+function redactLogUrl(url: string): string {
+  return url === '' ? 'own' : toDisplayUrl(url);
 }
 
 const RULES: Rules = {
-  getStatus: machine(looks()),
-  getCluster: machine(looks()),
-  getNode: machine(looks()),
-  getFeatureLevel: machine(looks()),
-  findDevices: machine(looks()),
-  findHops: machine(looks()),
-  listTroubles: machine(looks()),
-  checkServices: machine(looks()),
-  drainNode: machine(acts('node')),
-  undrainNode: machine(acts('node')),
-  transferShard: machine(acts('shard', ['node'])),
-  getLogs: machine(looks()),
-  moveLogs: { ...machine(grave('', ['url'])), told: toldLogUrl },
-  stepLogMove: { ...machine(grave('', ['url', 'check'])), told: toldLogUrl },
+  getStatus: machineRule(readRule()),
+  getCluster: machineRule(readRule()),
+  getNode: machineRule(readRule()),
+  getFeatureLevel: machineRule(readRule()),
+  findDevices: machineRule(readRule()),
+  findHops: machineRule(readRule()),
+  listTroubles: machineRule(readRule()),
+  checkServices: machineRule(readRule()),
+  drainNode: machineRule(writeRule('node')),
+  undrainNode: machineRule(writeRule('node')),
+  transferShard: machineRule(writeRule('shard', ['node'])),
+  getLogs: machineRule(readRule()),
+  moveLogs: { ...machineRule(sensitiveRule('', ['url'])), redact: redactLogUrl },
+  stepLogMove: { ...machineRule(sensitiveRule('', ['url', 'check'])), redact: redactLogUrl },
   // The returned code gives access to the key file.
-  addNode: grave('address', ['gateway']),
-  removeNode: machine(looks('node')),
+  addNode: sensitiveRule('address', ['gateway']),
+  removeNode: machineRule(readRule('node')),
 
-  listUsers: looks('', ['search']),
-  getUser: looks('user'),
-  resetPassword: grave('user'),
-  disableUser: acts('user'),
-  enableUser: grave('user'),
-  setUserRole: grave('user', ['role']),
+  listUsers: readRule('', ['search']),
+  getUser: readRule('user'),
+  resetPassword: sensitiveRule('user'),
+  disableUser: writeRule('user'),
+  enableUser: sensitiveRule('user'),
+  setUserRole: sensitiveRule('user', ['role']),
   // The name is not recorded, because the log outlives an erased account.
-  createUser: { ...grave(), makes: 'userId' },
-  getQuota: looks('user'),
-  setQuota: acts('user', ['size']),
-  listSessions: looks('user'),
-  endSessions: acts('user', ['sessionId']),
+  createUser: { ...sensitiveRule(), makes: 'userId' },
+  getQuota: readRule('user'),
+  setQuota: writeRule('user', ['size']),
+  listSessions: readRule('user'),
+  endSessions: writeRule('user', ['sessionId']),
 
-  createInvite: grave('', ['uses']),
-  listInvites: looks(),
+  createInvite: sensitiveRule('', ['uses']),
+  listInvites: readRule(),
   // The argument may be the invite code itself.
-  revokeInvite: acts(),
-  createToken: grave('name', ['scopes']),
-  listTokens: looks(),
-  revokeToken: acts('tokenId'),
+  revokeInvite: writeRule(),
+  createToken: sensitiveRule('name', ['scopes']),
+  listTokens: readRule(),
+  revokeToken: writeRule('tokenId'),
 
-  addBot: acts('userName'),
-  listBots: looks(),
-  removeBot: acts('bot'),
-  createBotToken: grave('bot', ['name', 'scope']),
-  setBotUrl: grave('bot'),
+  addBot: writeRule('userName'),
+  listBots: readRule(),
+  removeBot: writeRule('bot'),
+  createBotToken: sensitiveRule('bot', ['name', 'scope']),
+  setBotUrl: sensitiveRule('bot'),
 
-  listReports: looks(),
-  getReport: looks('reportId'),
-  closeReport: acts('reportId'),
+  listReports: readRule(),
+  getReport: readRule('reportId'),
+  closeReport: writeRule('reportId'),
 
-  getProjections: looks(),
-  rebuildProjections: acts(),
-  getSearch: looks(),
-  rebuildSearch: acts(),
+  getProjections: readRule(),
+  rebuildProjections: writeRule(),
+  getSearch: readRule(),
+  rebuildSearch: writeRule(),
 
-  addWebhook: grave('', ['topics', 'from']),
-  listWebhooks: looks(),
-  removeWebhook: acts('webhookId'),
-  testWebhook: acts('webhookId'),
-  rotateWebhook: grave('webhookId'),
-  resumeWebhook: acts('webhookId'),
-  listWebhookDeliveries: looks('webhookId'),
-  replayWebhook: acts('webhookId', ['eventId']),
+  addWebhook: sensitiveRule('', ['topics', 'from']),
+  listWebhooks: readRule(),
+  removeWebhook: writeRule('webhookId'),
+  testWebhook: writeRule('webhookId'),
+  rotateWebhook: sensitiveRule('webhookId'),
+  resumeWebhook: writeRule('webhookId'),
+  listWebhookDeliveries: readRule('webhookId'),
+  replayWebhook: writeRule('webhookId', ['eventId']),
 
-  tracePush: looks('message'),
-  traceMessage: looks('message', ['user']),
+  tracePush: readRule('message'),
+  traceMessage: readRule('message', ['user']),
 
   // An import writes on behalf of other users.
-  importPeople: { ...repeats('source'), isGrave: true },
-  importConversation: { ...grave('source'), makes: 'conversationId' },
-  importRows: { ...repeats('conversationId'), isGrave: true },
-  importFile: { ...repeats('ownerUserId'), isGrave: true },
-  endImport: grave('conversationId', ['closed']),
-  createClaims: grave('', ['userIds']),
-  startExport: grave('user', ['conversationId', 'held']),
-  readExport: repeats('exportId'),
+  importPeople: { ...bulkRule('source'), isGrave: true },
+  importConversation: { ...sensitiveRule('source'), makes: 'conversationId' },
+  importRows: { ...bulkRule('conversationId'), isGrave: true },
+  importFile: { ...bulkRule('ownerUserId'), isGrave: true },
+  endImport: sensitiveRule('conversationId', ['closed']),
+  createClaims: sensitiveRule('', ['userIds']),
+  startExport: sensitiveRule('user', ['conversationId', 'held']),
+  readExport: bulkRule('exportId'),
 
-  listGroups: looks('', ['search']),
-  getGroup: looks('conversationId'),
-  getSignIn: looks('user'),
-  removeFactors: grave('user'),
-  unlinkUser: grave('user'),
-  mailInvites: grave(),
+  listGroups: readRule('', ['search']),
+  getGroup: readRule('conversationId'),
+  getSignIn: readRule('user'),
+  removeFactors: sensitiveRule('user'),
+  unlinkUser: sensitiveRule('user'),
+  mailInvites: sensitiveRule(),
 
-  eraseUser: grave('user', ['messages']),
-  getErasure: looks('user'),
-  listErasures: looks(),
+  eraseUser: sensitiveRule('user', ['messages']),
+  getErasure: readRule('user'),
+  listErasures: readRule(),
   // Older messages are deleted for everyone.
-  keepMessages: grave('conversationId', ['keepMs']),
-  addHold: acts('of', ['reason']),
-  listHolds: looks(),
-  removeHold: grave('of'),
+  keepMessages: sensitiveRule('conversationId', ['keepMs']),
+  addHold: writeRule('of', ['reason']),
+  listHolds: readRule(),
+  removeHold: sensitiveRule('of'),
 
-  listBackups: machine(looks()),
-  startBackup: machine(acts('', ['test'])),
+  listBackups: machineRule(readRule()),
+  startBackup: machineRule(writeRule('', ['test'])),
   // The location may contain a bucket's key.
-  startBackupAt: machine(grave('', ['test'])),
-  getBackupWork: machine(repeats()),
-  holdData: machine(acts()),
-  releaseData: machine(repeats()),
-  listConversationIds: machine(repeats()),
-  sumMessages: machine(repeats()),
+  startBackupAt: machineRule(sensitiveRule('', ['test'])),
+  getBackupWork: machineRule(bulkRule()),
+  holdData: machineRule(writeRule()),
+  releaseData: machineRule(bulkRule()),
+  listConversationIds: machineRule(bulkRule()),
+  sumMessages: machineRule(bulkRule()),
 
-  listAudit: looks('about', ['by', 'act']),
-  verifyAudit: looks(),
+  listAudit: readRule('about', ['by', 'act']),
+  verifyAudit: readRule(),
 
-  listSettings: looks(),
-  setSettings: { ...grave('', ['set', 'unset']), told: toldChange },
+  listSettings: readRule(),
+  setSettings: { ...sensitiveRule('', ['set', 'unset']), redact: formatChange },
 };
 
-export function ruleOf(method: DescMethod): AdminRule {
+export function getRule(method: DescMethod): AdminRule {
   const rule = Object.entries(RULES).find(([name]) => name === method.localName)?.[1];
   if (rule !== undefined) return rule;
   throw new ParleyError('PROTOCOL_UNSUPPORTED', `unknown method ${method.name}`);
 }
 
 /** `disableUser` → `admin.disable-user`. */
-export function actOf(method: DescMethod): string {
+export function toActionName(method: DescMethod): string {
   const words = method.localName.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
   return `admin.${words}`;
 }

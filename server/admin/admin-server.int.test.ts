@@ -13,17 +13,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import type { ConfigOrigins } from '../config/config.ts';
 import { LiveSettings } from '../live/live-settings.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { defaultConfig } from '../testing/default-config.ts';
-import { answerCall } from '../../services/admin/admin-calls.ts';
-import { AdminServer, adminSocketOf } from './admin-server.ts';
+import { handleCall } from '../../services/admin/admin-calls.ts';
+import { AdminServer, getAdminSocketPath } from './admin-server.ts';
 import { withAdmin } from './admin-client.ts';
-import { adminHandlers } from './admin-service.ts';
-import { noCluster } from './cluster-service.ts';
-import { operatorName } from './operator-name.ts';
+import { createAdminHandlers } from './admin-service.ts';
+import { noClusterHandlers } from './cluster-service.ts';
+import { getOperatorName } from './operator-name.ts';
 
 describe('the admin command socket', () => {
   let place: string;
@@ -40,28 +40,28 @@ describe('the admin command socket', () => {
 
   async function serveIn(dataDir: string): Promise<void> {
     mkdirSync(dataDir, { recursive: true });
-    const handlers = adminHandlers({
+    const handlers = createAdminHandlers({
       administration: () => Promise.reject(new ParleyError('USER_UNKNOWN', 'nobody: look')),
       audit: () => Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'away')),
       settings: {
         live: new LiveSettings({
-          ...{ config: defaultConfig(), log: SILENT },
+          ...{ config: defaultConfig(), log: NOOP_LOGGER },
           origins: {} as ConfigOrigins,
         }),
         store: () => Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'away')),
-        look: () => Promise.resolve(),
+        reload: () => Promise.resolve(),
         clock: REAL_CLOCK,
       },
       status: () => Promise.resolve({ running: true, connections: 7 }),
-      cluster: noCluster(defaultConfig({ dataDir })),
-      members: noCluster(defaultConfig({ dataDir })),
+      cluster: noClusterHandlers(defaultConfig({ dataDir })),
+      members: noClusterHandlers(defaultConfig({ dataDir })),
       workers: () => undefined,
       backups: () => undefined,
       webhookPrivate: 'off',
     });
     running = new AdminServer(dataDir, (method, request, operator) => {
       operators.add(operator);
-      return answerCall(handlers, method, request);
+      return handleCall(handlers, method, request);
     });
     await running.start();
   }
@@ -71,9 +71,9 @@ describe('the admin command socket', () => {
 
   it('is accessible only to its owner, and is removed when the server stops', async () => {
     await serveIn(place);
-    assert.equal(statSync(adminSocketOf(place)).mode & 0o777, 0o600);
+    assert.equal(statSync(getAdminSocketPath(place)).mode & 0o777, 0o600);
     assert.equal(await connections(place), 7);
-    assert.deepEqual([...operators], [operatorName()]);
+    assert.deepEqual([...operators], [getOperatorName()]);
     await running?.stop();
     assert.deepEqual(readdirSync(place), []);
   });
@@ -81,7 +81,7 @@ describe('the admin command socket', () => {
   it('works in a data directory whose path exceeds the socket address limit', async () => {
     const dataDir = join(place, 'long'.repeat(30), 'data');
     await serveIn(dataDir);
-    assert.ok(existsSync(adminSocketOf(dataDir)));
+    assert.ok(existsSync(getAdminSocketPath(dataDir)));
     assert.equal(await connections(dataDir), 7);
   });
 
@@ -134,7 +134,7 @@ describe('the admin command socket', () => {
 
 /** Simulates SIGKILL: the socket file remains, but nothing listens on it. */
 async function leaveSocket(dataDir: string): Promise<void> {
-  const socket = adminSocketOf(dataDir);
+  const socket = getAdminSocketPath(dataDir);
   const killed: Server = createServer();
   await new Promise<void>((done) => killed.listen(`${socket}.made`, done));
   renameSync(`${socket}.made`, socket);

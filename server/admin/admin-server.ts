@@ -6,7 +6,7 @@ import { chmodSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import { ADMIN_METHODS } from '../../services/admin/admin-calls.ts';
-import { addMethods, type AnswerCall } from '../links/admin-wire.ts';
+import { addMethods, type CallHandler } from '../links/admin-wire.ts';
 import { withSocketPath } from './socket-path.ts';
 
 const SOCKET = 'admin.sock';
@@ -16,7 +16,7 @@ const STOP_MS = 1000;
 /** Enough for one file part and its metadata. */
 const MESSAGE_BYTES_MAX: number = 16 * 1024 * 1024;
 
-export function adminSocketOf(dataDir: string): string {
+export function getAdminSocketPath(dataDir: string): string {
   return join(dataDir, SOCKET);
 }
 
@@ -24,7 +24,7 @@ export class AdminServer {
   readonly #dataDir: string;
   readonly #server = new Server({ 'grpc.max_receive_message_length': MESSAGE_BYTES_MAX });
 
-  constructor(dataDir: string, answer: AnswerCall) {
+  constructor(dataDir: string, answer: CallHandler) {
     this.#dataDir = dataDir;
     addMethods(this.#server, ADMIN_METHODS, answer);
   }
@@ -41,7 +41,7 @@ export class AdminServer {
       const made = join(making, 's');
       await withSocketPath(made, (path) => this.#bind(path));
       chmodSync(made, 0o600);
-      renameSync(made, adminSocketOf(this.#dataDir));
+      renameSync(made, getAdminSocketPath(this.#dataDir));
     } finally {
       rmSync(making, { recursive: true, force: true });
     }
@@ -49,7 +49,7 @@ export class AdminServer {
 
   /** Waits briefly for in-flight calls. Idempotent. */
   async stop(): Promise<void> {
-    rmSync(adminSocketOf(this.#dataDir), { force: true });
+    rmSync(getAdminSocketPath(this.#dataDir), { force: true });
     const closed = new Promise<void>((done) => this.#server.tryShutdown(() => done()));
     const late = setTimeout(() => this.#server.forceShutdown(), STOP_MS);
     await closed;

@@ -4,14 +4,14 @@ import type { Fields } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { AuditStore } from '../../services/audit/contract.ts';
 import type { Administration, ReportRecord } from '../../services/identity/administration.ts';
-import type { ReportAct } from '../../services/identity/report-store.ts';
-import { urlFault } from '../../services/outside/public-address.ts';
+import type { ReportAction } from '../../services/identity/report-store.ts';
+import { validateUrl } from '../../services/outside/public-address.ts';
 import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
 import type { GroupHandlers } from './groups.ts';
 import { auditHandlers } from './audit-service.ts';
-import { peopleHandlers } from './people-service.ts';
-import { ofPrivacy } from './privacy-service.ts';
-import { settingsHandlers, type SettingsServiceParts } from './settings-service.ts';
+import { createUserHandlers } from './people-service.ts';
+import { privacyHandlers } from './privacy-service.ts';
+import { settingsHandlers, type SettingsServiceDependencies } from './settings-service.ts';
 import { signInHandlers } from './sign-in-service.ts';
 import type { ProjectionHandlers } from '../../services/projections/projections.ts';
 import type { SearchHandlers } from '../../services/search/search.ts';
@@ -19,13 +19,13 @@ import type { WebhookHandlers } from '../../services/webhooks/webhooks.ts';
 import type { BackupHandlers } from '../../services/backup/backups.ts';
 import type { PushHandlers } from '../../services/push/push.ts';
 import type { HistoryHandlers } from '../../services/history/history.ts';
-import type { PrivacyWork } from '../../services/privacy/contract.ts';
+import type { PrivacyOperations } from '../../services/privacy/contract.ts';
 
-export interface AdminServiceParts {
+export interface AdminServiceOptions {
   /** Both reject while the accounts are unavailable. */
   readonly administration: () => Promise<Administration>;
   readonly audit: () => Promise<AuditStore>;
-  readonly settings: SettingsServiceParts;
+  readonly settings: SettingsServiceDependencies;
   readonly status: () => Promise<Fields<pb.ServerStatus>>;
   readonly cluster: ClusterHandlers;
   readonly members: MemberHandlers;
@@ -52,7 +52,7 @@ interface WorkerHandlers {
   /** Push notifications. */
   readonly push: PushHandlers | undefined;
   readonly trace: TraceHandlers | undefined;
-  readonly privacy: PrivacyWork | undefined;
+  readonly privacy: PrivacyOperations | undefined;
 }
 
 export type ClusterHandlers = Pick<
@@ -77,52 +77,52 @@ export type MemberHandlers = Pick<AdminHandlers, 'addNode' | 'removeNode'>;
 
 export type TraceHandlers = Pick<AdminHandlers, 'traceMessage'>;
 
-export function adminHandlers(parts: AdminServiceParts): AdminHandlers {
+export function createAdminHandlers(options: AdminServiceOptions): AdminHandlers {
   return {
-    getStatus: () => parts.status(),
-    ...parts.cluster,
-    addNode: (request) => parts.members.addNode(request),
-    removeNode: (request) => parts.members.removeNode(request),
-    ...ofUsers(parts),
-    ...peopleHandlers(parts),
-    ...ofSessions(parts),
-    ...ofKeys(parts),
-    ...ofBots(parts),
-    ...ofReports(parts),
-    ...ofPrivacy(parts),
-    getProjections: async (request) => filled(parts).getProjections(request),
-    rebuildProjections: async (request) => filled(parts).rebuildProjections(request),
-    importPeople: async (request) => (await parts.administration()).importPeople(request),
+    getStatus: () => options.status(),
+    ...options.cluster,
+    addNode: (request) => options.members.addNode(request),
+    removeNode: (request) => options.members.removeNode(request),
+    ...userHandlers(options),
+    ...createUserHandlers(options),
+    ...sessionHandlers(options),
+    ...credentialHandlers(options),
+    ...botHandlers(options),
+    ...reportHandlers(options),
+    ...privacyHandlers(options),
+    getProjections: async (request) => requireProjections(options).getProjections(request),
+    rebuildProjections: async (request) => requireProjections(options).rebuildProjections(request),
+    importPeople: async (request) => (await options.administration()).importUsers(request),
     createClaims: async ({ userIds }) => ({
-      codes: await (await parts.administration()).createClaims(userIds),
+      codes: await (await options.administration()).createClaimCodes(userIds),
     }),
-    importConversation: async (request) => kept(parts).importConversation(request),
-    importRows: async (request) => kept(parts).importRows(request),
-    importFile: async (request) => kept(parts).importFile(request),
-    endImport: async (request) => kept(parts).endImport(request),
+    importConversation: async (request) => requireHistory(options).importConversation(request),
+    importRows: async (request) => requireHistory(options).importRows(request),
+    importFile: async (request) => requireHistory(options).importFile(request),
+    endImport: async (request) => requireHistory(options).endImport(request),
     startExport: async (request) =>
-      kept(parts).startExport(
+      requireHistory(options).startExport(
         request,
-        () => disabledIn(parts),
-        async (ids) => (await parts.administration()).privacy.heldNames(ids),
+        () => listDisabledUsers(options),
+        async (ids) => (await options.administration()).privacy.findHeldNames(ids),
       ),
-    readExport: async (request) => kept(parts).readExport(request),
-    listGroups: async (request) => grouped(parts).listGroups(request),
-    getGroup: async (request) => grouped(parts).getGroup(request),
-    getSearch: async (request) => searched(parts).getSearch(request),
-    rebuildSearch: async (request) => searched(parts).rebuildSearch(request),
-    ...ofWebhooks(parts),
-    ...settingsHandlers(parts.settings),
-    ...signInHandlers(parts.administration),
-    ...auditHandlers({ administration: parts.administration, log: parts.audit }),
+    readExport: async (request) => requireHistory(options).readExport(request),
+    listGroups: async (request) => requireGroups(options).listGroups(request),
+    getGroup: async (request) => requireGroups(options).getGroup(request),
+    getSearch: async (request) => requireSearch(options).getSearch(request),
+    rebuildSearch: async (request) => requireSearch(options).rebuildSearch(request),
+    ...webhookHandlers(options),
+    ...settingsHandlers(options.settings),
+    ...signInHandlers(options.administration),
+    ...auditHandlers({ administration: options.administration, log: options.audit }),
     traceMessage: async ({ message, user: named }) => {
-      const trace = traced(parts);
-      const user = named === '' ? '' : (await (await parts.administration()).user(named)).userId;
+      const trace = requireTrace(options);
+      const user = named === '' ? '' : (await (await options.administration()).user(named)).userId;
       return trace.traceMessage({ message, user });
     },
-    ...ofBackups(parts),
+    ...backupHandlers(options),
     tracePush: async (request) => {
-      const push = parts.workers()?.push;
+      const push = options.workers()?.push;
       if (push !== undefined) return push.tracePush(request);
       throw new ParleyError(
         'BAD_FIELD',
@@ -132,7 +132,7 @@ export function adminHandlers(parts: AdminServiceParts): AdminHandlers {
   };
 }
 
-function filled({ workers }: AdminServiceParts): ProjectionHandlers {
+function requireProjections({ workers }: AdminServiceOptions): ProjectionHandlers {
   const tables = workers()?.projections;
   if (tables !== undefined) return tables;
   throw new ParleyError(
@@ -141,7 +141,9 @@ function filled({ workers }: AdminServiceParts): ProjectionHandlers {
   );
 }
 
-async function disabledIn({ administration }: AdminServiceParts): Promise<ReadonlySet<string>> {
+async function listDisabledUsers({
+  administration,
+}: AdminServiceOptions): Promise<ReadonlySet<string>> {
   const found = new Set<string>();
   const accounts = await administration();
   for (let after = ''; ; ) {
@@ -153,13 +155,13 @@ async function disabledIn({ administration }: AdminServiceParts): Promise<Readon
   }
 }
 
-function traced({ workers }: AdminServiceParts): TraceHandlers {
+function requireTrace({ workers }: AdminServiceOptions): TraceHandlers {
   const trace = workers()?.trace;
   if (trace !== undefined) return trace;
   throw new ParleyError('BAD_FIELD', 'tracing a message requires a running gateway node');
 }
 
-function grouped({ workers }: AdminServiceParts): GroupHandlers {
+function requireGroups({ workers }: AdminServiceOptions): GroupHandlers {
   const groups = workers()?.groups;
   if (groups !== undefined) return groups;
   throw new ParleyError(
@@ -168,7 +170,7 @@ function grouped({ workers }: AdminServiceParts): GroupHandlers {
   );
 }
 
-function kept({ workers }: AdminServiceParts): HistoryHandlers {
+function requireHistory({ workers }: AdminServiceOptions): HistoryHandlers {
   const handlers = workers()?.history;
   if (handlers !== undefined) return handlers;
   throw new ParleyError(
@@ -177,7 +179,7 @@ function kept({ workers }: AdminServiceParts): HistoryHandlers {
   );
 }
 
-function searched({ workers }: AdminServiceParts): SearchHandlers {
+function requireSearch({ workers }: AdminServiceOptions): SearchHandlers {
   const index = workers()?.search;
   if (index !== undefined) return index;
   throw new ParleyError(
@@ -186,7 +188,7 @@ function searched({ workers }: AdminServiceParts): SearchHandlers {
   );
 }
 
-function ofWebhooks({ workers }: AdminServiceParts): WebhookHandlers {
+function webhookHandlers({ workers }: AdminServiceOptions): WebhookHandlers {
   const sent = (): WebhookHandlers => {
     const sender = workers()?.webhooks;
     if (sender !== undefined) return sender;
@@ -204,7 +206,7 @@ function ofWebhooks({ workers }: AdminServiceParts): WebhookHandlers {
   };
 }
 
-function ofBackups({ backups }: AdminServiceParts): BackupHandlers {
+function backupHandlers({ backups }: AdminServiceOptions): BackupHandlers {
   const kept = (): BackupHandlers => {
     const handlers = backups();
     if (handlers !== undefined) return handlers;
@@ -222,9 +224,9 @@ function ofBackups({ backups }: AdminServiceParts): BackupHandlers {
   };
 }
 
-function ofUsers({
+function userHandlers({
   administration,
-}: AdminServiceParts): Pick<
+}: AdminServiceOptions): Pick<
   AdminHandlers,
   'listUsers' | 'getUser' | 'resetPassword' | 'disableUser' | 'enableUser' | 'setUserRole'
 > {
@@ -247,9 +249,9 @@ function ofUsers({
   };
 }
 
-function ofSessions({
+function sessionHandlers({
   administration,
-}: AdminServiceParts): Pick<AdminHandlers, 'listSessions' | 'endSessions'> {
+}: AdminServiceOptions): Pick<AdminHandlers, 'listSessions' | 'endSessions'> {
   return {
     listSessions: async ({ user, ...page }) => {
       const { items, hasMore } = await (await administration()).listSessions(user, page);
@@ -267,36 +269,36 @@ function ofSessions({
     endSessions: async ({ sessionId, user: named }) => {
       const accounts = await administration();
       const { user, ended } = await (sessionId === ''
-        ? accounts.endSessionsOf(named)
-        : accounts.endSession(sessionId));
+        ? accounts.revokeUserSessions(named)
+        : accounts.revokeSession(sessionId));
       return { user, sessionsEnded: ended };
     },
   };
 }
 
-function ofReports({
+function reportHandlers({
   administration,
-}: AdminServiceParts): Pick<AdminHandlers, 'listReports' | 'getReport' | 'closeReport'> {
+}: AdminServiceOptions): Pick<AdminHandlers, 'listReports' | 'getReport' | 'closeReport'> {
   return {
     listReports: async (request) => {
       const { items, hasMore } = await (await administration()).listReports(request);
-      return { reports: items.map((report) => reportShape(report)), hasMore };
+      return { reports: items.map((report) => toReport(report)), hasMore };
     },
     getReport: async ({ reportId, operator }) => {
-      const { report, acts } = await (await administration()).report(reportId, operator);
-      return reportShape(report, acts);
+      const { report, acts } = await (await administration()).viewReport(reportId, operator);
+      return toReport(report, acts);
     },
     closeReport: async ({ reportId, ...act }) => {
       const { report, changed } = await (await administration()).closeReport(reportId, act);
-      return { report: reportShape(report), changed };
+      return { report: toReport(report), changed };
     },
   };
 }
 
-function ofBots({
+function botHandlers({
   administration,
   webhookPrivate,
-}: AdminServiceParts): Pick<
+}: AdminServiceOptions): Pick<
   AdminHandlers,
   'addBot' | 'listBots' | 'removeBot' | 'createBotToken' | 'setBotUrl'
 > {
@@ -317,7 +319,7 @@ function ofBots({
     },
     setBotUrl: async ({ bot, url }) => {
       const rules = { allowsPrivate: webhookPrivate !== 'off', setting: 'PARLEY_WEBHOOK_PRIVATE' };
-      const fault = url === '' ? undefined : urlFault(url, rules);
+      const fault = url === '' ? undefined : validateUrl(url, rules);
       if (fault !== undefined)
         throw new ParleyError('BAD_FIELD', `invalid URL: ${fault}`, { field: 'url' });
       return (await administration()).setBotUrl(bot, url);
@@ -325,7 +327,7 @@ function ofBots({
   };
 }
 
-function reportShape(report: ReportRecord, acts: readonly ReportAct[] = []): Fields<pb.Report> {
+function toReport(report: ReportRecord, acts: readonly ReportAction[] = []): Fields<pb.Report> {
   const { reportId, reporter, user, text, createTimeMs, closeTimeMs, conversationId } = report;
   return {
     ...{ reportId, reporter, user, text, createTimeMs, closeTimeMs, conversationId },
@@ -334,9 +336,9 @@ function reportShape(report: ReportRecord, acts: readonly ReportAct[] = []): Fie
   };
 }
 
-function ofKeys({
+function credentialHandlers({
   administration,
-}: AdminServiceParts): Pick<
+}: AdminServiceOptions): Pick<
   AdminHandlers,
   'createInvite' | 'listInvites' | 'revokeInvite' | 'createToken' | 'listTokens' | 'revokeToken'
 > {

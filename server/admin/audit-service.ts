@@ -5,7 +5,7 @@ import type { AuditEntry, AuditStore } from '../../services/audit/contract.ts';
 import type { Administration } from '../../services/identity/administration.ts';
 import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
 
-interface AuditServiceParts {
+interface AuditServiceDependencies {
   /** Both reject while the accounts are unavailable. */
   readonly administration: () => Promise<Administration>;
   readonly log: () => Promise<AuditStore>;
@@ -19,22 +19,22 @@ const TOKEN = 'token ';
 export function auditHandlers({
   administration,
   log,
-}: AuditServiceParts): Pick<AdminHandlers, 'listAudit' | 'verifyAudit'> {
+}: AuditServiceDependencies): Pick<AdminHandlers, 'listAudit' | 'verifyAudit'> {
   return {
     listAudit: async ({ by, about, act, sinceTimeMs, untilTimeMs, after, limit }) => {
       const accounts = await administration();
       const shown = limit > 0 ? Math.min(limit, PAGE_MAX) : PAGE_MAX;
       const found = await (await log()).list({
-        by: await meantBy(accounts, by),
-        about: await meantBy(accounts, about),
+        by: await resolveIdentifiers(accounts, by),
+        about: await resolveIdentifiers(accounts, about),
         act: act.trim(),
         sinceMs: sinceTimeMs,
         untilMs: untilTimeMs === 0 ? FOREVER_MS : untilTimeMs,
-        after: entryIdOf(after),
+        after: parseEntryId(after),
         limit: shown + 1,
       });
       const entries = found.slice(0, shown);
-      const names = await namesIn(accounts, entries);
+      const names = await resolveNames(accounts, entries);
       return {
         hasMore: found.length > shown,
         entries: entries.map(({ details, ...entry }) => ({
@@ -47,7 +47,7 @@ export function auditHandlers({
     },
     verifyAudit: async ({ after, holds }) => {
       const store = await log();
-      if (holds === '') return store.verify(entryIdOf(after));
+      if (holds === '') return store.verify(parseEntryId(after));
       if (!/^[0-9a-f]{32}$/.test(holds))
         throw new ParleyError(
           'BAD_FIELD',
@@ -62,38 +62,41 @@ export function auditHandlers({
   };
 }
 
-function entryIdOf(after: string): string {
+function parseEntryId(after: string): string {
   if (after === '' || decodeUuid(after) !== undefined) return after.toLowerCase();
   throw new ParleyError('BAD_FIELD', 'after is not a valid entry ID', { field: 'after' });
 }
 
 /** Returns all identifiers under which the log may have recorded this name. */
-async function meantBy(accounts: Administration, named: string): Promise<readonly string[]> {
+async function resolveIdentifiers(
+  accounts: Administration,
+  named: string,
+): Promise<readonly string[]> {
   const name = named.trim();
   if (name === '') return [];
   const found = await accounts.user(name).catch((error: unknown) => {
     if (error instanceof ParleyError && error.retryAfterMs !== undefined) throw error;
     return undefined;
   });
-  const tokens = await tokensOf(accounts);
+  const tokens = await listTokens(accounts);
   const named_ = tokens.filter((token) => token.name === name).map(({ tokenId }) => tokenId);
   const others = [name, ...named_].map((tokenId) => TOKEN + tokenId);
   return [name, `system ${name}`, ...others, ...(found === undefined ? [] : [found.userId])];
 }
 
-async function namesIn(
+async function resolveNames(
   accounts: Administration,
   entries: readonly AuditEntry[],
 ): Promise<ReadonlyMap<string, string>> {
   const all = new Set(entries.flatMap(({ by, about }) => [by, about]));
   const users = [...all].filter((id): id is UserId => decodeId('usr', id) !== undefined);
-  const names = new Map(await accounts.namesOf(users));
+  const names = new Map(await accounts.getNames(users));
   if ([...all].some((id) => id.startsWith(TOKEN)))
-    for (const { tokenId, name } of await tokensOf(accounts)) names.set(TOKEN + tokenId, name);
+    for (const { tokenId, name } of await listTokens(accounts)) names.set(TOKEN + tokenId, name);
   return names;
 }
 
-async function tokensOf(
+async function listTokens(
   accounts: Administration,
 ): Promise<readonly { readonly tokenId: string; readonly name: string }[]> {
   return (await accounts.listTokens({ after: '', limit: 0 })).items;

@@ -4,7 +4,7 @@ import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { describe, it } from 'mocha';
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import {
   FeatureLevelSchema,
   NodeReportSchema,
@@ -12,7 +12,7 @@ import {
 } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { Config } from '../config/config-table.ts';
 import { defaultConfig } from '../testing/default-config.ts';
-import { ClusterService, type ClusterServiceParts } from './cluster-service.ts';
+import { ClusterService, type ClusterServiceOptions } from './cluster-service.ts';
 import { NODE_METHODS } from '../links/node-methods.ts';
 
 /** The last field number of NodeState in the first version that supported clustering. */
@@ -37,9 +37,9 @@ function service(
     level,
   };
   const clusterNodes = isAlone ? [] : ['1=127.0.0.1:1', '2=127.0.0.1:2'];
-  const store: ReturnType<ClusterServiceParts['store']> = {
+  const store: ReturnType<ClusterServiceOptions['store']> = {
     report: () => Promise.resolve({ shards: [], lacking: 0, silentMs: 0 }),
-    slowMoments: () => Promise.resolve([]),
+    getSlowOperations: () => Promise.resolve([]),
     drain: () => Promise.resolve(),
     transferShard: () => Promise.resolve(),
     engineReport: () => Promise.resolve(undefined),
@@ -56,8 +56,9 @@ function service(
     gateway: () => undefined,
     workers: () => undefined,
     links: () => ({
-      ask: () => (answer instanceof ParleyError ? Promise.reject(answer) : Promise.resolve(answer)),
-      refusals: () => Promise.resolve(new Map()),
+      call: () =>
+        answer instanceof ParleyError ? Promise.reject(answer) : Promise.resolve(answer),
+      getRejections: () => Promise.resolve(new Map()),
     }),
     nowMs: () => 0,
     listSettings: () => Promise.resolve({}),
@@ -80,7 +81,7 @@ describe('cluster admin service', () => {
   it('sends reports that the previous version can read, so that it can find a node to drain to', async () => {
     const [getNode] = NODE_METHODS;
     assert.ok(getNode !== undefined);
-    const answer = await service(new Uint8Array()).answer(getNode.name, new Uint8Array());
+    const answer = await service(new Uint8Array()).handle(getNode.name, new Uint8Array());
     const { state } = fromBinary(NodeReportSchema, answer);
     assert.ok(state !== undefined);
     const reader = new BinaryReader(toBinary(NodeStateSchema, state));
@@ -106,32 +107,32 @@ describe('cluster admin service', () => {
   it('does not drain a gateway while the only other node stores conversations but serves no clients', async () => {
     const roles = ['broker'];
     const state = { notReady: [], drained: false, roles };
-    const broker = codecOf(NodeReportSchema).encode({ state });
+    const broker = getCodec(NodeReportSchema).encode({ state });
     const gateway: Partial<Config> = { roles: ['gateway'], clusterNodes: ['2=127.0.0.1:2'] };
     const asked = service(broker, false, { ...gateway, clusterGateways: ['1=127.0.0.1:1'] });
     await assert.rejects(
       async () => asked.drainNode({ node: 1 }),
       /no other node currently serves clients, so node 1/,
     );
-    const both = codecOf(NodeReportSchema).encode({ state: { ...state, roles: [] } });
+    const both = getCodec(NodeReportSchema).encode({ state: { ...state, roles: [] } });
     const other = service(both, false, { ...gateway, clusterGateways: ['1=127.0.0.1:1'] });
     assert.deepEqual(await other.drainNode({ node: 1 }), { changed: true });
   });
 
   it('delays a new feature level for nodes that do not support it or do not respond', async () => {
-    const levelOf = (level: number): Uint8Array => codecOf(FeatureLevelSchema).encode({ level });
+    const levelOf = (level: number): Uint8Array => getCodec(FeatureLevelSchema).encode({ level });
     const old = new ParleyError('PROTOCOL_UNSUPPORTED', 'no method GetFeatureLevel');
     const asked = [levelOf(FEATURE_LEVEL_MAX), levelOf(FEATURE_LEVEL_MAX - 1), old];
-    const known = asked.map((answer) => service(answer).allKnow(FEATURE_LEVEL_MAX));
+    const known = asked.map((answer) => service(answer).haveAllReached(FEATURE_LEVEL_MAX));
     assert.deepEqual(await Promise.all(known), [true, false, false]);
   });
 
   it('delays a new feature level while a node holds the upgrade, even a standalone node', async () => {
-    const other = codecOf(FeatureLevelSchema).encode({ level: FEATURE_LEVEL_MAX });
+    const other = getCodec(FeatureLevelSchema).encode({ level: FEATURE_LEVEL_MAX });
     for (const isAlone of [false, true]) {
       const held = service(other, isAlone, {}, FEATURE_LEVEL_MAX - 1);
       assert.deepEqual(await held.getFeatureLevel({}), { level: FEATURE_LEVEL_MAX - 1 });
-      assert.equal(await held.allKnow(FEATURE_LEVEL_MAX), false);
+      assert.equal(await held.haveAllReached(FEATURE_LEVEL_MAX), false);
     }
   });
 

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Plain } from '../../proto/codec.ts';
 import type { NodeReport, NodeState, Replica } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
-import { clusterView, type AskedNode } from './cluster-view.ts';
+import { buildClusterView, type NodeResult } from './cluster-view.ts';
 
 /** Builds the report of a node that leads the given shards (out of four). Node 3 is two entries behind on each of them. */
-function asked(
+function nodeResult(
   node: number,
   leads: readonly number[],
   state: Partial<Plain<NodeState>> = {},
-): AskedNode {
+): NodeResult {
   const replicas = [0, 1, 2, 3].map(
     (shard): Plain<Replica> => ({
       shard,
@@ -26,8 +26,8 @@ function asked(
 
 describe('the cluster as one node sees it', () => {
   it("is assembled from each leader's report, including information about unresponsive nodes", () => {
-    const away = { ...asked(3, []), answer: 'no response from host-3' };
-    const { nodes, shards } = clusterView([asked(1, [0, 1]), asked(2, [2]), away]);
+    const away = { ...nodeResult(3, []), answer: 'no response from host-3' };
+    const { nodes, shards } = buildClusterView([nodeResult(1, [0, 1]), nodeResult(2, [2]), away]);
     assert.deepEqual(
       shards.map(({ leader }) => leader),
       [1, 1, 2, 0],
@@ -43,25 +43,25 @@ describe('the cluster as one node sees it', () => {
   });
 
   it('identifies an unreachable leader through its followers', () => {
-    const follower = asked(1, []);
+    const follower = nodeResult(1, []);
     assert.ok(typeof follower.answer !== 'string');
     const replicas = follower.answer.replicas.map((replica) => ({ ...replica, leader: 2 }));
     const answer = { ...follower.answer, replicas };
-    const { nodes, shards } = clusterView([
+    const { nodes, shards } = buildClusterView([
       { ...follower, answer },
-      { ...asked(2, []), answer: 'no response from host-2' },
+      { ...nodeResult(2, []), answer: 'no response from host-2' },
     ]);
     assert.deepEqual([shards[0]?.leader, nodes[1]?.shardsLed], [2, 4]);
   });
 
   it('does not count shards as held until their state has arrived', () => {
-    const { nodes } = clusterView([asked(1, [], { shardsLacking: 3 })]);
+    const { nodes } = buildClusterView([nodeResult(1, [], { shardsLacking: 3 })]);
     assert.equal(nodes[0]?.shardsHeld, 1);
   });
 
   it('reports only the clock skew that the round-trip time cannot explain', () => {
     const aheadMs = (timeMs: number): number | undefined =>
-      clusterView([asked(1, [], { timeMs })]).nodes[0]?.clockAheadMs;
+      buildClusterView([nodeResult(1, [], { timeMs })]).nodes[0]?.clockAheadMs;
     assert.deepEqual([900, 1100, 1700, 300].map(aheadMs), [0, 0, 600, -600]);
   });
 });

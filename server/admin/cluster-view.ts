@@ -3,7 +3,7 @@ import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 
 /** The result of querying one node. */
-export interface AskedNode {
+export interface NodeResult {
   readonly node: number;
   readonly address: string;
   /** The response, or the reason why the node did not respond. */
@@ -19,11 +19,11 @@ export interface ClusterView {
 }
 
 /** The replica count assumed for a node that does not report `cluster_replicas`. */
-export const REPLICAS_UNSAID = 3;
+export const DEFAULT_REPLICAS = 3;
 
-export function clusterView(asked: readonly AskedNode[]): ClusterView {
-  const shards = shardsOf(asked);
-  const nodes = asked.map((one): Fields<pb.ClusterNode> => {
+export function buildClusterView(results: readonly NodeResult[]): ClusterView {
+  const shards = collectShards(results);
+  const nodes = results.map((one): Fields<pb.ClusterNode> => {
     const { node, address, answer } = one;
     const behind = shards.flatMap(({ followers }) =>
       followers.filter((each) => each.node === node),
@@ -46,9 +46,9 @@ export function clusterView(asked: readonly AskedNode[]): ClusterView {
   return { nodes, shards };
 }
 
-function shardsOf(asked: readonly AskedNode[]): Plain<pb.ClusterShard>[] {
+function collectShards(results: readonly NodeResult[]): Plain<pb.ClusterShard>[] {
   const shards = new Map<number, Plain<pb.ClusterShard>>();
-  for (const { node, answer } of asked) {
+  for (const { node, answer } of results) {
     if (typeof answer === 'string') continue;
     for (const { shard, leader, stopped, followers } of answer.replicas) {
       const known = shards.get(shard) ?? { shard, leader: 0, stoppedNodes: [], followers: [] };
@@ -63,7 +63,7 @@ function shardsOf(asked: readonly AskedNode[]): Plain<pb.ClusterShard>[] {
 }
 
 /** The node read its clock at some point between request and response, so only the offset outside that interval counts. */
-function clockAheadMs({ askedMs, answeredMs }: AskedNode, timeMs: number): number {
+function clockAheadMs({ askedMs, answeredMs }: NodeResult, timeMs: number): number {
   if (timeMs > answeredMs) return timeMs - answeredMs;
   return timeMs < askedMs ? timeMs - askedMs : 0;
 }

@@ -2,19 +2,19 @@
 import type { Clock } from '../../core/clock.ts';
 import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { encodeId, parseId, rawIdsIn } from '../../core/ids.ts';
+import { encodeId, parseId, splitRawIds } from '../../core/ids.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/admin/v1/groups_pb.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { IdentityService } from '../../services/identity/contract.ts';
 import { foldName } from '../../services/identity/text-rules.ts';
 import type { BrokerReader } from '../broker-client/broker-reader.ts';
-import { NOBODY } from '../../services/identity/nobody.ts';
+import { ANONYMOUS_CALLER } from '../../services/identity/nobody.ts';
 import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
 
 export type GroupHandlers = Pick<AdminHandlers, 'listGroups' | 'getGroup'>;
 
-interface GroupsParts {
+interface GroupServiceOptions {
   readonly broker: Pick<BrokerReader, 'standing'>;
   readonly shards: number;
   readonly identity: Pick<IdentityService, 'getUsers'>;
@@ -30,7 +30,7 @@ const USERS_AT_ONCE = 200;
 const BEHIND_ALL = 2 ** 40;
 
 /** A listing's position. It scans a shard's stored conversations first, then those that have changed since. */
-interface Place {
+interface ListCursor {
   readonly shard: number;
   /** Changes after this index may be missing from the stored state. */
   readonly through: number;
@@ -38,30 +38,30 @@ interface Place {
   readonly after: Uint8Array | undefined;
 }
 
-export class Groups implements GroupHandlers {
-  readonly #parts: GroupsParts;
+export class GroupService implements GroupHandlers {
+  readonly #options: GroupServiceOptions;
 
-  constructor(parts: GroupsParts) {
-    this.#parts = parts;
+  constructor(options: GroupServiceOptions) {
+    this.#options = options;
   }
 
   readonly listGroups: GroupHandlers['listGroups'] = async ({ search, after, limit }) => {
-    const { clock, shards } = this.#parts;
+    const { clock, shards } = this.#options;
     const wanted = limit > 0 ? Math.min(limit, PAGE_MAX) : PAGE;
     const untilMs = clock.monotonicMs() + PAGE_MS;
     const groups: Fields<pb.Group>[] = [];
-    let place: Place | undefined = placeIn(after);
-    while (place !== undefined && groups.length < wanted && clock.monotonicMs() < untilMs) {
-      const [ids, next]: readonly [readonly Uint8Array[], Place] = await this.#idsFrom(place);
-      groups.push(...(await this.#groupsIn(ids, foldName(search))));
-      place = next.shard < shards ? next : undefined;
+    let cursor: ListCursor | undefined = parseCursor(after);
+    while (cursor !== undefined && groups.length < wanted && clock.monotonicMs() < untilMs) {
+      const [ids, next]: readonly [readonly Uint8Array[], ListCursor] = await this.#listIds(cursor);
+      groups.push(...(await this.#loadGroups(ids, foldName(search))));
+      cursor = next.shard < shards ? next : undefined;
     }
-    return { groups, next: place === undefined ? '' : textOf(place) };
+    return { groups, next: cursor === undefined ? '' : formatCursor(cursor) };
   };
 
   readonly getGroup: GroupHandlers['getGroup'] = async ({ conversationId }) => {
     const raw = parseId('cnv', conversationId, 'conversationId');
-    const found = await this.#parts.broker.standing.standing(raw, {
+    const found = await this.#options.broker.standing.standing(raw, {
       through: 0,
       changesThrough: 0,
     });
@@ -70,13 +70,13 @@ export class Groups implements GroupHandlers {
     const ids = found.members.map(({ user }) => encodeId('usr', user));
     const names = new Map<string, { username?: string; displayName?: string }>();
     for (let i = 0; i < ids.length; i += USERS_AT_ONCE)
-      for (const user of await this.#parts.identity.getUsers(
-        NOBODY,
+      for (const user of await this.#options.identity.getUsers(
+        ANONYMOUS_CALLER,
         ids.slice(i, i + USERS_AT_ONCE),
       ))
         names.set(user.userId, user);
     return {
-      group: groupOf(found.conversation),
+      group: toGroup(found.conversation),
       members: found.members.map(({ role, joinTimeMs }, i) => {
         const userId = ids[i] ?? '';
         const { username = '', displayName = '' } = names.get(userId) ?? {};
@@ -86,45 +86,45 @@ export class Groups implements GroupHandlers {
   };
 
   /** Returns the next few conversations and the position after them. */
-  async #idsFrom({
+  async #listIds({
     shard,
     through,
     after,
-  }: Place): Promise<readonly [readonly Uint8Array[], Place]> {
-    const journal = this.#parts.broker.standing;
+  }: ListCursor): Promise<readonly [readonly Uint8Array[], ListCursor]> {
+    const journal = this.#options.broker.standing;
     if (after === undefined) {
-      const changed = await journal.changes(shard, through);
+      const changed = await journal.readChanges(shard, through);
       const next = changed.hasMore
         ? { shard, through: changed.through, after }
-        : placeOfShard(shard + 1);
-      return [rawIdsIn(changed.conversations), next];
+        : shardStartCursor(shard + 1);
+      return [splitRawIds(changed.conversations), next];
     }
     const stored = await journal.stored(shard, after);
-    const ids = rawIdsIn(stored.conversations).slice(0, AT_ONCE);
+    const ids = splitRawIds(stored.conversations).slice(0, AT_ONCE);
     const place = { shard, through: Math.min(through, stored.through) };
     return [ids, { ...place, after: ids.at(-1) }];
   }
 
-  async #groupsIn(ids: readonly Uint8Array[], search: string): Promise<Fields<pb.Group>[]> {
+  async #loadGroups(ids: readonly Uint8Array[], search: string): Promise<Fields<pb.Group>[]> {
     const found: Fields<pb.Group>[] = [];
     for (let i = 0; i < ids.length; i += AT_ONCE) {
-      const asked = ids.slice(i, i + AT_ONCE).map((raw) =>
-        this.#parts.broker.standing.standing(raw, {
+      const requests = ids.slice(i, i + AT_ONCE).map((raw) =>
+        this.#options.broker.standing.standing(raw, {
           through: BEHIND_ALL,
           changesThrough: BEHIND_ALL,
         }),
       );
-      for (const answer of await Promise.all(asked)) {
+      for (const answer of await Promise.all(requests)) {
         const conversation = answer?.conversation;
         if (conversation?.kind !== 'group') continue;
-        if (foldName(conversation.name).includes(search)) found.push(groupOf(conversation));
+        if (foldName(conversation.name).includes(search)) found.push(toGroup(conversation));
       }
     }
     return found;
   }
 }
 
-function groupOf(conversation: Plain<Conversation>): Fields<pb.Group> {
+function toGroup(conversation: Plain<Conversation>): Fields<pb.Group> {
   const { conversationId, name, description, createTimeMs, updateTimeMs, closed } = conversation;
   return {
     ...{ conversationId, name, description, createTimeMs, updateTimeMs, closed },
@@ -136,12 +136,12 @@ function groupOf(conversation: Plain<Conversation>): Fields<pb.Group> {
 
 const PLACE = /^(\d{1,3})\.(\d{1,16})\.([0-9a-f]{32}|all|)$/;
 
-function placeOfShard(shard: number): Place {
+function shardStartCursor(shard: number): ListCursor {
   return { shard, through: Number.MAX_SAFE_INTEGER, after: new Uint8Array(0) };
 }
 
-function placeIn(text: string): Place {
-  if (text === '') return placeOfShard(0);
+function parseCursor(text: string): ListCursor {
+  if (text === '') return shardStartCursor(0);
   const [, shard, through, after = ''] = PLACE.exec(text) ?? [];
   if (shard === undefined)
     throw new ParleyError('BAD_FIELD', 'after must be the `next` value of a previous response', {
@@ -151,6 +151,6 @@ function placeIn(text: string): Place {
   return { shard: Number(shard), through: Number(through), after: last };
 }
 
-function textOf({ shard, through, after }: Place): string {
+function formatCursor({ shard, through, after }: ListCursor): string {
   return `${shard}.${through}.${after === undefined ? 'all' : hex(after)}`;
 }

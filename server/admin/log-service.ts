@@ -7,25 +7,25 @@ import type { ShardReport, StoreReport } from '../../broker/runtime/peers/store-
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type { Logs, NodeLogs } from '../../proto/gen/parley/admin/v1/logs_pb.ts';
-import { brokerNodes } from '../config/config.ts';
+import { getBrokerNodes } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
-import { isLogUrl, shownLogUrl } from '../storage/open-log-engine.ts';
-import { areSnapshotsOnOwnDisk, mustHaveSnapshotPlace } from '../snapshots/snapshot-place.ts';
+import { isLogUrl, toDisplayUrl } from '../storage/open-log-engine.ts';
+import { areSnapshotsLocal, requireSnapshotStorage } from '../snapshots/snapshot-place.ts';
 import type { AdminCalls, AdminHandlers } from '../../services/admin/admin-calls.ts';
-import type { Trouble } from './troubles.ts';
+import type { Problem } from './troubles.ts';
 
-export interface LogsOfOperator {
+export interface AdminLogs {
   report(): Promise<StoreReport>;
   engineReport(): Promise<EngineReport | undefined>;
   /** An undefined `url` moves the logs back to the nodes. */
   stepLogMove(url: string | undefined, isCheck: boolean): Promise<void>;
 }
 
-interface LogServiceParts {
+interface LogServiceOptions {
   readonly config: Config;
   /** Throws while the node is starting. */
-  readonly store: () => LogsOfOperator;
-  readonly callsOf: (node: number) => AdminCalls;
+  readonly store: () => AdminLogs;
+  readonly getCalls: (node: number) => AdminCalls;
   /** Returns the highest feature level that the node has reached, or undefined if it does not know its cluster yet. */
   readonly level: () => number | undefined;
 }
@@ -35,60 +35,61 @@ const MOVE_MS = 25_000;
 const STEP_MS = 200;
 
 export class LogService {
-  readonly #parts: LogServiceParts;
+  readonly #options: LogServiceOptions;
 
-  constructor(parts: LogServiceParts) {
-    this.#parts = parts;
+  constructor(options: LogServiceOptions) {
+    this.#options = options;
   }
 
-  readonly getLogs: AdminHandlers['getLogs'] = ({ own }) => (own ? this.#own() : this.#all());
+  readonly getLogs: AdminHandlers['getLogs'] = ({ own }) =>
+    own ? this.#getLocalLogs() : this.#getAllLogs();
 
   readonly stepLogMove: AdminHandlers['stepLogMove'] = async ({ url, check }) => {
-    const { config, store, level } = this.#parts;
+    const { config, store, level } = this.#options;
     if (url !== '') {
-      mustBeLogUrl(url);
+      assertLogUrl(url);
       if ((level() ?? FEATURE_LEVEL_MAX) < FEATURE_LEVEL.kept)
         throw new ParleyError(
           'FEATURE_DISABLED',
           'the upgrade is on hold, and the previous version cannot read moved logs: finish the upgrade first',
         );
-      mustHaveSnapshotPlace(config);
+      requireSnapshotStorage(config);
     }
     await store().stepLogMove(url === '' ? undefined : url, check);
-    return this.#own();
+    return this.#getLocalLogs();
   };
 
   /** Each shard moves independently and is complete both before and after its move, so an interrupted move can simply be retried. */
   readonly moveLogs: AdminHandlers['moveLogs'] = async ({ url }) => {
-    const { config, callsOf } = this.#parts;
-    if (url !== '') mustBeLogUrl(url);
+    const { config, getCalls } = this.#options;
+    if (url !== '') assertLogUrl(url);
     const checked = new Set<number>();
     for (const untilMs = performance.now() + MOVE_MS; ; await sleep(STEP_MS)) {
       await this.#check(url, checked);
-      const logs = await this.#all();
+      const logs = await this.#getAllLogs();
       const arrived = logs.nodes.flatMap((one) => (url === '' ? one.ledOnOwn : one.ledOnEngine));
       const missing = logs.shards - new Set(arrived).size;
       if (logs.shards > 0 && missing === 0) return logs;
-      if (performance.now() > untilMs) throw notMoved(missing, logs);
+      if (performance.now() > untilMs) throw moveIncompleteError(missing, logs);
       // If a node stops in the meantime, other nodes take over its shards and are called in the next round.
-      const nodes = brokerNodes(config).filter((node) => checked.has(node));
-      await Promise.allSettled(nodes.map((node) => callsOf(node).stepLogMove({ url })));
+      const nodes = getBrokerNodes(config).filter((node) => checked.has(node));
+      await Promise.allSettled(nodes.map((node) => getCalls(node).stepLogMove({ url })));
     }
   };
 
   /** For `parley doctor`. */
-  async troubles(): Promise<readonly Trouble[]> {
-    const { config, store } = this.#parts;
+  async findProblems(): Promise<readonly Problem[]> {
+    const { config, store } = this.#options;
     const [report, engine] = await Promise.all([store().report(), store().engineReport()]);
     const { shards, snapshotsFailing = 0 } = report;
-    const found = [...logTroubles(shards, engine, !config.logUrl.isEmpty())];
+    const found = [...findLogProblems(shards, engine, !config.logUrl.isEmpty())];
     if (snapshotsFailing > 0)
       found.push({
         what: `cannot update the snapshots of ${snapshotsFailing} shards, so their logs keep growing and retain deleted text`,
         advice:
           'check that media storage is writable and that the log engine can be trimmed; the server log shows the cause',
       });
-    if (engine !== undefined && areSnapshotsOnOwnDisk(config))
+    if (engine !== undefined && areSnapshotsLocal(config))
       found.push({
         what: 'stores its snapshots in its data directory, and would lose messages if that disk failed',
         advice: 'move the media folder elsewhere and set PARLEY_MEDIA_DIR to its path',
@@ -98,14 +99,14 @@ export class LogService {
 
   /** Rejects if any available node cannot support the move. This node is checked first because its error is the most precise. */
   async #check(url: string, checked: Set<number>): Promise<void> {
-    const { config, callsOf } = this.#parts;
-    const nodes = brokerNodes(config).filter((node) => !checked.has(node));
+    const { config, getCalls } = this.#options;
+    const nodes = getBrokerNodes(config).filter((node) => !checked.has(node));
     for (const node of nodes.toSorted((a, b) => +(b === config.nodeId) - +(a === config.nodeId))) {
       try {
-        await callsOf(node).stepLogMove({ url, check: true });
+        await getCalls(node).stepLogMove({ url, check: true });
         checked.add(node);
       } catch (error) {
-        const report = await callsOf(node)
+        const report = await getCalls(node)
           .getNode({})
           .catch(() => undefined);
         const { reason, message } = toParleyError(error);
@@ -116,30 +117,30 @@ export class LogService {
     }
   }
 
-  async #own(): Promise<Fields<Logs>> {
-    const { config, store } = this.#parts;
+  async #getLocalLogs(): Promise<Fields<Logs>> {
+    const { config, store } = this.#options;
     const [{ shards }, engine] = await Promise.all([store().report(), store().engineReport()]);
     const led = shards.filter(({ isLeading }) => isLeading);
     const onEngine = led.filter(({ era }) => isEngineEra(era));
     const node: Fields<NodeLogs> = {
       node: config.nodeId,
-      engine: engine === undefined ? '' : shownLogUrl(engine.url),
+      engine: engine === undefined ? '' : toDisplayUrl(engine.url),
       acknowledges: engine?.durability?.promise,
       warnings: engine?.durability?.warnings,
       trouble: engine?.trouble,
-      ledOnOwn: numbersOf(led.filter(({ era }) => !isEngineEra(era))),
-      ledOnEngine: numbersOf(onEngine),
-      withoutSnapshot: numbersOf(onEngine.filter(({ hasSnapshot }) => !hasSnapshot)),
+      ledOnOwn: toShardNumbers(led.filter(({ era }) => !isEngineEra(era))),
+      ledOnEngine: toShardNumbers(onEngine),
+      withoutSnapshot: toShardNumbers(onEngine.filter(({ hasSnapshot }) => !hasSnapshot)),
       hasSetting: !config.logUrl.isEmpty(),
     };
     return { shards: shards.length, nodes: [node] };
   }
 
-  async #all(): Promise<Plain<Logs>> {
-    const { config, callsOf } = this.#parts;
+  async #getAllLogs(): Promise<Plain<Logs>> {
+    const { config, getCalls } = this.#options;
     const answers = await Promise.all(
-      brokerNodes(config).map((node) =>
-        callsOf(node)
+      getBrokerNodes(config).map((node) =>
+        getCalls(node)
           .getLogs({ own: true })
           .catch((error: unknown) => ({
             shards: 0,
@@ -165,14 +166,14 @@ const SILENT: Omit<Plain<NodeLogs>, 'node' | 'unreachable'> = {
   hasSetting: false,
 };
 
-export function logTroubles(
+export function findLogProblems(
   shards: readonly Pick<ShardReport, 'engineState' | 'isAbsent'>[],
   engine: EngineReport | undefined,
   hasSetting: boolean,
-): readonly Trouble[] {
+): readonly Problem[] {
   const count = (state: ShardReport['engineState']): number =>
     shards.filter(({ engineState }) => engineState === state).length;
-  const found: Trouble[] = (engine?.durability?.warnings ?? []).map((advice) => ({
+  const found: Problem[] = (engine?.durability?.warnings ?? []).map((advice) => ({
     what: 'uses a log engine that can lose acknowledged writes',
     advice,
   }));
@@ -201,11 +202,11 @@ export function logTroubles(
   return found;
 }
 
-function numbersOf(shards: readonly ShardReport[]): number[] {
+function toShardNumbers(shards: readonly ShardReport[]): number[] {
   return shards.map(({ shard }) => shard);
 }
 
-function mustBeLogUrl(url: string): void {
+function assertLogUrl(url: string): void {
   if (!isLogUrl(url))
     throw new ParleyError(
       'BAD_FIELD',
@@ -213,9 +214,9 @@ function mustBeLogUrl(url: string): void {
     );
 }
 
-function notMoved(missing: number, { shards, nodes }: Plain<Logs>): ParleyError {
-  const causes = nodes.flatMap(({ node, unreachable, trouble }) =>
-    unreachable === '' && trouble === '' ? [] : [`node ${node}: ${unreachable || trouble}`],
+function moveIncompleteError(missing: number, { shards, nodes }: Plain<Logs>): ParleyError {
+  const causes = nodes.flatMap(({ node, unreachable, trouble: problem }) =>
+    unreachable === '' && problem === '' ? [] : [`node ${node}: ${unreachable || problem}`],
   );
   return new ParleyError(
     'SHARD_UNAVAILABLE',

@@ -2,20 +2,20 @@
 import { userInfo } from 'node:os';
 
 /** If the command was run with sudo, also includes the invoking user. */
-export function operatorName(): string {
-  const name = ownName();
+export function getOperatorName(): string {
+  const name = getUsername();
   const before = process.env['SUDO_USER'] ?? '';
   return before === '' || before === name ? name : `${name} (${before})`;
 }
 
 /** Formats the name for the audit log. With sudo, the invoking user is recorded as the actor. */
-export function systemUser(operator: string): string {
+export function formatSystemUser(operator: string): string {
   const [, before] = /\((.+)\)$/.exec(operator) ?? [];
   return `system ${before ?? operator}`.trim();
 }
 
 /** In a container, the account may have only a numeric ID. */
-function ownName(): string {
+function getUsername(): string {
   try {
     return userInfo().username;
   } catch {

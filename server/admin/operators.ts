@@ -7,11 +7,11 @@ import type { OperatorCall, OperatorPort } from '../../gateways/ports.ts';
 import type { Administration } from '../../services/identity/administration.ts';
 import type { IdentityService } from '../../services/identity/contract.ts';
 import { ADMIN_METHODS } from '../../services/admin/admin-calls.ts';
-import type { AdminDesk, Operator } from './admin-desk.ts';
-import { ruleOf } from './admin-rules.ts';
+import type { AdminDispatcher, Operator } from './admin-desk.ts';
+import { getRule } from './admin-rules.ts';
 
-interface OperatorsParts {
-  readonly desk: AdminDesk;
+interface OperatorAuthorizerDependencies {
+  readonly desk: AdminDispatcher;
   readonly identity: () => Pick<IdentityService, 'verifyServiceToken'>;
   /** Throws while the accounts are unavailable. */
   readonly administration: () => Pick<Administration, 'user'>;
@@ -24,61 +24,64 @@ interface OperatorsParts {
  */
 const FRESH_MS = 15 * 60_000;
 
-interface Judged {
+interface AuthResult {
   readonly operator: Operator;
   readonly refusal?: ParleyError;
 }
 
-export class Operators implements OperatorPort {
-  readonly #parts: OperatorsParts;
+export class OperatorAuthorizer implements OperatorPort {
+  readonly #deps: OperatorAuthorizerDependencies;
 
-  constructor(parts: OperatorsParts) {
-    this.#parts = parts;
+  constructor(deps: OperatorAuthorizerDependencies) {
+    this.#deps = deps;
   }
 
-  async answerOperator(call: OperatorCall): Promise<Uint8Array> {
-    const { desk } = this.#parts;
+  async handleOperatorCall(call: OperatorCall): Promise<Uint8Array> {
+    const { desk: dispatcher } = this.#deps;
     const method = ADMIN_METHODS.find(({ name }) => name === call.method);
     if (method === undefined)
       throw new ParleyError('PROTOCOL_UNSUPPORTED', `unknown method ${call.method}`);
-    const { operator, refusal } =
-      call.serviceToken === '' ? await this.#person(method, call) : await this.#service(call);
-    if (refusal !== undefined) return desk.refuse({ method, operator }, call.request, refusal);
-    return desk.answer(method, call.request, operator);
+    const { operator, refusal: rejection } =
+      call.serviceToken === ''
+        ? await this.#authorizeUser(method, call)
+        : await this.#authorizeService(call);
+    if (rejection !== undefined)
+      return dispatcher.reject({ method, operator }, call.request, rejection);
+    return dispatcher.handle(method, call.request, operator);
   }
 
-  async #service({ serviceToken, address }: OperatorCall): Promise<Judged> {
-    const { tokenId, name, scopes } = await this.#parts.identity().verifyServiceToken(serviceToken);
+  async #authorizeService({ serviceToken, address }: OperatorCall): Promise<AuthResult> {
+    const { tokenId, name, scopes } = await this.#deps.identity().verifyServiceToken(serviceToken);
     const operator = { by: `token ${tokenId}`, from: address, name };
     if (scopes.includes('admin')) return { operator };
     const text = 'the token does not have the admin scope';
     return { operator, refusal: new ParleyError('SCOPE_REQUIRED', text, { scope: 'admin' }) };
   }
 
-  async #person(method: DescMethod, call: OperatorCall): Promise<Judged> {
+  async #authorizeUser(method: DescMethod, call: OperatorCall): Promise<AuthResult> {
     const { userId, address } = call;
-    const { role, disableTimeMs, username } = await this.#parts.administration().user(userId);
+    const { role, disableTimeMs, username } = await this.#deps.administration().user(userId);
     const operator = { by: userId, from: address, name: username };
     const isAdmin = role === 'admin' && disableTimeMs === undefined;
-    if (!isAdmin) return { operator, refusal: notAdmin() };
-    if (!ruleOf(method).isGrave || this.#isFresh(call)) return { operator };
-    return { operator, refusal: staleSignIn() };
+    if (!isAdmin) return { operator, refusal: notAdminError() };
+    if (!getRule(method).isGrave || this.#isRecentSignIn(call)) return { operator };
+    return { operator, refusal: staleSignInError() };
   }
 
   /** Each sign-in creates a session whose ID starts with its creation time. */
-  #isFresh({ sessionId }: OperatorCall): boolean {
+  #isRecentSignIn({ sessionId }: OperatorCall): boolean {
     const raw = decodeId('ses', sessionId);
     if (raw === undefined) return false;
     const signedInMs = Buffer.from(raw).readUIntBE(0, 6);
-    return this.#parts.clock.nowMs() - signedInMs <= FRESH_MS;
+    return this.#deps.clock.nowMs() - signedInMs <= FRESH_MS;
   }
 }
 
-function notAdmin(): ParleyError {
+function notAdminError(): ParleyError {
   return new ParleyError('ROLE_REQUIRED', 'this requires the admin role');
 }
 
-function staleSignIn(): ParleyError {
+function staleSignInError(): ParleyError {
   return new ParleyError(
     'STEP_UP_REQUIRED',
     'this action grants access or cannot be undone: sign in again, and retry within 15 minutes',

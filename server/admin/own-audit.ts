@@ -1,39 +1,39 @@
 /** The audit log for a command that runs without a server. It opens the accounts if necessary. */
 import type { Clock } from '../../core/clock.ts';
-import type { Act, AuditLog, AuditStore } from '../../services/audit/contract.ts';
+import type { AuditEvent, AuditLog, AuditStore } from '../../services/audit/contract.ts';
 
-interface OwnAuditParts {
+interface LocalAuditDependencies {
   /** Opens the store. */
-  readonly store: () => Promise<AuditStore>;
+  readonly openStore: () => Promise<AuditStore>;
   /** Returns undefined if the store was never opened, which means that there was nothing to record. */
-  readonly opened: () => Promise<AuditStore> | undefined;
+  readonly getOpenStore: () => Promise<AuditStore> | undefined;
   readonly clock: Clock;
 }
 
-export class OwnAudit implements AuditLog {
-  readonly #parts: OwnAuditParts;
-  readonly #noted: Promise<string>[] = [];
+export class LocalAudit implements AuditLog {
+  readonly #deps: LocalAuditDependencies;
+  readonly #pending: Promise<string>[] = [];
 
-  constructor(parts: OwnAuditParts) {
-    this.#parts = parts;
+  constructor(deps: LocalAuditDependencies) {
+    this.#deps = deps;
   }
 
-  async record(act: Act): Promise<string> {
-    return this.#write(await this.#parts.store(), act);
+  async record(act: AuditEvent): Promise<string> {
+    return this.#write(await this.#deps.openStore(), act);
   }
 
-  note(act: Act): void {
-    const opened = this.#parts.opened();
-    if (opened !== undefined) this.#noted.push(opened.then((store) => this.#write(store, act)));
+  enqueue(act: AuditEvent): void {
+    const opened = this.#deps.getOpenStore();
+    if (opened !== undefined) this.#pending.push(opened.then((store) => this.#write(store, act)));
   }
 
   /** Waits for pending entries. If an outcome cannot be written, the action stays recorded as begun. */
-  async end(): Promise<void> {
-    await Promise.allSettled(this.#noted);
+  async flush(): Promise<void> {
+    await Promise.allSettled(this.#pending);
   }
 
-  async #write(store: AuditStore, act: Act): Promise<string> {
-    const [entryId = ''] = await store.append([{ ...act, timeMs: this.#parts.clock.nowMs() }]);
+  async #write(store: AuditStore, act: AuditEvent): Promise<string> {
+    const [entryId = ''] = await store.append([{ ...act, timeMs: this.#deps.clock.nowMs() }]);
     return entryId;
   }
 }

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Administration } from '../../services/identity/administration.ts';
 import type { Config } from '../config/config-table.ts';
-import { peopleHandlers } from './people-service.ts';
-import type { SettingsServiceParts } from './settings-service.ts';
+import { createUserHandlers } from './people-service.ts';
+import type { SettingsServiceDependencies } from './settings-service.ts';
 
 const ANN = { username: 'ann', displayName: '' };
 
@@ -15,9 +15,9 @@ describe('an account created by the operator', () => {
       ({ hasPassword } = wanted);
       return {};
     };
-    await peopleHandlers({
+    await createUserHandlers({
       administration: async () => ({ office: { create } }) as unknown as Administration,
-      settings: { live: { config } } as SettingsServiceParts,
+      settings: { live: { config } } as SettingsServiceDependencies,
     }).createUser(ANN);
     return hasPassword;
   }

@@ -1,26 +1,26 @@
 /** The admin.v1 handlers for operator-created accounts and for quotas. */
 import { ParleyError } from '../../core/errors.ts';
 import type { Administration } from '../../services/identity/administration.ts';
-import { usualBytesMax } from '../../services/media/quota.ts';
+import { getDefaultQuota } from '../../services/media/quota.ts';
 import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
-import type { SettingsServiceParts } from './settings-service.ts';
+import type { SettingsServiceDependencies } from './settings-service.ts';
 
-interface PeopleServiceParts {
+interface UserServiceDependencies {
   readonly administration: () => Promise<Administration>;
-  readonly settings: SettingsServiceParts;
+  readonly settings: SettingsServiceDependencies;
 }
 
-export function peopleHandlers({
+export function createUserHandlers({
   administration,
   settings,
-}: PeopleServiceParts): Pick<AdminHandlers, 'createUser' | 'getQuota' | 'setQuota'> {
+}: UserServiceDependencies): Pick<AdminHandlers, 'createUser' | 'getQuota' | 'setQuota'> {
   const getQuota: AdminHandlers['getQuota'] = async ({ user }) => {
     const accounts = await administration();
     const { userId } = await accounts.user(user);
-    const { usedBytes, ownBytesMax, isGuest } = await accounts.office.fileUse(userId);
+    const { usedBytes, ownBytesMax, isGuest } = await accounts.office.getFileUsage(userId);
     // Without a running server, the settings changed at runtime have not been loaded yet.
-    await settings.look();
-    const bytesMax = ownBytesMax ?? usualBytesMax(settings.live.config, isGuest);
+    await settings.reload();
+    const bytesMax = ownBytesMax ?? getDefaultQuota(settings.live.config, isGuest);
     return { usedBytes, bytesMax, own: ownBytesMax !== undefined };
   };
   return {
@@ -32,8 +32,8 @@ export function peopleHandlers({
           'no one could sign in to this account: passwords are disabled, and PARLEY_OIDC_LINK is not "username". Invite the user instead',
           { feature: 'passwords' },
         );
-      const { office } = await administration();
-      return office.create({ ...request, hasPassword: passwords === 'on' });
+      const { office: service } = await administration();
+      return service.create({ ...request, hasPassword: passwords === 'on' });
     },
     getQuota,
     setQuota: async ({ user, size }) => {

@@ -6,11 +6,11 @@ import type { Administration } from '../../services/identity/administration.ts';
 import { isOnlyNameLeft, type ErasureRow } from '../../services/identity/erasure-store.ts';
 import type { HoldRow } from '../../services/identity/hold-store.ts';
 import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
-import type { PrivacyWork } from '../../services/privacy/contract.ts';
+import type { PrivacyOperations } from '../../services/privacy/contract.ts';
 
-interface PrivacyServiceParts {
+interface PrivacyServiceDependencies {
   readonly administration: () => Promise<Administration>;
-  readonly workers: () => { readonly privacy: PrivacyWork | undefined } | undefined;
+  readonly workers: () => { readonly privacy: PrivacyOperations | undefined } | undefined;
 }
 
 type PrivacyHandlers = Pick<
@@ -28,22 +28,25 @@ const PAGE_MAX = 500;
 const HOUR_MS = 3_600_000;
 const KEEP_MS_MAX = 100 * 365 * 24 * HOUR_MS;
 
-export function ofPrivacy({ administration, workers }: PrivacyServiceParts): PrivacyHandlers {
+export function privacyHandlers({
+  administration,
+  workers,
+}: PrivacyServiceDependencies): PrivacyHandlers {
   const acts = async (): Promise<Administration['privacy']> => (await administration()).privacy;
-  const settled = async (): Promise<boolean> => (await workers()?.privacy?.settleHolds()) === true;
+  const settled = async (): Promise<boolean> => (await workers()?.privacy?.syncHolds()) === true;
   const shown = async (row: ErasureRow): Promise<Fields<pb.Erasure>> =>
-    erasureShape(row, await (await acts()).holds());
+    toErasure(row, await (await acts()).listHolds());
   return {
     eraseUser: async ({ user, ...request }) => {
       const { erasure, changed, ended } = await (await acts()).erase(user, request);
       return { erasure: await shown(erasure), changed, sessionsEnded: ended };
     },
-    getErasure: async ({ user }) => shown(await (await acts()).erasure(user)),
+    getErasure: async ({ user }) => shown(await (await acts()).getErasure(user)),
     listErasures: async ({ after, limit }) => {
       const max = limit > 0 ? Math.min(limit, PAGE_MAX) : PAGE_MAX;
-      const rows = await (await acts()).erasures(after, max + 1);
-      const holds = await (await acts()).holds();
-      const erasures = rows.slice(0, max).map((row) => erasureShape(row, holds));
+      const rows = await (await acts()).listErasures(after, max + 1);
+      const holds = await (await acts()).listHolds();
+      const erasures = rows.slice(0, max).map((row) => toErasure(row, holds));
       return { erasures, hasMore: rows.length > max };
     },
     keepMessages: async ({ conversationId, keepMs }) => {
@@ -57,26 +60,26 @@ export function ofPrivacy({ administration, workers }: PrivacyServiceParts): Pri
         throw new ParleyError('BAD_FIELD', 'the retention period must be at least one hour', {
           field: 'keepMs',
         });
-      return { changed: await work.keepMessages(conversationId, keepMs) };
+      return { changed: await work.setRetention(conversationId, keepMs) };
     },
     addHold: async ({ of, ...request }) => {
       const { hold, changed } = await (await acts()).addHold(of, request);
-      return { hold: holdShape(hold, await settled()), changed };
+      return { hold: toHold(hold, await settled()), changed };
     },
     listHolds: async () => {
-      const rows = await (await acts()).holds();
+      const rows = await (await acts()).listHolds();
       const isInForce = rows.length > 0 && (await settled());
-      return { holds: rows.map((row) => holdShape(row, isInForce)) };
+      return { holds: rows.map((row) => toHold(row, isInForce)) };
     },
     removeHold: async ({ of }) => {
       const hold = await (await acts()).removeHold(of);
       await settled();
-      return { hold: holdShape(hold, false) };
+      return { hold: toHold(hold, false) };
     },
   };
 }
 
-function erasureShape(row: ErasureRow, holds: readonly HoldRow[]): Fields<pb.Erasure> {
+function toErasure(row: ErasureRow, holds: readonly HoldRow[]): Fields<pb.Erasure> {
   const { userId, askedBy, askTimeMs, messages, stage, parts, endTimeMs } = row;
   const isHeld = holds.some(({ heldId }) => heldId === userId);
   const isPaused = isOnlyNameLeft(row) || (isHeld && (stage === 'account' || stage === 'rest'));
@@ -85,7 +88,7 @@ function erasureShape(row: ErasureRow, holds: readonly HoldRow[]): Fields<pb.Era
   return { userId, askedBy, askTimeMs, messages, state, parts, endTimeMs };
 }
 
-function holdShape(row: HoldRow, inForce: boolean): Fields<pb.Hold> {
+function toHold(row: HoldRow, inForce: boolean): Fields<pb.Hold> {
   const { heldId: of, reason, addedBy, addTimeMs } = row;
   return { of, reason, addedBy, addTimeMs, inForce };
 }

@@ -3,13 +3,13 @@ import { existsSync } from 'node:fs';
 import type { Fields } from '../../proto/codec.ts';
 import type { ServerStatus } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { Administration } from '../../services/identity/administration.ts';
-import { toldRoles } from '../config/config.ts';
+import { getAdvertisedRoles } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
-import { processUsing } from '../storage/data-directory.ts';
-import { programVersion } from '../monitoring/version.ts';
+import { findOwnerPid } from '../storage/data-directory.ts';
+import { readProgramVersion } from '../monitoring/version.ts';
 import type { ClusterHandlers } from './admin-service.ts';
-import { diskUseOf } from '../../services/system/disk-use.ts';
-import { clusterHint, nodeDirectoriesIn } from './local-nodes.ts';
+import { measureDiskUsage } from '../../services/system/disk-use.ts';
+import { clusterHint, listNodeDirectories } from './local-nodes.ts';
 
 /** The state of a running node. */
 export interface NodeState {
@@ -25,22 +25,22 @@ export interface NodeState {
   readonly administration: Administration | undefined;
 }
 
-export async function runningStatus(
+export async function getRunningStatus(
   config: Config,
   { addresses, administration, ...state }: NodeState,
   { getCluster }: Pick<ClusterHandlers, 'getCluster'>,
 ): Promise<Fields<ServerStatus>> {
   const { dataDir } = config;
   const [disk, users, { nodes }] = await Promise.all([
-    diskUseOf(dataDir),
+    measureDiskUsage(dataDir),
     // If PostgreSQL is unavailable, only this count is missing.
     administration?.countUsers().catch(() => undefined),
     config.clusterNodes.length === 0 ? { nodes: [] } : getCluster({}),
   ]);
   return {
     running: true,
-    roles: toldRoles(config),
-    version: programVersion(),
+    roles: getAdvertisedRoles(config),
+    version: readProgramVersion(),
     processId: process.pid,
     ...state,
     ...addresses,
@@ -52,13 +52,13 @@ export async function runningStatus(
   };
 }
 
-export async function stoppedStatus({ dataDir }: Config): Promise<Fields<ServerStatus>> {
-  const { usedBytes, freeBytes } = await diskUseOf(dataDir);
-  const user = processUsing(dataDir);
+export async function getStoppedStatus({ dataDir }: Config): Promise<Fields<ServerStatus>> {
+  const { usedBytes, freeBytes } = await measureDiskUsage(dataDir);
+  const user = findOwnerPid(dataDir);
   return {
     running: false,
-    notReady: [whyStopped(dataDir, user) + clusterHint(dataDir)],
-    version: programVersion(),
+    notReady: [explainStopped(dataDir, user) + clusterHint(dataDir)],
+    version: readProgramVersion(),
     processId: user ?? 0,
     dataDir,
     diskUsedBytes: usedBytes,
@@ -66,8 +66,8 @@ export async function stoppedStatus({ dataDir }: Config): Promise<Fields<ServerS
   };
 }
 
-function whyStopped(dataDir: string, user: number | undefined): string {
-  if (nodeDirectoriesIn(dataDir).length > 0)
+function explainStopped(dataDir: string, user: number | undefined): string {
+  if (listNodeDirectories(dataDir).length > 0)
     return 'this directory belongs to a local cluster ("parley cluster"), and none of its nodes is responding';
   if (user !== undefined)
     return `process ${user} is using this data directory but is not responding: it may be a server that is starting or stopping, or another command`;

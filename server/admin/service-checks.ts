@@ -2,16 +2,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { diagnoseTimeout, type Diagnosis } from '../../core/diagnosis.ts';
 import { toParleyError } from '../../core/errors.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { checkDatabase } from '../../services/database/database-check.ts';
-import { kafkaTargetIn } from '../../services/kafka/kafka-url.ts';
-import { clusterAddresses, hasRole } from '../config/config.ts';
+import { parseKafkaUrl } from '../../services/kafka/kafka-url.ts';
+import { getClusterAddresses, hasRole } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { checkRedis } from '../redis/redis-counts.ts';
-import { mailerOf, providerOf } from '../accounts/sign-in-parts.ts';
+import { loadMailer, loadOidcProvider } from '../accounts/sign-in-parts.ts';
 import type { AdminCalls } from '../../services/admin/admin-calls.ts';
-import type { Trouble } from './troubles.ts';
+import type { Problem } from './troubles.ts';
 
 interface ServiceCheck {
   /** The service's name, which follows "cannot use" in the message. */
@@ -20,26 +20,26 @@ interface ServiceCheck {
   readonly run: () => Promise<Diagnosis | undefined>;
 }
 
-type NodeTrouble = Trouble & { readonly node: number };
+type NodeProblem = Problem & { readonly node: number };
 
 /** Longer than the clients' deadlines, and shorter than the deadline of a CheckServices call between nodes. */
 const CHECK_MS_MAX = 20_000;
 
 export class ServiceChecks {
   readonly #config: Config;
-  readonly #callsOf: (node: number) => Pick<AdminCalls, 'checkServices'>;
-  #running: Promise<readonly NodeTrouble[]> | undefined;
+  readonly #getCalls: (node: number) => Pick<AdminCalls, 'checkServices'>;
+  #running: Promise<readonly NodeProblem[]> | undefined;
 
   constructor(config: Config, callsOf: (node: number) => Pick<AdminCalls, 'checkServices'>) {
     this.#config = config;
-    this.#callsOf = callsOf;
+    this.#getCalls = callsOf;
   }
 
   /** Each node runs its own checks, because its settings and its network can differ. */
-  async checkAllNodes(): Promise<readonly NodeTrouble[]> {
-    const nodes = new Set([this.#config.nodeId, ...clusterAddresses(this.#config).keys()]);
+  async checkAllNodes(): Promise<readonly NodeProblem[]> {
+    const nodes = new Set([this.#config.nodeId, ...getClusterAddresses(this.#config).keys()]);
     const results = await Promise.allSettled(
-      [...nodes].map((node) => this.#callsOf(node).checkServices({ own: true })),
+      [...nodes].map((node) => this.#getCalls(node).checkServices({ own: true })),
     );
     // Unresponsive nodes are reported by the cluster view. Older versions do not support these checks.
     return results.flatMap((result) =>
@@ -48,16 +48,16 @@ export class ServiceChecks {
   }
 
   /** Concurrent callers share one run. */
-  checkThisNode(): Promise<readonly NodeTrouble[]> {
+  checkThisNode(): Promise<readonly NodeProblem[]> {
     const node = this.#config.nodeId;
-    this.#running ??= Promise.all(checksOf(this.#config).map(runCheck))
-      .then((found) => found.flatMap((trouble) => (trouble ? { node, ...trouble } : [])))
+    this.#running ??= Promise.all(buildChecks(this.#config).map(runCheck))
+      .then((found) => found.flatMap((problem) => (problem ? { node, ...problem } : [])))
       .finally(() => (this.#running = undefined));
     return this.#running;
   }
 }
 
-function checksOf(config: Config): readonly ServiceCheck[] {
+function buildChecks(config: Config): readonly ServiceCheck[] {
   const { postgresUrl, kafkaUrl, redisUrl, mediaS3Url } = config;
   const isGateway = hasRole(config, 'gateway');
   if (!isGateway && !hasRole(config, 'worker')) return [];
@@ -69,7 +69,7 @@ function checksOf(config: Config): readonly ServiceCheck[] {
   if (!kafkaUrl.isEmpty())
     add('Kafka (PARLEY_KAFKA_URL)', async () => {
       const { checkKafka } = await import('../../services/kafka/tcp-producer.ts');
-      return checkKafka(kafkaTargetIn(kafkaUrl.reveal()));
+      return checkKafka(parseKafkaUrl(kafkaUrl.reveal()));
     });
   if (!mediaS3Url.isEmpty())
     add('the S3 bucket (PARLEY_MEDIA_S3_URL)', async () => {
@@ -78,9 +78,11 @@ function checksOf(config: Config): readonly ServiceCheck[] {
     });
   if (!isGateway) return checks;
   add('the identity provider (PARLEY_OIDC_ISSUER)', async () =>
-    (await providerOf(config, SILENT, REAL_CLOCK))?.check(),
+    (await loadOidcProvider(config, NOOP_LOGGER, REAL_CLOCK))?.check(),
   );
-  add('the mail server (PARLEY_SMTP_URL)', async () => (await mailerOf(config, SILENT))?.check());
+  add('the mail server (PARLEY_SMTP_URL)', async () =>
+    (await loadMailer(config, NOOP_LOGGER))?.check(),
+  );
   for (const url of redisUrl.isEmpty() ? [] : redisUrl.reveal().split(','))
     add(`Redis at ${URL.parse(url)?.host ?? 'an invalid URL'} (PARLEY_REDIS_URL)`, () =>
       checkRedis(url),
@@ -88,7 +90,7 @@ function checksOf(config: Config): readonly ServiceCheck[] {
   return checks;
 }
 
-async function runCheck({ service, run }: ServiceCheck): Promise<Trouble | undefined> {
+async function runCheck({ service, run }: ServiceCheck): Promise<Problem | undefined> {
   const late = sleep(CHECK_MS_MAX, diagnoseTimeout(CHECK_MS_MAX), { ref: false });
   const diagnosis = await Promise.race([run(), late]).catch((thrown: unknown) => ({
     cause: toParleyError(thrown).message,

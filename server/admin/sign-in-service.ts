@@ -9,7 +9,7 @@ export function signInHandlers(
     getSignIn: async ({ user }) => {
       const accounts = await administration();
       const { userId } = await accounts.user(user);
-      return accounts.signIn.waysOf(userId);
+      return accounts.signIn.getMethods(userId);
     },
     removeFactors: async ({ user }) => {
       const accounts = await administration();

@@ -15,12 +15,12 @@ export async function withSocketPath<T>(
   path: string,
   work: (path: string) => Promise<T>,
 ): Promise<T> {
-  if (fits(path)) return work(path);
+  if (fitsSocketAddress(path)) return work(path);
   const place = mkdtempSync(join(tmpdir(), 'parley-'));
   try {
     const link = join(place, 'd');
     const short = join(link, basename(path));
-    if (!fits(short))
+    if (!fitsSocketAddress(short))
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
         `the socket path ${path} is too long, and so is ${place}: set TMPDIR to a shorter path`,
@@ -32,6 +32,6 @@ export async function withSocketPath<T>(
   }
 }
 
-function fits(path: string): boolean {
+function fitsSocketAddress(path: string): boolean {
   return Buffer.byteLength(path) <= SOCKET_PATH_BYTES_MAX;
 }

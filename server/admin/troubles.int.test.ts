@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'mocha';
 import { gauge } from '../../core/observe.ts';
-import { issueTo } from '../links/certificate-files.ts';
-import { newAuthority } from '../links/node-certificates.ts';
+import { writeNodeCertificate } from '../links/certificate-files.ts';
+import { generateAuthority } from '../links/node-certificates.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
-import { certificateTroubles, providerTroubles, troublesOf } from './troubles.ts';
+import { findCertificateProblems, findProviderProblems, findProblems } from './troubles.ts';
 
 const words = (samples: Readonly<Record<string, number>>, syncs: readonly number[] = []): string =>
-  troublesOf(
+  findProblems(
     Object.entries(samples).map(([name, value]) => gauge(name, '', value)),
     syncs.map((tookMs) => ({ what: 'disk', endTimeMs: 0, tookMs })),
   )
@@ -34,21 +34,25 @@ describe('node self-diagnosis', () => {
   it('reports an SSO provider that failed within the last hour', () => {
     const failure = { timeMs: 61_000, cause: 'fetch failed' };
     assert.match(
-      providerTroubles(failure, 62_000)[0]?.what ?? '',
+      findProviderProblems(failure, 62_000)[0]?.what ?? '',
       /at 00:01:01 UTC: fetch failed$/,
     );
-    assert.deepEqual(providerTroubles(failure, 3_700_000), []);
-    assert.deepEqual(providerTroubles(undefined, 0), []);
+    assert.deepEqual(findProviderProblems(failure, 3_700_000), []);
+    assert.deepEqual(findProviderProblems(undefined, 0), []);
   });
 
   it('reports a certificate that expires within a week, has expired, or is unreadable', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'parley-troubles-'));
     try {
-      await issueTo(folder, { authority: await newAuthority(REAL_CLOCK), days: 10 }, REAL_CLOCK);
+      await writeNodeCertificate(
+        folder,
+        { authority: await generateAuthority(REAL_CLOCK), days: 10 },
+        REAL_CLOCK,
+      );
       const tlsCertFile = join(folder, 'cert.pem');
       const inDays = async (days: number): Promise<string> => {
         const files = { tlsCertFile, nodeTlsCertFile: '' };
-        const found = await certificateTroubles(files, Date.now() + days * 86_400_000);
+        const found = await findCertificateProblems(files, Date.now() + days * 86_400_000);
         return found.map(({ what }) => what).join();
       };
       assert.equal(await inDays(1), '');

@@ -3,11 +3,11 @@ import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import type { MetricSample } from '../../core/observe.ts';
-import type { SlowMoment } from '../../core/slow-moments.ts';
+import type { SlowOperation } from '../../core/slow-moments.ts';
 import type { ProviderFailure } from '../../services/identity/sign-in/provider.ts';
 import type { Config } from '../config/config-table.ts';
 
-export interface Trouble {
+export interface Problem {
   readonly what: string;
   readonly advice: string;
 }
@@ -23,7 +23,7 @@ const SEARCH_LAG_S_MAX = 600;
 const PROVIDER_MS = 3_600_000;
 
 /** Problems that are reported when a metric exceeds its threshold. */
-const BOUNDS: readonly (Trouble & { readonly metric: string; readonly above: number })[] = [
+const BOUNDS: readonly (Problem & { readonly metric: string; readonly above: number })[] = [
   {
     metric: 'parley_push_places_away',
     above: 0,
@@ -53,10 +53,10 @@ const BOUNDS: readonly (Trouble & { readonly metric: string; readonly above: num
   },
 ];
 
-export function troublesOf(
+export function findProblems(
   samples: readonly MetricSample[],
-  slow: readonly SlowMoment[],
-): readonly Trouble[] {
+  slow: readonly SlowOperation[],
+): readonly Problem[] {
   const found = BOUNDS.filter(({ metric, above }) =>
     samples.some(({ name, value }) => name === metric && value > above),
   ).map(({ what, advice }) => ({ what, advice }));
@@ -71,7 +71,7 @@ export function troublesOf(
 }
 
 /** `level` is the highest level that the node participates in, or undefined if the node does not know its cluster yet. */
-export function upgradeTroubles(level: number | undefined): readonly Trouble[] {
+export function findUpgradeProblems(level: number | undefined): readonly Problem[] {
   if (level === undefined || level === FEATURE_LEVEL_MAX) return [];
   return [
     {
@@ -81,10 +81,10 @@ export function upgradeTroubles(level: number | undefined): readonly Trouble[] {
   ];
 }
 
-export function providerTroubles(
+export function findProviderProblems(
   failure: ProviderFailure | undefined,
   nowMs: number,
-): readonly Trouble[] {
+): readonly Problem[] {
   if (failure === undefined || nowMs - failure.timeMs > PROVIDER_MS) return [];
   const time = new Date(failure.timeMs).toISOString().slice(11, 19);
   return [
@@ -97,16 +97,16 @@ export function providerTroubles(
 }
 
 /** Reports certificate files that have expired or will expire soon. */
-export async function certificateTroubles(
+export async function findCertificateProblems(
   { tlsCertFile, nodeTlsCertFile }: Pick<Config, 'tlsCertFile' | 'nodeTlsCertFile'>,
   nowMs: number,
-): Promise<readonly Trouble[]> {
+): Promise<readonly Problem[]> {
   const files = [tlsCertFile, nodeTlsCertFile].filter((file) => file !== '');
-  const found = await Promise.all(files.map((file) => certificateTrouble(file, nowMs)));
-  return found.flatMap((trouble) => trouble ?? []);
+  const found = await Promise.all(files.map((file) => checkCertificate(file, nowMs)));
+  return found.flatMap((problem) => problem ?? []);
 }
 
-async function certificateTrouble(file: string, nowMs: number): Promise<Trouble | undefined> {
+async function checkCertificate(file: string, nowMs: number): Promise<Problem | undefined> {
   const advice = 'replace the certificate and key files in place; both are reloaded within seconds';
   try {
     const endMs = new X509Certificate(await readFile(file)).validToDate.getTime();

@@ -2,30 +2,30 @@
 import type { Message } from '@bufbuild/protobuf';
 import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
-import { settingsKey } from '../../broker/placement/shard-settings.ts';
+import { getSettingsKey } from '../../broker/placement/shard-settings.ts';
 import { NO_ID } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { encodeId, slotOf, rawIdsIn } from '../../core/ids.ts';
+import { encodeId, getSlot, splitRawIds } from '../../core/ids.ts';
 import { QUERY, type QueryMethod } from '../../core/query.ts';
-import { markCommand } from '../../gateways/api/mark-command.ts';
+import { encodeMarkerCommand } from '../../gateways/api/mark-command.ts';
 import type { Stores } from '../../gateways/stores.ts';
-import { codecOf, type Fields, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Fields, type Plain } from '../../proto/codec.ts';
 import * as conversations from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import * as messages from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { ConversationSchema, type Member, type Row } from '../../proto/gen/parley/v1/types_pb.ts';
 import * as link from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Journal } from '../../services/consumers/contract.ts';
 import type { ShardLogs } from '../../services/events/contract.ts';
-import type { StatusBoard } from '../../services/events/status-recorder.ts';
+import type { StatusSource } from '../../services/events/status-recorder.ts';
 import type { UserChats } from '../../services/bots/contract.ts';
 import type { Conversations } from '../../services/push/contract.ts';
-import { LeadersBoard } from './leaders-board.ts';
+import { LeaderPresenceBoard } from './leaders-board.ts';
 import { MainStores } from './main-stores.ts';
 import type {
   BrokerJournal,
   BrokerQueries,
   ConversationPages,
-  Page,
+  PageQuery,
 } from '../../services/consumers/broker-queries.ts';
 
 export class BrokerReader implements BrokerQueries {
@@ -37,17 +37,17 @@ export class BrokerReader implements BrokerQueries {
 
   get pages(): ConversationPages {
     return {
-      messages: this.#asker(
+      messages: this.#createQuery(
         'Messages.List',
         messages.ListMessagesRequestSchema,
         messages.ListMessagesResponseSchema,
       ),
-      rows: this.#asker(
+      rows: this.#createQuery(
         'Messages.ListRows',
         messages.ListRowsRequestSchema,
         messages.ListRowsResponseSchema,
       ),
-      reactions: this.#asker(
+      reactions: this.#createQuery(
         'Messages.ListReactions',
         messages.ListReactionsRequestSchema,
         messages.ListReactionsResponseSchema,
@@ -56,41 +56,45 @@ export class BrokerReader implements BrokerQueries {
   }
 
   /** Lists the users who have received a message, and the users who have read it, if their read receipts are visible to others. */
-  get receipts(): Page<messages.ListReceiptsRequest, messages.ListReceiptsResponse> {
-    return this.#asker(
+  get receipts(): PageQuery<messages.ListReceiptsRequest, messages.ListReceiptsResponse> {
+    return this.#createQuery(
       'Messages.ListReceipts',
       messages.ListReceiptsRequestSchema,
       messages.ListReceiptsResponseSchema,
     );
   }
 
-  async mustKnow(key: Uint8Array, level: number = FEATURE_LEVEL.imports): Promise<void> {
-    const ask = this.#asker('Link.Level', link.LevelQuerySchema, link.LevelAnswerSchema);
+  async requireLevel(key: Uint8Array, level: number = FEATURE_LEVEL.imports): Promise<void> {
+    const query = this.#createQuery('Link.Level', link.LevelQuerySchema, link.LevelAnswerSchema);
     const conversation = key.slice();
     conversation[6] = 0x80;
     conversation[8] = 0x80;
-    await ask(key, { conversationId: encodeId('cnv', conversation), level });
+    await query(key, { conversationId: encodeId('cnv', conversation), level });
   }
 
-  async placesOf(user: Uint8Array): Promise<readonly Uint8Array[]> {
-    const ask = this.#asker(
+  async listConversations(user: Uint8Array): Promise<readonly Uint8Array[]> {
+    const query = this.#createQuery(
       'Link.Directory',
       link.DirectoryQuerySchema,
       link.DirectoryAnswerSchema,
     );
-    const { open, left } = await ask(user, {}, user);
-    return [...rawIdsIn(open), ...rawIdsIn(left)];
+    const { open, left } = await query(user, {}, user);
+    return [...splitRawIds(open), ...splitRawIds(left)];
   }
 
   /** Whether the user is currently a member of the conversation. */
   async isMember(conversation: Uint8Array, userId: string): Promise<boolean> {
-    const ask = this.#asker('Link.Members', link.MembersQuerySchema, link.MembersAnswerSchema);
+    const query = this.#createQuery(
+      'Link.Members',
+      link.MembersQuerySchema,
+      link.MembersAnswerSchema,
+    );
     const conversationId = encodeId('cnv', conversation);
-    return (await ask(conversation, { conversationId, userIds: [userId] })).members.length > 0;
+    return (await query(conversation, { conversationId, userIds: [userId] })).members.length > 0;
   }
 
-  async membersOf(conversation: Uint8Array): Promise<readonly Plain<Member>[]> {
-    const ask = this.#asker(
+  async listMembers(conversation: Uint8Array): Promise<readonly Plain<Member>[]> {
+    const query = this.#createQuery(
       'Conversations.ListMembers',
       conversations.ListMembersRequestSchema,
       conversations.ListMembersResponseSchema,
@@ -98,17 +102,17 @@ export class BrokerReader implements BrokerQueries {
     const members: Plain<Member>[] = [];
     const conversationId = encodeId('cnv', conversation);
     for (let pageToken = ''; ; ) {
-      const page = await ask(conversation, { conversationId, pageSize: 200, pageToken });
+      const page = await query(conversation, { conversationId, pageSize: 200, pageToken });
       members.push(...page.members);
       pageToken = page.nextPageToken;
       if (pageToken === '') return members;
     }
   }
 
-  async *heldRows(conversation: Uint8Array): AsyncGenerator<Plain<Row>> {
-    const ask = this.#asker('Link.Held', link.HeldQuerySchema, link.HeldAnswerSchema);
+  async *listHeldRows(conversation: Uint8Array): AsyncGenerator<Plain<Row>> {
+    const query = this.#createQuery('Link.Held', link.HeldQuerySchema, link.HeldAnswerSchema);
     for (let above = 0; ; ) {
-      const { rows } = await ask(conversation, { conversation, above });
+      const { rows } = await query(conversation, { conversation, above });
       yield* rows;
       const last = rows.at(-1);
       if (last === undefined) return;
@@ -117,13 +121,13 @@ export class BrokerReader implements BrokerQueries {
   }
 
   get standing(): BrokerJournal {
-    const standing = this.#asker(
+    const standing = this.#createQuery(
       'Link.Standing',
       link.StandingQuerySchema,
       link.StandingAnswerSchema,
     );
     return {
-      ...this.#journal({}),
+      ...this.#createJournal({}),
       standing: (conversation, reached) =>
         standing(conversation, { conversation, ...reached }).catch((thrown: unknown) => {
           if (thrown instanceof ParleyError && thrown.reason === 'CONVERSATION_UNKNOWN')
@@ -134,61 +138,73 @@ export class BrokerReader implements BrokerQueries {
   }
 
   /** For the components that notify users of new rows. */
-  news(shards: number): Journal & Conversations {
-    const notices = this.#asker('Link.Notices', link.NoticesQuerySchema, link.NoticesAnswerSchema);
-    const directory = this.#asker(
+  createEventSource(shards: number): Journal & Conversations {
+    const notices = this.#createQuery(
+      'Link.Notices',
+      link.NoticesQuerySchema,
+      link.NoticesAnswerSchema,
+    );
+    const directory = this.#createQuery(
       'Link.Directory',
       link.DirectoryQuerySchema,
       link.DirectoryAnswerSchema,
     );
     return {
-      ...this.#journal({ withRows: true }),
-      notices: (shard, conversations, user) =>
-        notices(settingsKey(shard), { conversations, user: user ?? new Uint8Array(0) }),
-      shardOf: (conversation) => slotOf(conversation) % shards,
-      conversationsOf: async (user) => {
+      ...this.#createJournal({ withRows: true }),
+      queryNotices: (shard, conversations, user) =>
+        notices(getSettingsKey(shard), { conversations, user: user ?? new Uint8Array(0) }),
+      getShard: (conversation) => getSlot(conversation) % shards,
+      listConversations: async (user) => {
         const { open } = await directory(user, {}, user);
-        return rawIdsIn(open);
+        return splitRawIds(open);
       },
     };
   }
 
   /** For topics that other services consume. */
   get logs(): ShardLogs {
-    const logged = this.#asker('Link.Logged', link.LoggedQuerySchema, link.LoggedAnswerSchema);
-    return { logged: (shard, range) => logged(settingsKey(shard), { shard, ...range }) };
+    const logged = this.#createQuery(
+      'Link.Logged',
+      link.LoggedQuerySchema,
+      link.LoggedAnswerSchema,
+    );
+    return { readLogged: (shard, range) => logged(getSettingsKey(shard), { shard, ...range }) };
   }
 
   /** Returns the presence board. */
-  board(shards: number): StatusBoard {
-    return new LeadersBoard({
+  createPresenceBoard(shards: number): StatusSource {
+    return new LeaderPresenceBoard({
       shards,
-      leaderOf: (shard) => this.#stores.leaderOfShard(shard),
-      ask: this.#asker('Link.Presence', link.PresenceQuerySchema, link.PresenceAnswerSchema),
+      getLeader: (shard) => this.#stores.getShardLeader(shard),
+      query: this.#createQuery(
+        'Link.Presence',
+        link.PresenceQuerySchema,
+        link.PresenceAnswerSchema,
+      ),
     });
   }
 
   /** Conversations as seen by one user. */
-  chats(of: UserChats['of']): UserChats {
-    const get = this.#asker(
+  createUserChats(list: UserChats['list']): UserChats {
+    const get = this.#createQuery(
       'Conversations.Get',
       conversations.GetConversationRequestSchema,
       ConversationSchema,
     );
-    const listRows = this.#asker(
+    const listRows = this.#createQuery(
       'Messages.ListRows',
       messages.ListRowsRequestSchema,
       messages.ListRowsResponseSchema,
     );
     return {
-      of,
-      standing: async (user, conversation) => {
+      list,
+      getDeliveryState: async (user, conversation) => {
         const conversationId = encodeId('cnv', conversation);
-        const found = await get(conversation, { conversationId }, user).catch(ifNotTheirs);
+        const found = await get(conversation, { conversationId }, user).catch(ignoreNonMember);
         if (found?.me === undefined) return undefined;
         return { epoch: found.epoch, head: found.head, delivered: found.me.deliveredThrough };
       },
-      rows: async (user, conversation, { epoch, delivered: sequence }) => {
+      readRows: async (user, conversation, { epoch, delivered: sequence }) => {
         const request = {
           conversationId: encodeId('cnv', conversation),
           cursor: { epoch, sequence },
@@ -196,27 +212,36 @@ export class BrokerReader implements BrokerQueries {
         const { rows, cursor } = await listRows(conversation, request, user);
         return { rows, through: cursor?.sequence ?? sequence };
       },
-      mark: (user, conversation, through) =>
+      markRead: (user, conversation, through) =>
         new Promise((done, fail) =>
-          this.#stores.command(markCommand(user, conversation, through, through), (outcome) =>
-            outcome instanceof ParleyError ? fail(outcome) : done(),
+          this.#stores.command(
+            encodeMarkerCommand(user, conversation, through, through),
+            (outcome) => (outcome instanceof ParleyError ? fail(outcome) : done()),
           ),
         ),
     };
   }
 
-  #journal(wanted: { readonly withRows?: boolean }): Journal {
-    const journal = this.#asker('Link.Journal', link.JournalQuerySchema, link.JournalAnswerSchema);
-    const stored = this.#asker('Link.Stored', link.StoredQuerySchema, link.StoredAnswerSchema);
+  #createJournal(wanted: { readonly withRows?: boolean }): Journal {
+    const journal = this.#createQuery(
+      'Link.Journal',
+      link.JournalQuerySchema,
+      link.JournalAnswerSchema,
+    );
+    const stored = this.#createQuery(
+      'Link.Stored',
+      link.StoredQuerySchema,
+      link.StoredAnswerSchema,
+    );
     const stores = this.#stores;
     return {
       ...(stores instanceof MainStores ? { listen: (heard) => stores.listen(heard) } : {}),
-      changes: (shard, after) => journal(settingsKey(shard), { shard, after, ...wanted }),
-      stored: (shard, after) => stored(settingsKey(shard), { shard, after }),
+      readChanges: (shard, after) => journal(getSettingsKey(shard), { shard, after, ...wanted }),
+      stored: (shard, after) => stored(getSettingsKey(shard), { shard, after }),
     };
   }
 
-  #asker<Req extends Message, Res extends Message>(
+  #createQuery<Req extends Message, Res extends Message>(
     method: QueryMethod,
     input: GenMessage<Req>,
     output: GenMessage<Res>,
@@ -228,20 +253,20 @@ export class BrokerReader implements BrokerQueries {
     ): Promise<Plain<Res>> => {
       const head = { number: QUERY[method], key, user, device: NO_ID };
       const answer = new Promise<Uint8Array>((done, fail) =>
-        this.#stores.query(head, codecOf(input).encode(request), (outcome) => {
+        this.#stores.query(head, getCodec(input).encode(request), (outcome) => {
           if (outcome instanceof ParleyError) fail(outcome);
           else done(outcome.bytes);
         }),
       );
       // Decode outside the callback: data written by a newer node may be unreadable here, and that is not a Link
       // failure.
-      return codecOf(output).decodeAnswer(await answer);
+      return getCodec(output).decodeResponse(await answer);
     };
   }
 }
 
 /** A conversation that the user is not a member of is treated as nonexistent. */
-function ifNotTheirs(thrown: unknown): undefined {
+function ignoreNonMember(thrown: unknown): undefined {
   const isTheirs =
     !(thrown instanceof ParleyError) ||
     (thrown.reason !== 'NOT_A_MEMBER' && thrown.reason !== 'CONVERSATION_UNKNOWN');

@@ -4,10 +4,10 @@ import type { Logger } from '../../core/observe.ts';
 import { RECORD, idAt, positionAt } from '../../core/record.ts';
 import { Stores } from '../../gateways/stores.ts';
 import type { Cluster } from '../storage/cluster.ts';
-import { linkSource } from '../links/link-source.ts';
+import { createLinkSource } from '../links/link-source.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 
-export interface MainStoresParts {
+export interface MainStoresOptions {
   readonly log: Logger;
   readonly cluster: Cluster;
   /** One end of a Link to the first store. */
@@ -19,39 +19,39 @@ export interface MainStoresParts {
 }
 
 /** Handlers for unsolicited notifications. */
-interface Told {
-  readonly row: (conversation: Uint8Array, head: number) => void;
-  readonly resync: () => void;
+interface StoreNotifications {
+  readonly onRow: (conversation: Uint8Array, head: number) => void;
+  readonly onResync: () => void;
 }
 
-const NOTHING: Told = { row: () => undefined, resync: () => undefined };
+const NOTHING: StoreNotifications = { onRow: () => undefined, onResync: () => undefined };
 
 export class MainStores extends Stores {
   readonly #listeners: Set<() => void>;
 
   /** Does not start the Links. */
-  constructor(parts: MainStoresParts, told: Told = NOTHING) {
-    const { cluster, log, nodes, port, connectStore } = parts;
+  constructor(options: MainStoresOptions, notifications: StoreNotifications = NOTHING) {
+    const { cluster, log, nodes, port, connectStore } = options;
     const listeners = new Set<() => void>();
     const stirred = (): void => {
-      for (const heard of listeners) heard();
+      for (const listener of listeners) listener();
     };
     super({
       connect: nodes.map((node, i) =>
-        linkSource(i === 0 ? port : undefined, (further) => connectStore(further, node)),
+        createLinkSource(i === 0 ? port : undefined, (further) => connectStore(further, node)),
       ),
       shardCount: cluster.shards,
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,
       log,
-      pushed: (kind, at, slab) => {
-        if (kind === RECORD.row) told.row(idAt(slab, at), positionAt(slab, at));
-        else if (kind === RECORD.resync) told.resync();
+      onPush: (kind, at, slab) => {
+        if (kind === RECORD.row) notifications.onRow(idAt(slab, at), positionAt(slab, at));
+        else if (kind === RECORD.resync) notifications.onResync();
         if (kind === RECORD.progress || kind === RECORD.resync) stirred();
       },
-      slabDone: () => undefined,
-      connected: (_, isFirst) => {
-        if (!isFirst) told.resync();
+      onSlabDone: () => undefined,
+      onConnected: (_, isFirst) => {
+        if (!isFirst) notifications.onResync();
         stirred();
       },
     });
@@ -62,8 +62,8 @@ export class MainStores extends Stores {
    * Calls `heard` whenever a store reports that a shard has advanced (five times per second), until the returned
    * function is called.
    */
-  listen(heard: () => void): () => void {
-    this.#listeners.add(heard);
-    return () => void this.#listeners.delete(heard);
+  listen(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
   }
 }

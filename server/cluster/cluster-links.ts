@@ -10,28 +10,28 @@ import {
 } from 'node:worker_threads';
 import type { DescMethod } from '@bufbuild/protobuf';
 import type { Logger, MetricSample } from '../../core/observe.ts';
-import { identityOf, type Cluster } from '../storage/cluster.ts';
-import { brokerNodes, clusterAddresses, hasRole } from '../config/config.ts';
+import { formatIdentity, type Cluster } from '../storage/cluster.ts';
+import { getBrokerNodes, getClusterAddresses, hasRole } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
 import {
-  findCluster,
-  forgetCluster,
-  introductionFrom,
-  isMarked,
-  mustFoundAlike,
-  unmark,
+  discoverCluster,
+  clearClusterFile,
+  readIntroduction,
+  hasMarker,
+  assertSameBootstrap,
+  removeMarker,
 } from './joining.ts';
-import { withFormerNodes } from '../links/former-nodes.ts';
+import { withPreviousNodes } from '../links/former-nodes.ts';
 import { beginRun } from '../links/known-runs.ts';
 import type { NodeLane } from '../links/node-links.ts';
 import { REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { RecoveryWatch } from './recovery-watch.ts';
-import { callsTo, serveCalls, transferred } from '../links/rpc.ts';
-import { keptClusterOf } from './recall-cluster.ts';
-import type { NodeArrivals, NodesCalls, NodesThreadOptions } from '../threads/nodes-thread.ts';
-import { collectLessOften } from '../threads/spawn.ts';
+import { createRpcClient, serveCalls, markTransferable } from '../links/rpc.ts';
+import { createClusterReader } from './recall-cluster.ts';
+import type { InboundHandlers, NodesCalls, NodesThreadOptions } from '../threads/nodes-thread.ts';
+import { reduceGcFrequency } from '../threads/spawn.ts';
 
-export interface ClusterLinksParts {
+export interface ClusterLinksOptions {
   readonly config: Config;
   readonly log: Logger;
   /** The secret from the key file. */
@@ -39,25 +39,25 @@ export interface ClusterLinksParts {
   readonly spawn: (name: string, options: object, transfer: Transferable[]) => Worker;
   readonly isStopping: () => boolean;
   /** Exits the process. */
-  readonly fatal: (code: number) => void;
+  readonly onFatal: (code: number) => void;
   /** Called when another node opens a Link to this node's store. */
-  readonly arrived: NodeArrivals['arrived'];
-  readonly asked: NodeArrivals['asked'];
-  readonly redeem: NodeArrivals['redeem'];
+  readonly onLink: InboundHandlers['onLink'];
+  readonly onRequest: InboundHandlers['onRequest'];
+  readonly redeem: InboundHandlers['redeem'];
 }
 
 /** EX_DATAERR from sysexits.h. */
 const EXIT_OLD_DATA = 65;
 
 export class ClusterLinks {
-  readonly #parts: ClusterLinksParts;
+  readonly #options: ClusterLinksOptions;
   readonly #calls: NodesCalls;
   readonly #worker: Worker;
   readonly #recoveries: RecoveryWatch;
 
-  constructor(parts: ClusterLinksParts) {
-    const { config, log, secret, spawn, arrived, asked, redeem } = parts;
-    this.#parts = parts;
+  constructor(deps: ClusterLinksOptions) {
+    const { config, log, secret, spawn, onLink, onRequest, redeem } = deps;
+    this.#options = deps;
     const control = new MessageChannel();
     const main = new MessageChannel();
     const options: NodesThreadOptions = {
@@ -65,7 +65,7 @@ export class ClusterLinks {
       control: control.port2,
       main: main.port2,
       node: config.nodeId,
-      addresses: withFormerNodes(config.dataDir, clusterAddresses(config)),
+      addresses: withPreviousNodes(config.dataDir, getClusterAddresses(config)),
       secret,
       tls: {
         certFile: config.nodeTlsCertFile,
@@ -76,64 +76,64 @@ export class ClusterLinks {
       run: beginRun(config.dataDir, REAL_RANDOM),
       logLevel: config.logLevel,
     };
-    serveCalls(main.port1, log, { arrived, asked, redeem } satisfies NodeArrivals);
-    collectLessOften();
+    serveCalls(main.port1, log, { onLink, onRequest, redeem } satisfies InboundHandlers);
+    reduceGcFrequency();
     this.#worker = spawn('nodes-thread', options, [options.control, options.main]);
-    this.#calls = callsTo<NodesCalls>(control.port1);
+    this.#calls = createRpcClient<NodesCalls>(control.port1);
     this.#recoveries = new RecoveryWatch({
-      others: brokerNodes(config).filter((node) => node !== config.nodeId),
-      linked: () => this.#calls.linked(),
-      own: () => introductionFrom(config.dataDir),
-      introductionOf: (node) => this.#calls.introductionOf(node),
+      others: getBrokerNodes(config).filter((node) => node !== config.nodeId),
+      getLinkedNodes: () => this.#calls.getLinkedNodes(),
+      getLocalIntroduction: () => readIntroduction(config.dataDir),
+      fetchIntroduction: (node) => this.#calls.fetchIntroduction(node),
       timers: REAL_TIMERS,
       log,
-      end: () => parts.fatal(EXIT_OLD_DATA),
+      shutDown: () => deps.onFatal(EXIT_OLD_DATA),
     });
   }
 
   /** Resolves once this node has found its cluster or may bootstrap it. */
-  async find(): Promise<void> {
-    const { config, log, isStopping, secret } = this.#parts;
+  async discover(): Promise<void> {
+    const { config, log, isStopping, secret } = this.#options;
     const { dataDir } = config;
-    const kept = keptClusterOf(config, secret);
-    if (!hasRole(config, 'broker')) forgetCluster(dataDir);
-    await this.#calls.start(introductionFrom(dataDir));
-    await findCluster({
+    const readStoredCopy = createClusterReader(config, secret);
+    if (!hasRole(config, 'broker')) clearClusterFile(dataDir);
+    await this.#calls.start(readIntroduction(dataDir));
+    await discoverCluster({
       dataDir,
       node: config.nodeId,
-      nodes: brokerNodes(config),
-      introductionOf: (node) => this.#calls.introductionOf(node),
-      kept,
+      nodes: getBrokerNodes(config),
+      fetchIntroduction: (node) => this.#calls.fetchIntroduction(node),
+      readStoredCopy,
       isStopping,
       log,
     });
   }
 
-  async belong(cluster: Cluster): Promise<void> {
-    const { config } = this.#parts;
+  async setCluster(cluster: Cluster): Promise<void> {
+    const { config } = this.#options;
     if (hasRole(config, 'broker'))
-      mustFoundAlike(config.dataDir, cluster, !config.logUrl.isEmpty());
-    await this.#calls.introduce(introductionFrom(config.dataDir));
-    if (hasRole(config, 'broker')) await this.#recoveries.admit();
-    await this.#calls.belong(identityOf(cluster));
+      assertSameBootstrap(config.dataDir, cluster, !config.logUrl.isEmpty());
+    await this.#calls.setIntroduction(readIntroduction(config.dataDir));
+    if (hasRole(config, 'broker')) await this.#recoveries.assertCurrentEpoch();
+    await this.#calls.setCluster(formatIdentity(cluster));
   }
 
   /** Resolves when the store may open a log engine. */
-  admitToEngine(): Promise<void> {
-    return this.#recoveries.admit();
+  waitForEngineAccess(): Promise<void> {
+    return this.#recoveries.assertCurrentEpoch();
   }
 
   /**
    * Once all shards have leaders, the cluster is serving users, so a node that joins without data is either new or has
    * lost its data. Before that point, no users have been served, and the cluster needs every node that joins.
    */
-  async founded(led: Promise<boolean>): Promise<void> {
-    const { log, config } = this.#parts;
+  async finishBootstrap(led: Promise<boolean>): Promise<void> {
+    const { log, config } = this.#options;
     const { dataDir } = config;
     try {
-      if (!(await led) || !isMarked(dataDir, 'founding')) return;
-      unmark(dataDir, 'founding');
-      await this.#calls.introduce(introductionFrom(dataDir));
+      if (!(await led) || !hasMarker(dataDir, 'founding')) return;
+      removeMarker(dataDir, 'founding');
+      await this.#calls.setIntroduction(readIntroduction(dataDir));
     } catch (error) {
       log.warn('could not notify other nodes that the cluster is running', {
         cause: String(error),
@@ -142,19 +142,19 @@ export class ClusterLinks {
   }
 
   dial(node: number, lane: NodeLane, port: MessagePort): Promise<void> {
-    return this.#calls.dial(node, lane, transferred(port));
+    return this.#calls.dial(node, lane, markTransferable(port));
   }
 
-  ask(node: number, method: DescMethod, request: Uint8Array): Promise<Uint8Array> {
-    return this.#calls.ask(node, method.name, request);
+  call(node: number, method: DescMethod, request: Uint8Array): Promise<Uint8Array> {
+    return this.#calls.callNode(node, method.name, request);
   }
 
-  authority(): Promise<Uint8Array> {
-    return this.#calls.authority();
+  getCaFingerprint(): Promise<Uint8Array> {
+    return this.#calls.getCaFingerprint();
   }
 
-  refusals(): Promise<ReadonlyMap<number, string>> {
-    return this.#calls.refusals();
+  getRejections(): Promise<ReadonlyMap<number, string>> {
+    return this.#calls.getRejections();
   }
 
   metrics(): Promise<readonly MetricSample[]> {

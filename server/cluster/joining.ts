@@ -12,30 +12,30 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
-import { createFirst } from '../../storage-engine/first-file.ts';
+import { createExclusive } from '../../storage-engine/first-file.ts';
 import { CLUSTER_FILE, type Cluster } from '../storage/cluster.ts';
 import type { Introduction } from '../links/node-links.ts';
 
-export interface JoiningParts {
+export interface DiscoveryOptions {
   readonly dataDir: string;
   readonly node: number;
   /** The nodes that store conversations. Other nodes only query these nodes and never bootstrap a cluster. */
   readonly nodes: readonly number[];
-  readonly introductionOf: (node: number) => Promise<Introduction | undefined>;
+  readonly fetchIntroduction: (node: number) => Promise<Introduction | undefined>;
   /** Reads the copy of the cluster file stored with the snapshots, if there is one. */
-  readonly kept?: () => Promise<string | undefined>;
+  readonly readStoredCopy?: () => Promise<string | undefined>;
   readonly isStopping: () => boolean;
   readonly log: Logger;
 }
 
 /** A missing file means node 1, as in every single-node data directory. */
 const NUMBER_FILE = 'node-number';
-const ASK_AGAIN_MS = 300;
-const TOLD_EVERY = 30;
+const RETRY_MS = 300;
+const LOG_EVERY = 30;
 
 /** Resolves when the cluster file exists or this node may create it. Rejects if the node is stopped first. */
-export async function findCluster(parts: JoiningParts): Promise<void> {
-  const { dataDir, node, nodes, introductionOf, isStopping, log } = parts;
+export async function discoverCluster(options: DiscoveryOptions): Promise<void> {
+  const { dataDir, node, nodes, fetchIntroduction, isStopping, log } = options;
   const others = nodes.filter((other) => other !== node);
   for (let round = 0; !existsSync(join(dataDir, CLUSTER_FILE)); round++) {
     if (isStopping())
@@ -45,35 +45,37 @@ export async function findCluster(parts: JoiningParts): Promise<void> {
       );
     // Read the stored copy before querying the other nodes. If the copy exists, the node that wrote it will respond,
     // unless that node is gone.
-    const [kept] = await Promise.allSettled([parts.kept?.()]);
-    const answers = await Promise.all(others.map((other) => introductionOf(other)));
+    const [kept] = await Promise.allSettled([options.readStoredCopy?.()]);
+    const answers = await Promise.all(others.map((other) => fetchIntroduction(other)));
     const members = answers.filter(
       (answer): answer is Introduction => (answer?.clusterFile ?? '') !== '',
     );
     // A node that was offline while the others were recovered still has the old identity. If a node has an upgrade on
     // hold or runs the previous version, prefer its file, which all nodes can read.
-    const [known] = members.toSorted((a, b) => epochIn(b) - epochIn(a) || levelIn(a) - levelIn(b));
+    const [known] = members.toSorted(
+      (a, b) => parseEpoch(b) - parseEpoch(a) || parseLevel(a) - parseLevel(b),
+    );
     if (known !== undefined) {
       const isFounding =
         nodes.includes(node) && members.every((answer) => answer?.isFounding === true);
       // Write the marker first. Without it, a node that lost its disk would participate as if it still had all its
       // data.
-      mark(dataDir, isFounding ? 'founding' : 'joining');
-      createFirst(join(dataDir, CLUSTER_FILE), known.clusterFile);
+      writeMarker(dataDir, isFounding ? 'founding' : 'joining');
+      createExclusive(join(dataDir, CLUSTER_FILE), known.clusterFile);
       return;
     }
     if (kept.status === 'rejected') throw kept.reason;
     if (kept.value !== undefined) return joinCluster(dataDir, kept.value);
     const silent = others.filter((_, i) => answers[i] === undefined);
     if (silent.length === 0 && node === Math.min(...nodes)) {
-      mark(dataDir, 'founding');
+      writeMarker(dataDir, 'founding');
       return;
     }
-    if (round % TOLD_EVERY === 0)
+    if (round % LOG_EVERY === 0)
       log.info('this new node is waiting for the others to form the cluster', {
         silent: silent.join(', '),
       });
-    await sleep(ASK_AGAIN_MS);
+    await sleep(RETRY_MS);
   }
 }
 
@@ -82,12 +84,12 @@ export async function findCluster(parts: JoiningParts): Promise<void> {
  * election while the other nodes' shards start on the log engine, or vice versa, and both would commit a first entry. A
  * node that joins later does not start any shards.
  */
-export function mustFoundAlike(
+export function assertSameBootstrap(
   dataDir: string,
   { beginsOnEngine }: Pick<Cluster, 'beginsOnEngine'>,
   hasLogUrl: boolean,
 ): void {
-  if (!isMarked(dataDir, 'founding') || beginsOnEngine === hasLogUrl) return;
+  if (!hasMarker(dataDir, 'founding') || beginsOnEngine === hasLogUrl) return;
   throw new ParleyError(
     'BAD_FIELD',
     beginsOnEngine
@@ -98,8 +100,8 @@ export function mustFoundAlike(
 
 /** Joins a cluster that predates this data directory. */
 export function joinCluster(dataDir: string, clusterFile: string): void {
-  mark(dataDir, 'joining');
-  createFirst(join(dataDir, CLUSTER_FILE), clusterFile);
+  writeMarker(dataDir, 'joining');
+  createExclusive(join(dataDir, CLUSTER_FILE), clusterFile);
 }
 
 /**
@@ -107,7 +109,7 @@ export function joinCluster(dataDir: string, clusterFile: string): void {
  * epoch. If the node later stores conversations, the `joining` marker ensures that it fetches them from the other
  * nodes.
  */
-export function forgetCluster(dataDir: string): void {
+export function clearClusterFile(dataDir: string): void {
   if (existsSync(join(dataDir, 'store-0')))
     throw new ParleyError(
       'BAD_FIELD',
@@ -118,33 +120,38 @@ export function forgetCluster(dataDir: string): void {
 
 /** Whether the other node belongs to the same cluster but has been through a recovery that this node missed. */
 export function isLaterEpoch(other: Introduction, own: Introduction): boolean {
-  return idIn(other) === idIn(own) && epochIn(other) > epochIn(own);
+  return parseClusterId(other) === parseClusterId(own) && parseEpoch(other) > parseEpoch(own);
 }
 
 /** Groups the other nodes by cluster and returns the size of the largest cluster other than this node's. */
-export function mostOfAnother(others: readonly Introduction[], own: Introduction): number {
-  const ids = others.map(idIn).filter((id) => id !== undefined && id !== idIn(own));
+export function countLargestOtherCluster(
+  others: readonly Introduction[],
+  own: Introduction,
+): number {
+  const ids = others
+    .map(parseClusterId)
+    .filter((id) => id !== undefined && id !== parseClusterId(own));
   return Math.max(0, ...ids.map((id) => ids.filter((other) => other === id).length));
 }
 
-function idIn({ clusterFile }: Introduction): string | undefined {
+function parseClusterId({ clusterFile }: Introduction): string | undefined {
   return /"clusterId":"(\w+)"/.exec(clusterFile)?.[1];
 }
 
-function epochIn({ clusterFile }: Introduction): number {
+function parseEpoch({ clusterFile }: Introduction): number {
   return Number(/"epoch":(\d+)/.exec(clusterFile)?.[1] ?? 0);
 }
 
-function levelIn({ clusterFile }: Introduction): number {
+function parseLevel({ clusterFile }: Introduction): number {
   return Number(/"level":(\d+)/.exec(clusterFile)?.[1] ?? 0);
 }
 
 /** Builds this node's response to a node that is discovering its cluster. */
-export function introductionFrom(dataDir: string): Introduction {
+export function readIntroduction(dataDir: string): Introduction {
   const file = join(dataDir, CLUSTER_FILE);
   return {
     clusterFile: existsSync(file) ? readFileSync(file, 'utf8') : '',
-    isFounding: isMarked(dataDir, 'founding'),
+    isFounding: hasMarker(dataDir, 'founding'),
   };
 }
 
@@ -152,7 +159,7 @@ export function introductionFrom(dataDir: string): Introduction {
  * A data directory is permanently tied to one node number, because its votes were cast under that number. Throws if the
  * configuration specifies a different number.
  */
-export function keepNodeNumber(dataDir: string, node: number): void {
+export function pinNodeNumber(dataDir: string, node: number): void {
   const file = join(dataDir, NUMBER_FILE);
   const known = existsSync(file) ? Number(readFileSync(file, 'utf8')) : undefined;
   const isOld = existsSync(join(dataDir, CLUSTER_FILE));
@@ -162,19 +169,19 @@ export function keepNodeNumber(dataDir: string, node: number): void {
       'BAD_FIELD',
       `${dataDir} contains the data of node ${own}, but PARLEY_NODE_ID is ${node}`,
     );
-  if (known === undefined && node !== 1) createFirst(file, `${node}\n`);
+  if (known === undefined && node !== 1) createExclusive(file, `${node}\n`);
 }
 
-type Mark = 'founding' | 'joining';
+type MarkerFile = 'founding' | 'joining';
 
-function mark(dataDir: string, name: Mark): void {
+function writeMarker(dataDir: string, name: MarkerFile): void {
   writeFileSync(join(dataDir, name), '');
 }
 
-export function isMarked(dataDir: string, name: Mark): boolean {
+export function hasMarker(dataDir: string, name: MarkerFile): boolean {
   return existsSync(join(dataDir, name));
 }
 
-export function unmark(dataDir: string, name: Mark): void {
+export function removeMarker(dataDir: string, name: MarkerFile): void {
   rmSync(join(dataDir, name), { force: true });
 }

@@ -6,26 +6,26 @@ import { hasRole } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
 import { joinCluster } from './joining.ts';
 import {
-  mustHaveSnapshotPlace,
-  snapshotOptions,
+  requireSnapshotStorage,
+  createSnapshotOptions,
   snapshotSlice,
 } from '../snapshots/snapshot-place.ts';
 
 /** Returns a function that reads the cluster file from media storage. Throws if the node has no snapshot location. */
-export function keptClusterOf(
+export function createClusterReader(
   config: Config,
   secret: Uint8Array,
 ): () => Promise<string | undefined> {
   if (config.logUrl.isEmpty() || !hasRole(config, 'broker'))
     return () => Promise.resolve(undefined);
-  mustHaveSnapshotPlace(config);
-  const { kept } = snapshotOptions(snapshotSlice(config), secret);
+  requireSnapshotStorage(config);
+  const { kept } = createSnapshotOptions(snapshotSlice(config), secret);
   return () => kept.read();
 }
 
 /** Used by a node that has no peers to query. */
-export async function recallCluster(config: Config, secret: Uint8Array): Promise<void> {
+export async function restoreClusterFile(config: Config, secret: Uint8Array): Promise<void> {
   if (existsSync(join(config.dataDir, CLUSTER_FILE))) return;
-  const kept = await keptClusterOf(config, secret)();
+  const kept = await createClusterReader(config, secret)();
   if (kept !== undefined) joinCluster(config.dataDir, kept);
 }

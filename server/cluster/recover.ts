@@ -6,8 +6,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { PackedConversationMachine } from '../../broker/conversation/machine.ts';
 import { beginEpoch } from '../../broker/runtime/new-epoch.ts';
-import { sharedChunk } from '../../core/bytes.ts';
-import { placeShards, survivorsOf } from '../../broker/placement/replica-places.ts';
+import { allocateSharedChunk } from '../../core/bytes.ts';
+import { placeShards, findSurvivors } from '../../broker/placement/replica-places.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
@@ -15,14 +15,14 @@ import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { NodeDisk } from '../../storage-engine/node-disk.ts';
 import { LocalWal } from '../../storage-engine/wal/local-wal.ts';
 import { WAL_OPTIONS, WalWriter } from '../../storage-engine/wal/wal-writer.ts';
-import { CLUSTER_FILE, RECOVERING_FILE, readCluster, renewCluster } from '../storage/cluster.ts';
-import { brokerNodes, hasRole } from '../config/config.ts';
+import { CLUSTER_FILE, RECOVERING_FILE, readCluster, startNewEpoch } from '../storage/cluster.ts';
+import { getBrokerNodes, hasRole } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
-import { takeDataDirectory } from '../storage/data-directory.ts';
-import { keepNodeNumber } from './joining.ts';
-import { secretWrap } from '../storage/key-wrap.ts';
+import { lockDataDirectory } from '../storage/data-directory.ts';
+import { pinNodeNumber } from './joining.ts';
+import { createSecretWrap } from '../storage/key-wrap.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
-import { storeFiles } from '../storage/store-storage.ts';
+import { createStoreFiles } from '../storage/store-storage.ts';
 import { checkUsedParts } from '../storage/used-parts.ts';
 
 /**
@@ -31,7 +31,7 @@ import { checkUsedParts } from '../storage/used-parts.ts';
  */
 const EPOCH_GOOD_S = 24 * 3600;
 
-export interface Recovered {
+export interface RecoverResult {
   readonly epoch: number;
   /** The nodes that are no longer voters. */
   readonly left: readonly number[];
@@ -51,7 +51,7 @@ interface RecoverOptions {
  * A new epoch starts on the node's own logs. If an engine were configured, another node that starts without data would
  * restore the old epoch from the engine's snapshots.
  */
-export function mustNameNoEngine({ logUrl }: Config): void {
+export function assertNoLogEngine({ logUrl }: Config): void {
   if (logUrl.isEmpty()) return;
   throw new ParleyError(
     'BAD_FIELD',
@@ -63,7 +63,7 @@ export function mustNameNoEngine({ logUrl }: Config): void {
 export async function recoverNode(
   config: Config,
   { isForced, survivors, epoch: given, log }: RecoverOptions,
-): Promise<Recovered> {
+): Promise<RecoverResult> {
   const { dataDir } = config;
   if (!existsSync(join(dataDir, CLUSTER_FILE)))
     throw new ParleyError(
@@ -75,32 +75,32 @@ export async function recoverNode(
       'BAD_FIELD',
       'this node stores no conversations: recover the nodes in PARLEY_CLUSTER_NODES, then restart this node',
     );
-  const data = takeDataDirectory(dataDir);
+  const data = lockDataDirectory(dataDir);
   try {
     const keyFile = openKeyFile(config.keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });
-    const wrap = secretWrap(keyFile.secret);
-    keepNodeNumber(dataDir, config.nodeId);
+    const wrap = createSecretWrap(keyFile.secret);
+    pinNodeNumber(dataDir, config.nodeId);
     checkUsedParts(dataDir);
     const old = readCluster(dataDir, wrap);
-    const beginners = beginnersOf(config, old.shards, survivors);
+    const beginners = assignShards(config, old.shards, survivors);
     const isBegun = existsSync(join(dataDir, RECOVERING_FILE));
-    const epoch = newEpoch({ old: old.epoch, given, isShared: survivors.length > 0, isBegun });
+    const epoch = chooseEpoch({ old: old.epoch, given, isShared: survivors.length > 0, isBegun });
     const directory = join(dataDir, 'store-0');
-    const files = storeFiles({ ...config, directory, keyFile, log });
-    const { left } = await renewCluster({ dataDir, cluster: { ...old, epoch }, wrap }, (begins) =>
+    const files = createStoreFiles({ ...config, directory, keyFile, log });
+    const { left } = await startNewEpoch({ dataDir, cluster: { ...old, epoch }, wrap }, (onBegin) =>
       beginEpoch({
         storage: {
           ...files,
           openWal: (recovery, listener) => {
             const writer = new WalWriter({
               disk: new NodeDisk(directory),
-              key: files.newLogKey(recovery),
+              key: files.createLogKey(recovery),
               tail: recovery.tail,
               clock: REAL_CLOCK,
               options: { ...WAL_OPTIONS, segmentBytes: config.walSegmentBytes, reserveBytes: 0 },
             });
             writer.start();
-            return new LocalWal({ writer, listener, later: setImmediate });
+            return new LocalWal({ writer, listener, defer: setImmediate });
           },
         },
         beginners,
@@ -108,8 +108,8 @@ export async function recoverNode(
         replica: config.nodeId as ReplicaId,
         epoch,
         isForced,
-        machine: () => new PackedConversationMachine({ newChunk: sharedChunk }),
-        begins,
+        createMachine: () => new PackedConversationMachine({ newChunk: allocateSharedChunk }),
+        onBegin,
       }),
     );
     return { epoch, left };
@@ -118,7 +118,7 @@ export async function recoverNode(
   }
 }
 
-interface EpochWanted {
+interface EpochOptions {
   readonly old: number;
   readonly given: number | undefined;
   /** True if several nodes must agree on the same epoch. */
@@ -131,7 +131,7 @@ interface EpochWanted {
  * Epochs are derived from the clock, because the same backup may be restored twice and the new epoch must be one that
  * devices have never seen.
  */
-function newEpoch({ old, given, isShared, isBegun }: EpochWanted): number {
+function chooseEpoch({ old, given, isShared, isBegun }: EpochOptions): number {
   const fresh = Math.max(Math.floor(REAL_CLOCK.nowMs() / 1000), old + 1);
   if (given === undefined && !isShared) return fresh;
   if (given === old && isBegun) return old;
@@ -145,14 +145,14 @@ function newEpoch({ old, given, isShared, isBegun }: EpochWanted): number {
 }
 
 /** Returns the node that takes over each shard. Every survivor computes the same result from the same node list. */
-function beginnersOf(
+function assignShards(
   config: Config,
   shards: number,
   survivors: readonly number[],
 ): readonly ReplicaId[] {
   const { nodeId, clusterReplicas: replicas } = config;
   if (survivors.length === 0) return Array.from({ length: shards }, () => nodeId as ReplicaId);
-  const nodes = brokerNodes(config) as ReplicaId[];
+  const nodes = getBrokerNodes(config) as ReplicaId[];
   const unknown = survivors.filter((node) => !nodes.some((known) => known === node));
   if (unknown.length > 0 || !survivors.includes(nodeId))
     throw new ParleyError(
@@ -160,7 +160,7 @@ function beginnersOf(
       `--survivors must include this node (${nodeId}) and only nodes in PARLEY_CLUSTER_NODES, which must still list the lost nodes`,
     );
   const places = placeShards({ shards, nodes, replicas });
-  const beginners = survivorsOf(places, survivors as readonly ReplicaId[]);
+  const beginners = findSurvivors(places, survivors as readonly ReplicaId[]);
   const lost = [...beginners.keys()].filter((shard) => beginners[shard] === undefined);
   if (lost.length > 0)
     throw new ParleyError(

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { Introduction } from '../links/node-links.ts';
 import { RecoveryWatch } from './recovery-watch.ts';
@@ -25,28 +25,28 @@ describe('a broker node', () => {
     [linked, ofSecond] = [[], undefined];
     watch = new RecoveryWatch({
       others: [2, 3],
-      linked: () => Promise.resolve(linked),
-      own: () => nodeOf('aa', 5),
-      introductionOf: async (node) => {
+      getLinkedNodes: () => Promise.resolve(linked),
+      getLocalIntroduction: () => nodeOf('aa', 5),
+      fetchIntroduction: async (node) => {
         asked++;
         if (answer instanceof Error) throw answer;
         return node === 3 ? answer : ofSecond;
       },
       timers: time,
-      log: { ...SILENT, error: (message) => void errors.push(message) },
-      end: () => void ends++,
+      log: { ...NOOP_LOGGER, error: (message) => void errors.push(message) },
+      shutDown: () => void ends++,
     });
   });
 
   it('exits with the reason, without opening a log, if the cluster was recovered without it', async () => {
     answer = nodeOf('aa', 6);
-    await assert.rejects(watch.admit(), /will not open its logs/);
+    await assert.rejects(watch.assertCurrentEpoch(), /will not open its logs/);
     assert.equal(ends, 1);
     assert.match(errors.join(), /from before the cluster was recovered.*move its data directory/);
   });
 
   it('exits when a recovered node responds later, even after a failed query', async () => {
-    await watch.admit();
+    await watch.assertCurrentEpoch();
     answer = new Error('the thread is busy');
     await time.advance(10_000);
     assert.equal(ends, 0);
@@ -58,7 +58,7 @@ describe('a broker node', () => {
   it('keeps running alongside nodes from its own epoch, an older epoch, another cluster or no cluster', async () => {
     const empty = { clusterFile: '', isFounding: false };
     for (answer of [nodeOf('aa', 5), nodeOf('aa', 4), nodeOf('bb', 6), empty]) {
-      await watch.admit();
+      await watch.assertCurrentEpoch();
       await time.advance(2000);
     }
     assert.deepEqual([ends, errors, asked], [0, [], 16]);
@@ -66,7 +66,7 @@ describe('a broker node', () => {
 
   it('exits if most nodes belong to the same other cluster, but not if they disagree', async () => {
     [answer, ofSecond] = [nodeOf('bb', 1), nodeOf('cc', 1)];
-    await watch.admit();
+    await watch.assertCurrentEpoch();
     assert.equal(ends, 0);
     ofSecond = nodeOf('bb', 1);
     await time.advance(2000);
@@ -76,7 +76,7 @@ describe('a broker node', () => {
 
   it('queries only the nodes that have no Link to it', async () => {
     linked = [2, 3];
-    await watch.admit();
+    await watch.assertCurrentEpoch();
     await time.advance(10_000);
     assert.equal(asked, 0);
     linked = [2];
@@ -87,7 +87,7 @@ describe('a broker node', () => {
   it('queries no nodes before it is admitted or after it stops', async () => {
     await time.advance(10_000);
     assert.equal(asked, 0);
-    await watch.admit();
+    await watch.assertCurrentEpoch();
     watch.stop();
     await time.advance(10_000);
     assert.equal(asked, 2);

@@ -10,82 +10,83 @@
 import type { Timer, Timers } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
-import { isLaterEpoch, mostOfAnother } from './joining.ts';
+import { isLaterEpoch, countLargestOtherCluster } from './joining.ts';
 import type { Introduction } from '../links/node-links.ts';
 
-interface RecoveryWatchParts {
+interface RecoveryWatchOptions {
   /** The other nodes that store conversations. */
   readonly others: readonly number[];
   /** Nodes with a Link to this one are in the same epoch, so they are not queried. */
-  readonly linked: () => Promise<readonly number[]>;
-  readonly own: () => Introduction;
-  readonly introductionOf: (node: number) => Promise<Introduction | undefined>;
+  readonly getLinkedNodes: () => Promise<readonly number[]>;
+  readonly getLocalIntroduction: () => Introduction;
+  readonly fetchIntroduction: (node: number) => Promise<Introduction | undefined>;
   readonly timers: Timers;
   readonly log: Logger;
-  readonly end: () => void;
+  readonly shutDown: () => void;
 }
 
-const ASK_AGAIN_MS = 2000;
+const POLL_INTERVAL_MS = 2000;
 const BEFORE_RECOVERY =
   "this node's data is from before the cluster was recovered, so it would acknowledge messages that the cluster never receives: move its data directory aside and start it empty, without PARLEY_LOG_URL";
 const FOREIGN =
   "this node's data belongs to a different cluster than most nodes in PARLEY_CLUSTER_NODES: use its own data directory or an empty one, or correct the node list";
 
 export class RecoveryWatch {
-  readonly #parts: RecoveryWatchParts;
+  readonly #options: RecoveryWatchOptions;
   #timer: Timer | undefined;
-  #isOver = false;
+  #isStopped = false;
 
-  constructor(parts: RecoveryWatchParts) {
-    this.#parts = parts;
+  constructor(options: RecoveryWatchOptions) {
+    this.#options = options;
   }
 
   /**
    * Call this before the store starts and before each engine is opened. The first call also starts periodic polling of
    * the other nodes.
    */
-  async admit(): Promise<void> {
-    await this.#look();
-    if (this.#isOver)
+  async assertCurrentEpoch(): Promise<void> {
+    await this.#poll();
+    if (this.#isStopped)
       throw new ParleyError('DRAINING', 'the node is stopping and will not open its logs');
-    if (this.#timer === undefined) this.#askLater();
+    if (this.#timer === undefined) this.#schedulePoll();
   }
 
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
     this.#timer?.cancel();
   }
 
-  #askLater(): void {
-    if (this.#isOver) return;
-    const { timers, log } = this.#parts;
+  #schedulePoll(): void {
+    if (this.#isStopped) return;
+    const { timers, log } = this.#options;
     const failed = (error: unknown): void =>
       log.warn('could not query the other nodes for their epoch', { cause: String(error) });
-    this.#timer = timers.after(ASK_AGAIN_MS, () => {
-      void this.#look()
+    this.#timer = timers.after(POLL_INTERVAL_MS, () => {
+      void this.#poll()
         .catch(failed)
-        .then(() => this.#askLater());
+        .then(() => this.#schedulePoll());
     });
   }
 
-  async #look(): Promise<void> {
-    const { others, linked, own, introductionOf } = this.#parts;
+  async #poll(): Promise<void> {
+    const { others, getLinkedNodes, getLocalIntroduction, fetchIntroduction } = this.#options;
     const answers: Introduction[] = [];
-    const ask = async (node: number): Promise<void> => {
-      const answer = await introductionOf(node);
+    const query = async (node: number): Promise<void> => {
+      const answer = await fetchIntroduction(node);
       if (answer === undefined) return;
       answers.push(answer);
-      if (isLaterEpoch(answer, own())) this.#end(BEFORE_RECOVERY, node);
-      else if (2 * mostOfAnother(answers, own()) > others.length + 1) this.#end(FOREIGN, node);
+      if (isLaterEpoch(answer, getLocalIntroduction())) this.#shutDown(BEFORE_RECOVERY, node);
+      else if (2 * countLargestOtherCluster(answers, getLocalIntroduction()) > others.length + 1)
+        this.#shutDown(FOREIGN, node);
     };
-    const known = await linked();
-    await Promise.all(others.filter((node) => !known.includes(node)).map(ask));
+    const known = await getLinkedNodes();
+    await Promise.all(others.filter((node) => !known.includes(node)).map(query));
   }
 
-  #end(why: string, toldBy: number): void {
-    if (this.#isOver) return;
+  #shutDown(why: string, reportedBy: number): void {
+    if (this.#isStopped) return;
     this.stop();
-    this.#parts.log.error(why, { toldBy });
-    this.#parts.end();
+    this.#options.log.error(why, { toldBy: reportedBy });
+    this.#options.shutDown();
   }
 }

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
-import { upgradeTroubles } from '../admin/troubles.ts';
-import { keepLevel, openCluster, readCluster, renewCluster } from '../storage/cluster.ts';
+import { findUpgradeProblems } from '../admin/troubles.ts';
+import { saveFeatureLevel, openCluster, readCluster, startNewEpoch } from '../storage/cluster.ts';
 import type { SecretWrap } from '../storage/key-wrap.ts';
 import { createLogger } from '../monitoring/log.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
@@ -29,7 +29,7 @@ describe('the feature level of a data directory', () => {
   function start(upgrade: 'finish' | 'hold'): number {
     const parts = { dataDir, isNew: true, shards: 2, wrap, clock: REAL_CLOCK, random: REAL_RANDOM };
     const cluster = withLevel(openCluster(parts), upgrade, createLogger('silent', 'test'));
-    keepLevel(dataDir, cluster, wrap);
+    saveFeatureLevel(dataDir, cluster, wrap);
     return cluster.level;
   }
 
@@ -55,8 +55,8 @@ describe('the feature level of a data directory', () => {
 
   it('is reported by the doctor for as long as the upgrade is held', () => {
     put(BEFORE);
-    assert.match(upgradeTroubles(start('hold'))[0]?.what ?? '', /has an upgrade on hold/);
-    assert.deepEqual(upgradeTroubles(start('finish')), []);
+    assert.match(findUpgradeProblems(start('hold'))[0]?.what ?? '', /has an upgrade on hold/);
+    assert.deepEqual(findUpgradeProblems(start('finish')), []);
   });
 
   it('has no upgrade to hold in a new directory', () => {
@@ -66,7 +66,7 @@ describe('the feature level of a data directory', () => {
   it('is not raised by a recovery', async () => {
     put(BEFORE);
     const cluster = readCluster(dataDir, wrap);
-    await renewCluster({ dataDir, cluster, wrap }, async (begins) => begins());
+    await startNewEpoch({ dataDir, cluster, wrap }, async (begins) => begins());
     assert.equal(file(), BEFORE.replace('}', ',"recovered":true}'));
   });
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { cleartextWarning, cleartextWarnings } from './cleartext-warnings.ts';
+import { getCleartextWarning, getCleartextWarnings } from './cleartext-warnings.ts';
 import { Secret } from '../../services/system/secret.ts';
 
 describe('cleartext connection warnings', () => {
@@ -13,7 +13,7 @@ describe('cleartext connection warnings', () => {
       'postgres://ana:hunter2@one/chat?sslmode=require': /at one .*verify-full to SETTING/,
     };
     for (const [url, pattern] of Object.entries(expected)) {
-      const warning = (await cleartextWarning(url, 'SETTING')) ?? '';
+      const warning = (await getCleartextWarning(url, 'SETTING')) ?? '';
       assert.match(warning, pattern);
       assert.doesNotMatch(warning, /hunter2/);
     }
@@ -26,12 +26,12 @@ describe('cleartext connection warnings', () => {
       ...['postgres://one/chat?sslmode=verify-full', 'postgres://one/chat?sslmode=disable'],
       'postgres://one/chat?sslrootcert=/no/ca.pem',
     ])
-      assert.equal(await cleartextWarning(url, 'SETTING'), undefined, url);
+      assert.equal(await getCleartextWarning(url, 'SETTING'), undefined, url);
   });
 
   it('cover the event copy and the log engine', async () => {
     const url = new Secret('kafka://one');
-    const warnings = await cleartextWarnings({ kafkaUrl: url, logUrl: url });
+    const warnings = await getCleartextWarnings({ kafkaUrl: url, logUrl: url });
     assert.deepEqual(
       warnings.map((warning) => warning.split(' ')[0]),
       ['PARLEY_KAFKA_URL', 'PARLEY_LOG_URL'],

@@ -1,44 +1,49 @@
 /** Warnings about connections to Kafka and log engines that are not protected by TLS. The warnings never contain a password. */
 import { ParleyError } from '../../core/errors.ts';
-import { isKafkaUrl, kafkaTargetIn } from '../../services/kafka/kafka-url.ts';
+import { isKafkaUrl, parseKafkaUrl } from '../../services/kafka/kafka-url.ts';
 import type { Config } from './config-table.ts';
-import { hostIn } from '../links/node-address.ts';
-import { postgresIn } from '../storage/open-log-engine.ts';
+import { parseHost } from '../links/node-address.ts';
+import { parsePostgresUrl } from '../storage/open-log-engine.ts';
 
 const LOOPBACK = /^(localhost|127(\.\d+){3}|::1)$/;
 
-export async function cleartextWarnings(
+export async function getCleartextWarnings(
   config: Pick<Config, 'kafkaUrl' | 'logUrl'>,
 ): Promise<readonly string[]> {
   return [
-    await cleartextWarning(config.kafkaUrl.reveal(), 'PARLEY_KAFKA_URL'),
-    await cleartextWarning(config.logUrl.reveal(), 'PARLEY_LOG_URL'),
+    await getCleartextWarning(config.kafkaUrl.reveal(), 'PARLEY_KAFKA_URL'),
+    await getCleartextWarning(config.logUrl.reveal(), 'PARLEY_LOG_URL'),
   ].filter((warning) => warning !== undefined);
 }
 
 /** `setting` identifies the URL in the warning. No warning is returned for an empty or invalid URL. */
-export async function cleartextWarning(url: string, setting: string): Promise<string | undefined> {
-  return isKafkaUrl(url) ? kafkaWarning(url, setting) : postgresWarning(url, setting);
+export async function getCleartextWarning(
+  url: string,
+  setting: string,
+): Promise<string | undefined> {
+  return isKafkaUrl(url) ? getKafkaWarning(url, setting) : getPostgresWarning(url, setting);
 }
 
-function kafkaWarning(url: string, setting: string): string | undefined {
-  const { isTls, caFile, brokers } = kafkaTargetIn(url);
+function getKafkaWarning(url: string, setting: string): string | undefined {
+  const { isTls, caFile, brokers } = parseKafkaUrl(url);
   if (isTls) return undefined;
   const advice = 'use kafkas:// to connect with TLS';
   if (caFile !== '')
     return `ca= in ${setting} has no effect, because kafka:// connects in cleartext: ${advice}`;
-  const remote = brokers.find((broker) => !LOOPBACK.test(hostIn(broker)));
+  const remote = brokers.find((broker) => !LOOPBACK.test(parseHost(broker)));
   return remote && `${setting} connects in cleartext to Kafka at ${remote}: ${advice}`;
 }
 
-async function postgresWarning(url: string, setting: string): Promise<string | undefined> {
-  const target = postgresIn(url);
+async function getPostgresWarning(url: string, setting: string): Promise<string | undefined> {
+  const target = parsePostgresUrl(url);
   if (target === undefined) return undefined;
   // Imported on demand, because a broker-only node does not otherwise load the PostgreSQL library.
-  const { riskOf } = await import('../../services/database/database-target.ts');
+  const { describeTlsRisk } = await import('../../services/database/database-target.ts');
   const about = { setting, traffic: 'message log requests' };
   try {
-    return target.urls.map((one) => riskOf({ url: one }, about)).find((risk) => risk !== undefined);
+    return target.urls
+      .map((one) => describeTlsRisk({ url: one }, about))
+      .find((risk) => risk !== undefined);
   } catch (error) {
     // An unreadable certificate file is reported when the engine is opened.
     if (error instanceof ParleyError) return undefined;

@@ -1,7 +1,7 @@
 /** Pure functions that generate docs/reference/configuration.md from the configuration table for `npm run generate`. */
 import type { ConfigEntry } from './config-entry.ts';
 import { CONFIG_TABLE, type Config } from './config-table.ts';
-import { configNames, envNameOf, flagNameOf } from './config.ts';
+import { listConfigNames, toEnvName, toFlagName } from './config.ts';
 
 /** The section headings, each with its first setting. */
 export const CONFIG_SECTIONS: readonly (readonly [keyof Config, string])[] = [
@@ -27,20 +27,22 @@ setting on all nodes within seconds, and \`parley settings unset PARLEY_SIGNUP\`
 flags and environment variables and persist across restarts. \`parley settings list\` shows the source of each value.
 `;
 
-export function configDocument(): string {
+export function renderConfigDocument(): string {
   const sections = new Map(CONFIG_SECTIONS);
   const parts: string[] = [HEADER];
-  for (const name of configNames()) {
+  for (const name of listConfigNames()) {
     const heading = sections.get(name);
     if (heading !== undefined) parts.push(`\n## ${heading}\n`);
     const entry: ConfigEntry = CONFIG_TABLE[name];
-    const flag = entry.type === 'secret' ? '' : ` · \`${flagNameOf(name)}\``;
-    parts.push(`\n### \`${envNameOf(name)}\`${flag}\n\n${facts(entry)}\n\n${entry.doc}\n`);
+    const flag = entry.type === 'secret' ? '' : ` · \`${toFlagName(name)}\``;
+    parts.push(
+      `\n### \`${toEnvName(name)}\`${flag}\n\n${formatEntryDetails(entry)}\n\n${entry.doc}\n`,
+    );
   }
   return parts.join('');
 }
 
-function facts(entry: ConfigEntry): string {
+function formatEntryDetails(entry: ConfigEntry): string {
   const shown = [`${entry.type}${entry.unit === '' ? '' : ` (${entry.unit})`}`];
   const value = entry.type === 'list' ? entry.default.join(', ') : String(entry.default);
   shown.push(value === '' ? 'default empty' : `default \`${value}\``);

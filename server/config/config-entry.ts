@@ -5,38 +5,38 @@ const ANY = /^.*$/s;
 /** Pages, scripts and the API are served from the root of a host. */
 const SITE_OR_EMPTY = /^$|^https?:\/\/[^\s/?#]+\/?$/;
 
-interface EntryText {
+interface EntryBase {
   readonly unit: string;
   readonly doc: string;
   /** Whether the setting can be changed without restarting the server. */
   readonly reloadable: boolean;
 }
 
-export interface IntegerEntry extends EntryText {
+export interface IntegerEntry extends EntryBase {
   readonly type: 'integer';
   readonly default: number;
   readonly min: number;
   readonly max: number;
 }
-export interface ChoiceEntry<T extends string> extends EntryText {
+export interface ChoiceEntry<T extends string> extends EntryBase {
   readonly type: 'choice';
   readonly default: T;
   readonly choices: readonly T[];
 }
 /** A `path` is resolved against the working directory. A `text` is used as is. */
-export interface TextEntry extends EntryText {
+export interface TextEntry extends EntryBase {
   readonly type: 'text' | 'path';
   readonly default: string;
   readonly pattern: RegExp;
 }
-export interface ListEntry extends EntryText {
+export interface ListEntry extends EntryBase {
   readonly type: 'list';
   readonly default: readonly string[];
   /** Every item must match this pattern. */
   readonly pattern: Pick<RegExp, 'test'>;
 }
 /** Can also be read from the file named by `<NAME>_FILE`. It has no flag, because flags are visible in `ps`. */
-export interface SecretEntry extends EntryText {
+export interface SecretEntry extends EntryBase {
   readonly type: 'secret';
   readonly default: '';
   readonly pattern: Pick<RegExp, 'test'>;
@@ -77,7 +77,7 @@ export function text(value: string, pattern: RegExp, unit: string, doc: string):
   return { type: 'text', default: value, unit, pattern, doc, reloadable: false };
 }
 
-export function site(doc: string): TextEntry {
+export function siteUrl(doc: string): TextEntry {
   return text('', SITE_OR_EMPTY, 'URL without a path', doc);
 }
 
@@ -88,6 +88,6 @@ export function path(value: string, doc: string): TextEntry {
 export const PORT: Bounds = { min: 0, max: 65_535 };
 
 /** Marks a setting as reloadable at runtime (server/live/). */
-export function live<E extends ConfigEntry>(entry: E): E {
+export function reloadable<E extends ConfigEntry>(entry: E): E {
   return { ...entry, reloadable: true };
 }

@@ -5,7 +5,7 @@
 import { FEATURES } from '../../gateways/api/offered.ts';
 import type { Cluster } from '../storage/cluster.ts';
 import type { Config, SignupMode } from './config-table.ts';
-import { takesFiles } from './media-settings.ts';
+import { acceptsUploads } from './media-settings.ts';
 
 type SignInSlice = Pick<
   Config,
@@ -140,7 +140,7 @@ function pick<N extends keyof Config>(config: Config, names: readonly N[]): Pick
 }
 
 /** Returns the features of this version that are enabled on this server. */
-export function offeredFeatures(
+export function getEnabledFeatures(
   config: Config,
   { encryptionDefault }: Pick<Cluster, 'encryptionDefault'>,
 ): readonly string[] {
@@ -153,7 +153,7 @@ export function offeredFeatures(
     ...(encryption === 'on' ? [] : ['encryption']),
     ...(encryption === 'off' ? ['optionalEncryption'] : []),
     // A link preview's image is a file.
-    ...(takesFiles(config) && !featuresOff.includes('media') ? [] : ['media', 'cards']),
+    ...(acceptsUploads(config) && !featuresOff.includes('media') ? [] : ['media', 'cards']),
     // Guests join through invitation links.
     ...(featuresOff.includes('invites') ? ['guests'] : []),
   ];

@@ -5,7 +5,16 @@
  */
 import { isAddressRange } from '../../gateways/client-addresses.ts';
 import { FEATURES } from '../../gateways/api/offered.ts';
-import { PORT, choice, integer, live, path, site, text, type EntryOf } from './config-entry.ts';
+import {
+  PORT,
+  choice,
+  integer,
+  reloadable,
+  path,
+  siteUrl,
+  text,
+  type EntryOf,
+} from './config-entry.ts';
 import type { Secret } from '../../services/system/secret.ts';
 import { DAY, GIB, KIB, MIB, MINUTE } from '../../core/units.ts';
 import { isLogUrl } from '../storage/open-log-engine.ts';
@@ -252,7 +261,7 @@ export const CONFIG_TABLE: ConfigTable = {
     '',
     'PEM file with the CAs that sign node certificates. No other CAs are trusted.',
   ),
-  publicUrl: site(
+  publicUrl: siteUrl(
     'Public URL of a server behind a proxy or load balancer, such as https://chat.example.org. If empty, the listen address and port are used.',
   ),
   webSocketUrl: text(
@@ -261,7 +270,7 @@ export const CONFIG_TABLE: ConfigTable = {
     'URL',
     'WebSocket URL that `GET /v1/meta` advertises when PARLEY_WS_PORT is behind a proxy. If empty, it is `/v1/ws` under PARLEY_PUBLIC_URL, or the port itself if that is also empty.',
   ),
-  gatewayUrl: site(
+  gatewayUrl: siteUrl(
     'URL of this specific node in a cluster with several gateways, such as https://gw4.example.org. Every node lists it in `GET /v1/gateways` so that clients can fail over. If empty, `PARLEY_PUBLIC_URL` is used; if that is also empty, other nodes do not list this node.',
   ),
   region: text(
@@ -412,7 +421,7 @@ export const CONFIG_TABLE: ConfigTable = {
     { min: MINUTE, max: 365 * DAY },
     'Maximum age of a sync token from which a device can resume. An older token requires a full resync.',
   ),
-  groupMembersMax: live(
+  groupMembersMax: reloadable(
     integer(
       500,
       'members',
@@ -426,7 +435,7 @@ export const CONFIG_TABLE: ConfigTable = {
     { min: 2, max: 10_000 },
     'Group size from which members who are not viewing the group receive only its head instead of every message.',
   ),
-  editWindowMs: live(
+  editWindowMs: reloadable(
     integer(
       2 * DAY,
       'ms',
@@ -450,7 +459,7 @@ export const CONFIG_TABLE: ConfigTable = {
     ['auto', 'optional', 'on', 'off'],
     'End-to-end encryption (beta). `optional`: users can turn it on in a conversation. `on`: new direct conversations are also encrypted automatically. `auto`: `optional` in a new data directory, and `off` in one that was created before `optional` existed. `GET /v1/meta` lists the feature `optionalEncryption` for `optional`, and also `encryption` for `on`.',
   ),
-  vaultBytesMax: live(
+  vaultBytesMax: reloadable(
     integer(
       64 * MIB,
       'bytes',
@@ -458,7 +467,7 @@ export const CONFIG_TABLE: ConfigTable = {
       'Maximum encrypted data per account that devices store in PostgreSQL to share end-to-end encrypted history with each other.',
     ),
   ),
-  historyMs: live(
+  historyMs: reloadable(
     integer(
       0,
       'ms',
@@ -472,7 +481,7 @@ export const CONFIG_TABLE: ConfigTable = {
     { min: 1_000, max: 30 * DAY },
     'Time after account deletion until the last traces are removed and the username can be reused. Account data is erased immediately, but may remain in unused file space until then.',
   ),
-  undeliveredMs: live(
+  undeliveredMs: reloadable(
     integer(
       0,
       'ms',
@@ -492,13 +501,13 @@ export const CONFIG_TABLE: ConfigTable = {
     reloadable: false,
     doc: 'URL of an S3-compatible bucket for uploaded files: `https://KEY:SECRET@s3.example.org/bucket?region=eu-central-1`. Clients access the bucket directly, so it must be reachable from them. Its CORS rules must allow `GET` and `PUT` with the `x-amz-checksum-sha256` header from the web client’s origin. If empty, files are stored in a directory.',
   },
-  mediaCdnUrl: site(
+  mediaCdnUrl: siteUrl(
     'URL of a CDN in front of this server or the bucket, used for downloads. The CDN must forward paths and query strings unchanged and include both in its cache key. If empty, files are downloaded directly.',
   ),
-  mediaFileBytesMax: live(
+  mediaFileBytesMax: reloadable(
     integer(2 * GIB, 'bytes', { min: 1, max: 80_000_000_000 }, 'Maximum size of an uploaded file.'),
   ),
-  mediaUserBytesMax: live(
+  mediaUserBytesMax: reloadable(
     integer(
       20 * GIB,
       'bytes',
@@ -514,7 +523,7 @@ export const CONFIG_TABLE: ConfigTable = {
     reloadable: true,
     doc: 'Allowed media types for uploads, as declared by the sender, such as `image/*,application/pdf`. `*` allows all types. If empty, uploads are disabled.',
   },
-  mediaRetentionMs: live(
+  mediaRetentionMs: reloadable(
     integer(
       0,
       'ms',
@@ -556,7 +565,7 @@ export const CONFIG_TABLE: ConfigTable = {
     { min: 0, max: 360 * MINUTE },
     'How long superseded records and snapshots are retained for nodes that are still reading them.',
   ),
-  signup: live(
+  signup: reloadable(
     choice(
       ['open', 'invite', 'closed'],
       'Who can sign up: anyone, users with an invite code, or no one.',
@@ -631,7 +640,7 @@ export const CONFIG_TABLE: ConfigTable = {
     type: 'list',
     default: [],
     unit: 'pairs like crew=cnv_…',
-    pattern: { test: (pair) => chatGroupIn(pair) !== undefined },
+    pattern: { test: (pair) => parseChatGroup(pair) !== undefined },
     reloadable: true,
     doc: 'Maps identity provider groups to the IDs of Parley groups that [sync with them](../administer/sso.md#group-sync): `crew=cnv_…,office=cnv_…`. Each single sign-on adds the user to these groups or removes them. `parley group list` shows the IDs.',
   },
@@ -709,7 +718,7 @@ export const CONFIG_TABLE: ConfigTable = {
     { min: 1, max: 10_000 },
     'Maximum queued password checks. Above this limit, sign-ins fail with OVERLOADED. Each check takes about 15 ms of CPU time.',
   ),
-  loginFailuresMax: live(
+  loginFailuresMax: reloadable(
     integer(
       10,
       'attempts',
@@ -717,7 +726,7 @@ export const CONFIG_TABLE: ConfigTable = {
       'Maximum failed sign-ins per username and address (IPv6: /64 network) within PARLEY_LOGIN_WINDOW_MS. Further attempts fail with RATE_LIMITED. Across all addresses, an account allows ten times as many within four such windows.',
     ),
   ),
-  loginWindowMs: live(
+  loginWindowMs: reloadable(
     integer(
       15 * MINUTE,
       'ms',
@@ -725,7 +734,7 @@ export const CONFIG_TABLE: ConfigTable = {
       'Window in which failed sign-ins are counted.',
     ),
   ),
-  auditMs: live(
+  auditMs: reloadable(
     integer(365 * DAY, 'ms', { min: DAY, max: 3650 * DAY }, 'Audit log retention period.'),
   ),
   webhookPrivate: choice(
@@ -836,7 +845,7 @@ export const CONFIG_TABLE: ConfigTable = {
     { min: 1, max: 1_000_000 },
     'Maximum burst of frames per connection.',
   ),
-  requestRate: live(
+  requestRate: reloadable(
     integer(
       600,
       'requests/min',
@@ -844,7 +853,7 @@ export const CONFIG_TABLE: ConfigTable = {
       'Rate limit for HTTP requests per minute, across all protocols. It applies per user, or per address (IPv6: /64 network) for unauthenticated requests. Further requests fail with RATE_LIMITED. Sign-ins over live connections also count. The same limit applies to invalid tokens per address.',
     ),
   ),
-  rateLimits: live(
+  rateLimits: reloadable(
     choice(
       ['on', 'off'],
       'Whether to enforce per-minute rate limits for each user and address across all connections and protocols. Per-connection burst limits and failed sign-in limits always apply.',
@@ -894,7 +903,7 @@ export const CONFIG_TABLE: ConfigTable = {
  * Parses one pair from PARLEY_OIDC_CHAT_GROUPS. Returns undefined if the text is not a valid pair. The provider's group
  * name may itself contain `=`.
  */
-export function chatGroupIn(
+export function parseChatGroup(
   pair: string,
 ): { readonly group: string; readonly conversationId: string } | undefined {
   const at = pair.lastIndexOf('=');

@@ -3,14 +3,14 @@ import { inspect } from 'node:util';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { FRAME_BYTES_MAX } from '../../storage-engine/wal/frame.ts';
-import { configDocument } from './config-document.ts';
-import { identitySlice, connectionSlice, offeredFeatures } from './config-slices.ts';
+import { renderConfigDocument } from './config-document.ts';
+import { identitySlice, connectionSlice, getEnabledFeatures } from './config-slices.ts';
 import { CONFIG_SECTIONS } from './config-document.ts';
 import { CONFIG_TABLE } from './config-table.ts';
 import {
-  configNames,
-  envNameOf,
-  flagNameOf,
+  listConfigNames,
+  toEnvName,
+  toFlagName,
   loadConfig,
   type ConfigSources,
   type LoadedConfig,
@@ -194,7 +194,7 @@ describe('configuration', () => {
 
   it('uses the encryption setting, or the data directory default if it is not set', () => {
     const offers = (env: Record<string, string>, encryptionDefault: 'optional' | 'off'): string =>
-      offeredFeatures(load({ env }).config, { encryptionDefault })
+      getEnabledFeatures(load({ env }).config, { encryptionDefault })
         .filter((name) => /encryption/i.test(name))
         .join();
     assert.equal(offers({}, 'optional'), 'optionalEncryption');
@@ -241,16 +241,16 @@ describe('configuration', () => {
   });
 
   it('documents every entry, keeps it within its bounds, and derives its names', () => {
-    for (const name of configNames()) {
+    for (const name of listConfigNames()) {
       const entry = CONFIG_TABLE[name];
       assert.ok(entry.doc.length > 20 && entry.doc.endsWith('.'), name);
       if (entry.type === 'integer')
         assert.ok(entry.default >= entry.min && entry.default <= entry.max, name);
-      assert.ok(configDocument().includes(`\`${envNameOf(name)}\``), name);
+      assert.ok(renderConfigDocument().includes(`\`${toEnvName(name)}\``), name);
     }
-    assert.equal(envNameOf('accessTokenTtlMs'), 'PARLEY_ACCESS_TOKEN_TTL_MS');
-    assert.equal(flagNameOf('httpPort'), '--http-port');
-    for (const [first] of CONFIG_SECTIONS) assert.ok(configNames().includes(first));
+    assert.equal(toEnvName('accessTokenTtlMs'), 'PARLEY_ACCESS_TOKEN_TTL_MS');
+    assert.equal(toFlagName('httpPort'), '--http-port');
+    for (const [first] of CONFIG_SECTIONS) assert.ok(listConfigNames().includes(first));
   });
 
   it('produces frozen, fully populated slices that can be passed to a worker thread', () => {

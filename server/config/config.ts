@@ -5,11 +5,11 @@
  */
 import { resolve } from 'node:path';
 import { Command } from 'commander';
-import { codeOf, ParleyError } from '../../core/errors.ts';
+import { getErrorCode, ParleyError } from '../../core/errors.ts';
 import type { ConfigEntry } from './config-entry.ts';
 import { CLUSTER_NODE, CONFIG_TABLE, type Config, type Role } from './config-table.ts';
 import { Secret } from '../../services/system/secret.ts';
-import { signInProblems } from './sign-in-settings.ts';
+import { validateSignInConfig } from './sign-in-settings.ts';
 
 export type { Config } from './config-table.ts';
 
@@ -22,7 +22,7 @@ export interface ConfigSources {
   /** Reads a `<NAME>_FILE` secret. Throws if the file cannot be read. */
   readonly readText: (path: string) => string;
   /** Reads the settings file next to the data directory (settings-file.ts). The environment takes precedence over it. */
-  readonly settingsBeside?: (dataDir: string) => ConfigSources['env'];
+  readonly readSettingsFile?: (dataDir: string) => ConfigSources['env'];
 }
 
 /** The source of a setting's value. `file` is the settings file next to the data directory. */
@@ -40,30 +40,30 @@ type ConfigName = keyof Config;
 type Value = string | number | readonly string[] | Secret;
 
 /** Returns the setting names in table order. */
-export function configNames(): readonly ConfigName[] {
+export function listConfigNames(): readonly ConfigName[] {
   return Object.keys(CONFIG_TABLE).filter((name): name is ConfigName =>
     Object.hasOwn(CONFIG_TABLE, name),
   );
 }
 
 /** `httpPort` → `PARLEY_HTTP_PORT`. */
-export function envNameOf(name: ConfigName): string {
+export function toEnvName(name: ConfigName): string {
   return `PARLEY_${name.replaceAll(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase()}`;
 }
 
 /** `httpPort` → `--http-port`. */
-export function flagNameOf(name: ConfigName): string {
+export function toFlagName(name: ConfigName): string {
   return `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 }
 
 /** Returns a commander command with all flags, for `--help` and for parsing. */
-export function configCommand(name: string): Command {
+export function createConfigCommand(name: string): Command {
   const command = new Command(name).allowUnknownOption().allowExcessArguments();
-  for (const setting of configNames()) {
+  for (const setting of listConfigNames()) {
     const entry = CONFIG_TABLE[setting];
     if (entry.type === 'secret') continue;
-    const doc = `${entry.doc.split('. ')[0]} (${envNameOf(setting)})`;
-    command.option(`${flagNameOf(setting)} <${entry.unit === '' ? 'value' : entry.unit}>`, doc);
+    const doc = `${entry.doc.split('. ')[0]} (${toEnvName(setting)})`;
+    command.option(`${toFlagName(setting)} <${entry.unit === '' ? 'value' : entry.unit}>`, doc);
   }
   return command;
 }
@@ -72,26 +72,26 @@ export function configCommand(name: string): Command {
 export function loadConfig(given: ConfigSources): LoadedConfig {
   const problems: string[] = [];
   const flags = readFlags(given.flags, problems);
-  const sources = { ...given, env: withSettingsBeside(given, flags['dataDir']) };
+  const sources = { ...given, env: withSettingsFile(given, flags['dataDir']) };
   const values: Record<string, Value> = {};
   const origins: Record<string, ConfigOrigin> = {};
-  for (const name of configNames()) {
+  for (const name of listConfigNames()) {
     const entry: ConfigEntry = CONFIG_TABLE[name];
     const flag = flags[name];
     const named =
       typeof flag === 'string'
-        ? { source: flagNameOf(name), text: flag }
-        : fromEnvironment(name, entry, sources, problems);
-    origins[name] = originOf(named?.source, given.env);
+        ? { source: toFlagName(name), text: flag }
+        : readFromEnv(name, entry, sources, problems);
+    origins[name] = getOrigin(named?.source, given.env);
     values[name] =
       named === undefined
-        ? valueOf(entry, defaultText(entry), sources.workingDir)
-        : checked(named, entry, sources.workingDir, problems);
+        ? parseValue(entry, formatDefault(entry), sources.workingDir)
+        : parseSetting(named, entry, sources.workingDir, problems);
   }
-  const config = filled(values);
-  if (problems.length === 0) checkTogether(config, problems);
+  const config = toConfig(values);
+  if (problems.length === 0) checkConstraints(config, problems);
   // A misspelled name is often the reason why another setting is missing.
-  if (problems.length > 0) problems.push(...unknownVariables(sources.env));
+  if (problems.length > 0) problems.push(...findUnknownVariables(sources.env));
   if (problems.length > 0)
     throw new ParleyError(
       'BAD_FIELD',
@@ -100,54 +100,62 @@ export function loadConfig(given: ConfigSources): LoadedConfig {
   // Every name in the table was assigned an origin above.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const known = Object.freeze(origins) as ConfigOrigins;
-  const warnings = [...unknownVariables(sources.env), ...idleVariables(sources.env, given.env)];
+  const warnings = [
+    ...findUnknownVariables(sources.env),
+    ...findIgnoredVariables(sources.env, given.env),
+  ];
   return { config: Object.freeze(config), origins: known, warnings };
 }
 
 /** Applies changed settings, given as strings, and returns the new configuration along with any problems. */
-export function changedConfig(
+export function applyConfigChanges(
   config: Config,
   texts: ReadonlyMap<ConfigName, string>,
 ): { readonly config: Config; readonly problems: readonly string[] } {
   const problems: string[] = [];
   const values: Record<string, Value> = { ...config };
   for (const [name, text] of texts)
-    values[name] = checked({ source: envNameOf(name), text }, CONFIG_TABLE[name], '/', problems);
-  const changed = filled(values);
-  if (problems.length === 0) checkTogether(changed, problems);
+    values[name] = parseSetting(
+      { source: toEnvName(name), text },
+      CONFIG_TABLE[name],
+      '/',
+      problems,
+    );
+  const changed = toConfig(values);
+  if (problems.length === 0) checkConstraints(changed, problems);
   return { config: Object.freeze(changed), problems };
 }
 
-function originOf(source: string | undefined, env: ConfigSources['env']): ConfigOrigin {
+function getOrigin(source: string | undefined, env: ConfigSources['env']): ConfigOrigin {
   if (source === undefined) return 'default';
   if (source.startsWith('--')) return 'flag';
   return env[source] === undefined ? 'file' : 'environment';
 }
 
-function withSettingsBeside(
-  { env, workingDir, settingsBeside }: ConfigSources,
+function withSettingsFile(
+  { env, workingDir, readSettingsFile }: ConfigSources,
   flag: unknown,
 ): ConfigSources['env'] {
-  const named = typeof flag === 'string' ? flag : env[envNameOf('dataDir')];
-  const beside = settingsBeside?.(resolve(workingDir, named ?? CONFIG_TABLE.dataDir.default));
+  const named = typeof flag === 'string' ? flag : env[toEnvName('dataDir')];
+  const beside = readSettingsFile?.(resolve(workingDir, named ?? CONFIG_TABLE.dataDir.default));
   // Setting only a secret's `_FILE` variable in the environment is enough to override the secret.
   const kept = Object.entries(beside ?? {}).filter(([name]) => env[`${name}_FILE`] === undefined);
   return { ...Object.fromEntries(kept), ...env };
 }
 
-interface Given {
+interface RawSetting {
   /** The setting's name as the user wrote it, for error messages. */
   readonly source: string;
   readonly text: string;
 }
 
-function fromEnvironment(
+function readFromEnv(
   name: ConfigName,
   entry: ConfigEntry,
   sources: ConfigSources,
   problems: string[],
-): Given | undefined {
-  const env = envNameOf(name);
+): RawSetting | undefined {
+  const env = toEnvName(name);
   const text = sources.env[env];
   const file = entry.type === 'secret' ? sources.env[`${env}_FILE`] : undefined;
   if (text !== undefined && file !== undefined)
@@ -160,14 +168,14 @@ function fromEnvironment(
       text: sources.readText(resolve(sources.workingDir, file)).trim(),
     };
   } catch (cause) {
-    const code = codeOf(cause) ?? 'error';
+    const code = getErrorCode(cause) ?? 'error';
     problems.push(`${env}_FILE: cannot read ${file} (${code})`);
     return undefined;
   }
 }
 
 function readFlags(flags: readonly string[], problems: string[]): Record<string, unknown> {
-  const command = configCommand('parley').exitOverride();
+  const command = createConfigCommand('parley').exitOverride();
   command.configureOutput({ writeErr: () => undefined });
   try {
     const { operands, unknown } = command.parseOptions([...flags]);
@@ -182,15 +190,20 @@ function readFlags(flags: readonly string[], problems: string[]): Record<string,
  * Returns the value. If it is invalid, adds a line to `problems` and returns the default, so that the other settings
  * are still validated.
  */
-function checked(given: Given, entry: ConfigEntry, dir: string, problems: string[]): Value {
-  const wrong = problemOf(entry, given.text);
-  if (wrong === undefined) return valueOf(entry, given.text, dir);
+function parseSetting(
+  given: RawSetting,
+  entry: ConfigEntry,
+  dir: string,
+  problems: string[],
+): Value {
+  const wrong = validateValue(entry, given.text);
+  if (wrong === undefined) return parseValue(entry, given.text, dir);
   const shown = entry.type === 'secret' ? 'its value' : JSON.stringify(given.text);
   problems.push(`${given.source}: ${shown} ${wrong}`);
-  return valueOf(entry, defaultText(entry), dir);
+  return parseValue(entry, formatDefault(entry), dir);
 }
 
-function problemOf(entry: ConfigEntry, text: string): string | undefined {
+function validateValue(entry: ConfigEntry, text: string): string | undefined {
   switch (entry.type) {
     case 'integer': {
       const number = /^-?\d{1,15}$/.test(text.trim()) ? Number(text) : Number.NaN;
@@ -200,7 +213,7 @@ function problemOf(entry: ConfigEntry, text: string): string | undefined {
     case 'choice':
       return entry.choices.includes(text) ? undefined : `is not one of ${entry.choices.join(', ')}`;
     case 'list':
-      return listOf(text).every((item) => entry.pattern.test(item))
+      return parseList(text).every((item) => entry.pattern.test(item))
         ? undefined
         : `is not a comma-separated list of ${entry.unit}`;
     case 'path':
@@ -211,12 +224,12 @@ function problemOf(entry: ConfigEntry, text: string): string | undefined {
   }
 }
 
-function valueOf(entry: ConfigEntry, text: string, workingDir: string): Value {
+function parseValue(entry: ConfigEntry, text: string, workingDir: string): Value {
   switch (entry.type) {
     case 'integer':
       return Number(text);
     case 'list':
-      return Object.freeze(listOf(text));
+      return Object.freeze(parseList(text));
     case 'path':
       return text === '' ? '' : resolve(workingDir, text);
     case 'secret':
@@ -228,21 +241,21 @@ function valueOf(entry: ConfigEntry, text: string, workingDir: string): Value {
 }
 
 /** Returns the non-default settings in environment variable format. */
-export function settingsIn(config: Config): ReadonlyMap<ConfigName, string> {
-  const texts = configNames().map((name) => [name, textOf(config[name])] as const);
-  return new Map(texts.filter(([name, text]) => text !== defaultText(CONFIG_TABLE[name])));
+export function getNonDefaultSettings(config: Config): ReadonlyMap<ConfigName, string> {
+  const texts = listConfigNames().map((name) => [name, formatValue(config[name])] as const);
+  return new Map(texts.filter(([name, text]) => text !== formatDefault(CONFIG_TABLE[name])));
 }
 
 /** Returns the value in environment variable format. */
-export function textOf(value: Config[ConfigName]): string {
+export function formatValue(value: Config[ConfigName]): string {
   return value instanceof Secret ? value.reveal() : String(value);
 }
 
-function defaultText(entry: ConfigEntry): string {
+function formatDefault(entry: ConfigEntry): string {
   return entry.type === 'list' ? entry.default.join(',') : String(entry.default);
 }
 
-function listOf(text: string): string[] {
+function parseList(text: string): string[] {
   return text
     .split(',')
     .map((item) => item.trim())
@@ -250,7 +263,7 @@ function listOf(text: string): string[] {
 }
 
 /** The only place where validated values are given the table's static types. */
-function filled(values: Record<string, Value>): Config {
+function toConfig(values: Record<string, Value>): Config {
   // Decode boundary: each value was produced by its own CONFIG_TABLE entry, whose type is EntryOf<Config[name]>.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const config = values as unknown as Config;
@@ -258,10 +271,10 @@ function filled(values: Record<string, Value>): Config {
 }
 
 /** Validates constraints between settings. */
-function checkTogether(config: Config, problems: string[]): void {
+function checkConstraints(config: Config, problems: string[]): void {
   const atMost = (low: ConfigName, high: ConfigName): void => {
     if (Number(config[low]) > Number(config[high]))
-      problems.push(`${envNameOf(low)} must not exceed ${envNameOf(high)}`);
+      problems.push(`${toEnvName(low)} must not exceed ${toEnvName(high)}`);
   };
   atMost('accessTokenTtlMs', 'refreshTtlMs');
   atMost('refreshTtlMs', 'refreshTotalTtlMs');
@@ -271,7 +284,7 @@ function checkTogether(config: Config, problems: string[]): void {
   atMost('walSegmentBytes', 'walBytesMax');
   if (config.keyFile.startsWith(`${config.dataDir}/`))
     problems.push(
-      `${envNameOf('keyFile')} is inside the data directory, so every backup would contain the key along with the data`,
+      `${toEnvName('keyFile')} is inside the data directory, so every backup would contain the key along with the data`,
     );
   if ((config.tlsCertFile === '') !== (config.tlsKeyFile === ''))
     problems.push('PARLEY_TLS_CERT_FILE and PARLEY_TLS_KEY_FILE must be set together');
@@ -282,7 +295,7 @@ function checkTogether(config: Config, problems: string[]): void {
     );
   if ((config.sendHookUrl === '') !== config.sendHookSecret.isEmpty())
     problems.push('PARLEY_SEND_HOOK_URL and PARLEY_SEND_HOOK_SECRET must be set together');
-  problems.push(...signInProblems(config));
+  problems.push(...validateSignInConfig(config));
   checkPush(config, problems);
   checkCluster(config, problems);
   const ports = [config.httpPort, config.wsPort, config.grpcPort].filter((port) => port !== 0);
@@ -311,14 +324,14 @@ function checkCluster(config: Config, problems: string[]): void {
       );
     return;
   }
-  if (clusterAddresses(config).size < clusterNodes.length + clusterGateways.length)
+  if (getClusterAddresses(config).size < clusterNodes.length + clusterGateways.length)
     problems.push('PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS list a node twice');
-  const isGatewayAlone = addressesIn(clusterGateways).has(nodeId);
+  const isGatewayAlone = parseNodeAddresses(clusterGateways).has(nodeId);
   if (hasRole(config, 'broker') && isGatewayAlone)
     problems.push(
       `PARLEY_CLUSTER_GATEWAYS lists node ${nodeId} as gateway-only: set PARLEY_ROLES=gateway, or list it in PARLEY_CLUSTER_NODES`,
     );
-  else if (hasRole(config, 'broker') && !brokerNodes(config).includes(nodeId))
+  else if (hasRole(config, 'broker') && !getBrokerNodes(config).includes(nodeId))
     problems.push(`PARLEY_CLUSTER_NODES does not list this node (node ${nodeId})`);
   if (!hasRole(config, 'broker') && !isGatewayAlone)
     problems.push(
@@ -333,21 +346,21 @@ export function hasRole({ roles }: Pick<Config, 'roles'>, role: Role): boolean {
 }
 
 /** Returns the roles as nodes advertise them. An empty list means both broker and gateway. */
-export function toldRoles(config: Pick<Config, 'roles'>): readonly Role[] {
+export function getAdvertisedRoles(config: Pick<Config, 'roles'>): readonly Role[] {
   return hasRole(config, 'broker') && hasRole(config, 'gateway') ? [] : config.roles;
 }
 
 /** Returns the numbers of the nodes that store conversations. */
-export function brokerNodes({ clusterNodes, nodeId }: Config): readonly number[] {
-  return clusterNodes.length === 0 ? [nodeId] : [...addressesIn(clusterNodes).keys()];
+export function getBrokerNodes({ clusterNodes, nodeId }: Config): readonly number[] {
+  return clusterNodes.length === 0 ? [nodeId] : [...parseNodeAddresses(clusterNodes).keys()];
 }
 
 /** Returns each cluster node's address by node number. Empty for a single node. */
-export function clusterAddresses(config: Config): ReadonlyMap<number, string> {
-  return addressesIn([...config.clusterNodes, ...config.clusterGateways]);
+export function getClusterAddresses(config: Config): ReadonlyMap<number, string> {
+  return parseNodeAddresses([...config.clusterNodes, ...config.clusterGateways]);
 }
 
-function addressesIn(entries: readonly string[]): ReadonlyMap<number, string> {
+function parseNodeAddresses(entries: readonly string[]): ReadonlyMap<number, string> {
   return new Map(
     entries.map((entry) => {
       const [, number = '', address = ''] = CLUSTER_NODE.exec(entry) ?? [];
@@ -356,9 +369,9 @@ function addressesIn(entries: readonly string[]): ReadonlyMap<number, string> {
   );
 }
 
-function unknownVariables(env: ConfigSources['env']): string[] {
+function findUnknownVariables(env: ConfigSources['env']): string[] {
   const known = new Set(
-    configNames().flatMap((name) => [envNameOf(name), `${envNameOf(name)}_FILE`]),
+    listConfigNames().flatMap((name) => [toEnvName(name), `${toEnvName(name)}_FILE`]),
   );
   return Object.keys(env)
     .filter((name) => name.startsWith('PARLEY_') && !known.has(name))
@@ -367,7 +380,7 @@ function unknownVariables(env: ConfigSources['env']): string[] {
 }
 
 /** The settings file is not part of the environment, so Node and libraries never see its variables. */
-function idleVariables(withFile: ConfigSources['env'], env: ConfigSources['env']): string[] {
+function findIgnoredVariables(withFile: ConfigSources['env'], env: ConfigSources['env']): string[] {
   return Object.keys(withFile)
     .filter((name) => !name.startsWith('PARLEY_') && !Object.hasOwn(env, name))
     .sort()

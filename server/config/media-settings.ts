@@ -6,13 +6,13 @@ import type { DirectorySlice } from '../../services/media/file-directory.ts';
 import type { Config } from './config-table.ts';
 
 /** The scheduling priority of media processes, in the form that `os.setPriority` expects. */
-export function mediaPriorityOf({ mediaPriority }: Pick<Config, 'mediaPriority'>): number {
+export function getMediaPriority({ mediaPriority }: Pick<Config, 'mediaPriority'>): number {
   const { PRIORITY_LOW, PRIORITY_NORMAL } = constants.priority;
   return mediaPriority === 'low' ? PRIORITY_LOW : PRIORITY_NORMAL;
 }
 
 /** Whether this server accepts uploads, which requires storage that all its nodes can reach. */
-export function takesFiles(
+export function acceptsUploads(
   config: Pick<Config, 'mediaS3Url' | 'mediaDir' | 'mediaTypes' | 'clusterNodes'>,
 ): boolean {
   const hasPlace =
@@ -21,14 +21,14 @@ export function takesFiles(
 }
 
 /** Returns the origins, other than this server, that clients upload files to and download files from. */
-export function fileOrigins({ mediaS3Url, mediaCdnUrl }: Config): readonly string[] {
+export function getFileOrigins({ mediaS3Url, mediaCdnUrl }: Config): readonly string[] {
   const urls = [mediaS3Url.isEmpty() ? '' : mediaS3Url.reveal(), mediaCdnUrl];
   return urls.filter((url) => url !== '').map((url) => new URL(url).origin);
 }
 
 /** Returns undefined if files are stored elsewhere or uploads are disabled. */
-export function directorySlice(config: Config, secret: Uint8Array): DirectorySlice | undefined {
-  if (!takesFiles(config) || !config.mediaS3Url.isEmpty()) return undefined;
+export function getDirectorySlice(config: Config, secret: Uint8Array): DirectorySlice | undefined {
+  if (!acceptsUploads(config) || !config.mediaS3Url.isEmpty()) return undefined;
   const derived = (what: string): Uint8Array =>
     new Uint8Array(hkdfSync('sha256', secret, '', `parley.media.${what}.v1`, 32));
   return {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'mocha';
 import { loadConfig, type Config } from './config.ts';
-import { settingsBeside, settingsFileOf, settingsText } from './settings-file.ts';
+import { readSettingsFile, getSettingsPath, formatSettings } from './settings-file.ts';
 
 describe('settings next to the data directory', () => {
   const root = mkdtempSync(join(tmpdir(), 'parley-settings-'));
@@ -14,14 +14,14 @@ describe('settings next to the data directory', () => {
   function loaded(env: Record<string, string> = {}): Config {
     const readText = (): string => 'postgres://from/file';
     const flags = ['--data-dir', dataDir];
-    return loadConfig({ flags, env, workingDir: root, readText, settingsBeside }).config;
+    return loadConfig({ flags, env, workingDir: root, readText, readSettingsFile }).config;
   }
 
   it('apply unless the environment overrides them, whatever characters they contain', () => {
     assert.equal(loaded().signup, 'open');
     const url = 'postgres://a:p#w$d"\\n@db/x';
     const settings = { PARLEY_SIGNUP: 'closed', PARLEY_POSTGRES_URL: url };
-    writeFileSync(settingsFileOf(dataDir), settingsText(settings));
+    writeFileSync(getSettingsPath(dataDir), formatSettings(settings));
     assert.equal(loaded().signup, 'closed');
     assert.equal(loaded().postgresUrl.reveal(), url);
     assert.equal(loaded({ PARLEY_SIGNUP: 'invite' }).signup, 'invite');
@@ -34,32 +34,32 @@ describe('settings next to the data directory', () => {
     const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
     const forms = [utf16, Buffer.from(utf16).swap16(), Buffer.from(text, 'utf16le')];
     for (const bytes of [Buffer.from(`\ufeff${text}`), ...forms]) {
-      writeFileSync(settingsFileOf(dataDir), bytes);
+      writeFileSync(getSettingsPath(dataDir), bytes);
       assert.deepEqual(
-        { ...settingsBeside(dataDir) },
+        { ...readSettingsFile(dataDir) },
         { PARLEY_SIGNUP: 'closed', PARLEY_REGION: 'zürich' },
       );
     }
-    writeFileSync(settingsFileOf(dataDir), `${text}\0\0\0`);
+    writeFileSync(getSettingsPath(dataDir), `${text}\0\0\0`);
     assert.throws(() => loaded(), /save it as UTF-8/);
   });
 
   it('produce a warning for a Node variable, unless it is also set in the environment', () => {
     const ofNode = { NODE_EXTRA_CA_CERTS: 'ca.pem' };
-    writeFileSync(settingsFileOf(dataDir), settingsText({ ...ofNode, PARLEY_SIGNUP: 'closed' }));
+    writeFileSync(getSettingsPath(dataDir), formatSettings({ ...ofNode, PARLEY_SIGNUP: 'closed' }));
     const warned = (env: Record<string, string>): string =>
       loadConfig({
         flags: [],
         env,
         workingDir: root,
         readText: () => '',
-        settingsBeside,
+        readSettingsFile,
       }).warnings.join();
     assert.match(warned({}), /^NODE_EXTRA_CA_CERTS has no effect [^,]+$/);
     assert.equal(warned(ofNode), '');
   });
 
   it('reject a value that the file cannot represent instead of altering it', () => {
-    assert.throws(() => settingsText({ PARLEY_REGION: `'"` }), /PARLEY_REGION contains quotes/);
+    assert.throws(() => formatSettings({ PARLEY_REGION: `'"` }), /PARLEY_REGION contains quotes/);
   });
 });

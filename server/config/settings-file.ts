@@ -4,21 +4,21 @@
  */
 import { readFileSync } from 'node:fs';
 import { parseEnv } from 'node:util';
-import { codeOf, ParleyError } from '../../core/errors.ts';
-import { textOf } from '../../services/history/file-text.ts';
+import { getErrorCode, ParleyError } from '../../core/errors.ts';
+import { decodeText } from '../../services/history/file-text.ts';
 
-export function settingsFileOf(dataDir: string): string {
+export function getSettingsPath(dataDir: string): string {
   return `${dataDir}.env`;
 }
 
 /** Returns an empty object if the file does not exist. */
-export function settingsBeside(dataDir: string): Readonly<Record<string, string | undefined>> {
-  const file = settingsFileOf(dataDir);
+export function readSettingsFile(dataDir: string): Readonly<Record<string, string | undefined>> {
+  const file = getSettingsPath(dataDir);
   let text: string;
   try {
-    text = textOf(readFileSync(file));
+    text = decodeText(readFileSync(file));
   } catch (cause) {
-    const code = codeOf(cause) ?? String(cause);
+    const code = getErrorCode(cause) ?? String(cause);
     if (code === 'ENOENT' || code === 'ENOTDIR') return {};
     throw new ParleyError(
       'BAD_FIELD',
@@ -37,13 +37,13 @@ export function settingsBeside(dataDir: string): Readonly<Record<string, string 
   return parseEnv(text);
 }
 
-export function settingsText(settings: Readonly<Record<string, string>>): string {
+export function formatSettings(settings: Readonly<Record<string, string>>): string {
   return Object.entries(settings)
-    .map(([name, value]) => `${name}=${quoted(name, value)}\n`)
+    .map(([name, value]) => `${name}=${quoteValue(name, value)}\n`)
     .join('');
 }
 
-function quoted(name: string, value: string): string {
+function quoteValue(name: string, value: string): string {
   const mark = [`'`, `"`].find((one) => !value.includes(one));
   if (mark !== undefined && !/[\r\n]/.test(value)) return `${mark}${value}${mark}`;
   throw new ParleyError(

@@ -6,7 +6,7 @@ import type { Config } from './config-table.ts';
 const CHAT_GROUPS_MAX = 200;
 
 /** Checks the constraints between these settings. */
-export function signInProblems(config: Config): readonly string[] {
+export function validateSignInConfig(config: Config): readonly string[] {
   const problems: string[] = [];
   const hasProvider = config.oidcIssuer !== '';
   if (hasProvider !== (config.oidcClientId !== ''))

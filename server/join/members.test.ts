@@ -5,8 +5,8 @@ import type { Config } from '../config/config-table.ts';
 import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { Secret } from '../../services/system/secret.ts';
 import { defaultConfig } from '../testing/default-config.ts';
-import { parseCode, proofOf, sealOf } from '../links/join-code.ts';
-import { Members, type Welcome } from './members.ts';
+import { parseCode, deriveProof, deriveCipher } from '../links/join-code.ts';
+import { Members, type JoinPayload } from './members.ts';
 
 type Cluster = Awaited<ReturnType<AdminCalls['getCluster']>>;
 
@@ -41,10 +41,10 @@ function members(more: Partial<Config> = {}): { readonly asked: Members; readonl
     config,
     secret: new Uint8Array(32).fill(5),
     shards: 1,
-    authority: () => Promise.resolve(new Uint8Array(16)),
+    getCaFingerprint: () => Promise.resolve(new Uint8Array(16)),
     nowMs: () => 0,
     random: REAL_RANDOM,
-    cluster: () => {
+    getCluster: () => {
       const { clusterNodes, drained, leader, isAway, well } = around;
       const state = (node: number): object => ({
         clusterNodes: node === 2 ? clusterNodes : NODES,
@@ -66,10 +66,10 @@ function members(more: Partial<Config> = {}): { readonly asked: Members; readonl
   return { asked, around };
 }
 
-async function welcomeOf(asked: Members, code: string): Promise<Welcome> {
+async function welcomeOf(asked: Members, code: string): Promise<JoinPayload> {
   const { secret } = parseCode(code);
-  const sealed = await asked.redeem(proofOf(secret));
-  return JSON.parse(Buffer.from(sealOf(secret).unwrap(sealed)).toString()) as Welcome;
+  const sealed = await asked.redeem(deriveProof(secret));
+  return JSON.parse(Buffer.from(deriveCipher(secret).unwrap(sealed)).toString()) as JoinPayload;
 }
 
 const add = async (

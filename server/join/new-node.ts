@@ -2,15 +2,15 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ParleyError } from '../../core/errors.ts';
-import { createFirst } from '../../storage-engine/first-file.ts';
+import { createExclusive } from '../../storage-engine/first-file.ts';
 import { CLUSTER_FILE } from '../storage/cluster.ts';
 import type { Config } from '../config/config-table.ts';
-import { settingsFileOf, settingsText } from '../config/settings-file.ts';
-import { askToJoin } from '../links/join-call.ts';
-import { parseCode, sealOf } from '../links/join-code.ts';
-import type { Welcome } from './members.ts';
+import { getSettingsPath, formatSettings } from '../config/settings-file.ts';
+import { requestJoin } from '../links/join-call.ts';
+import { parseCode, deriveCipher } from '../links/join-code.ts';
+import type { JoinPayload } from './members.ts';
 
-export interface Joined {
+export interface JoinResult {
   /** Keyed by environment variable name. */
   readonly settings: Readonly<Record<string, string>>;
   readonly settingsFile: string;
@@ -22,24 +22,24 @@ export async function joinCluster(
   text: string,
   { dataDir, keyFile }: Pick<Config, 'dataDir' | 'keyFile'>,
   nowMs: () => number,
-): Promise<Joined> {
+): Promise<JoinResult> {
   const code = parseCode(text);
-  const settingsFile = settingsFileOf(dataDir);
+  const settingsFile = getSettingsPath(dataDir);
   for (const file of [keyFile, settingsFile, join(dataDir, CLUSTER_FILE)])
-    if (existsSync(file)) throw isThere(file);
-  const sealed = await askToJoin(code, nowMs);
-  const { settings, keyFile: key } = welcomeIn(sealOf(code.secret).unwrap(sealed));
+    if (existsSync(file)) throw fileExistsError(file);
+  const sealed = await requestJoin(code, nowMs);
+  const { settings, keyFile: key } = parseJoinPayload(deriveCipher(code.secret).unwrap(sealed));
   for (const [file, content] of [
     [keyFile, key],
-    [settingsFile, settingsText(settings)],
+    [settingsFile, formatSettings(settings)],
   ] as const) {
     mkdirSync(dirname(file), { recursive: true });
-    if (!createFirst(file, content)) throw isThere(file);
+    if (!createExclusive(file, content)) throw fileExistsError(file);
   }
   return { settings, settingsFile, keyFile };
 }
 
-function isThere(file: string): ParleyError {
+function fileExistsError(file: string): ParleyError {
   return new ParleyError(
     'BAD_FIELD',
     `${file} already exists and was not overwritten: a node has been set up here. Specify another directory with --data-dir, or move the old files aside`,
@@ -47,8 +47,8 @@ function isThere(file: string): ParleyError {
 }
 
 /** The payload was encrypted by a node of the cluster. */
-function welcomeIn(opened: Uint8Array): Welcome {
+function parseJoinPayload(opened: Uint8Array): JoinPayload {
   // Only a node that has the code's secret could have encrypted this payload.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-  return JSON.parse(Buffer.from(opened).toString()) as Welcome;
+  return JSON.parse(Buffer.from(opened).toString()) as JoinPayload;
 }

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { CODE_MS, OpenCode } from './open-code.ts';
+import { CODE_TTL_MS, ActiveCode } from './open-code.ts';
 
 const PLACE = { node: 4, address: '10.0.0.4:8082' };
 const SEALED = Uint8Array.of(1, 2, 3);
 
 describe('an open join code', () => {
   let nowMs = 0;
-  function opened(): OpenCode {
+  function opened(): ActiveCode {
     nowMs = 1000;
-    const code = new OpenCode(() => nowMs);
-    assert.equal(code.open(PLACE, 'proof', SEALED), 1000 + CODE_MS);
+    const code = new ActiveCode(() => nowMs);
+    assert.equal(code.issue(PLACE, 'proof', SEALED), 1000 + CODE_TTL_MS);
     return code;
   }
 
@@ -25,7 +25,7 @@ describe('an open join code', () => {
 
   it('expires after ten minutes', () => {
     const code = opened();
-    nowMs += CODE_MS - 1;
+    nowMs += CODE_TTL_MS - 1;
     assert.throws(() => code.redeem('other'), /does not recognize the code/);
     nowMs++;
     assert.throws(() => code.redeem('proof'), /has expired/);
@@ -33,7 +33,7 @@ describe('an open join code', () => {
 
   it('invalidates the previous code', () => {
     const code = opened();
-    code.open(PLACE, 'newer', SEALED);
+    code.issue(PLACE, 'newer', SEALED);
     assert.throws(() => code.redeem('proof'), /does not recognize the code/);
     assert.deepEqual(code.redeem('newer').sealed, SEALED);
   });

@@ -1,6 +1,6 @@
 /** Builds a new node's settings from those of the node that admits it, excluding machine-specific settings. */
 import { ParleyError } from '../../core/errors.ts';
-import { envNameOf, settingsIn } from '../config/config.ts';
+import { toEnvName, getNonDefaultSettings } from '../config/config.ts';
 import { CONFIG_TABLE, type Config } from '../config/config-table.ts';
 
 export interface NewNode {
@@ -26,7 +26,7 @@ const OWN: ReadonlySet<Name> = new Set<Name>([
 const ALL_ADDRESSES = ['0.0.0.0', '::'];
 
 /** Returns the settings keyed by environment variable name. */
-export function settingsFor(
+export function buildNodeSettings(
   config: Config,
   { node, address, roles }: NewNode,
 ): Readonly<Record<string, string>> {
@@ -44,7 +44,7 @@ export function settingsFor(
     clusterNodes: isGateway ? config.clusterNodes : withIt(config.clusterNodes),
     clusterGateways: isGateway ? withIt(config.clusterGateways) : config.clusterGateways,
   };
-  const shared = [...settingsIn(config)].filter(
+  const shared = [...getNonDefaultSettings(config)].filter(
     ([name, text]) =>
       !OWN.has(name) &&
       (servesPeople || name !== 'postgresUrl') &&
@@ -58,15 +58,15 @@ export function settingsFor(
     ...shared,
   ];
   return Object.fromEntries(
-    all.filter(([, text]) => text !== '').map(([name, text]) => [envNameOf(name), text]),
+    all.filter(([, text]) => text !== '').map(([name, text]) => [toEnvName(name), text]),
   );
 }
 
 /** Returns the names of the settings that may contain a password. */
-export function secretsIn(settings: Readonly<Record<string, string>>): readonly string[] {
+export function findSecretSettings(settings: Readonly<Record<string, string>>): readonly string[] {
   const secrets = Object.entries(CONFIG_TABLE).filter(([, { type }]) => type === 'secret');
   // The table has exactly these keys.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-  const names = secrets.map(([name]) => envNameOf(name as Name));
+  const names = secrets.map(([name]) => toEnvName(name as Name));
   return names.filter((name) => name in settings);
 }

@@ -11,10 +11,10 @@ import {
 import type { DescMethod } from '@bufbuild/protobuf';
 import { isReason, ParleyError } from '../../core/errors.ts';
 import { truncate } from '../../core/texts.ts';
-import { refusalOf, serviceError } from '../../gateways/grpc/grpc-calls.ts';
+import { toRejection, toServiceError } from '../../gateways/grpc/grpc-calls.ts';
 
 /** `operator` is the OS username of the user who runs the command. It is empty for commands from an older version. */
-export type AnswerCall = (
+export type CallHandler = (
   method: DescMethod,
   request: Uint8Array,
   operator: string,
@@ -23,37 +23,37 @@ export type AnswerCall = (
 const OPERATOR = 'parley-operator';
 const NAME_MAX = 100;
 
-const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes);
+const toBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes);
 
 export function addMethods(
   server: Server,
   methods: readonly DescMethod[],
-  answer: AnswerCall,
+  answer: CallHandler,
 ): void {
   for (const method of methods) {
     const definition = {
-      path: pathOf(method),
+      path: getMethodPath(method),
       requestStream: false,
       responseStream: false,
-      requestSerialize: asBuffer,
-      requestDeserialize: asBuffer,
-      responseSerialize: asBuffer,
-      responseDeserialize: asBuffer,
+      requestSerialize: toBuffer,
+      requestDeserialize: toBuffer,
+      responseSerialize: toBuffer,
+      responseDeserialize: toBuffer,
     };
     const handle = (
       { request, metadata }: ServerUnaryCall<Uint8Array, Uint8Array>,
       done: sendUnaryData<Uint8Array>,
     ): void => {
-      answer(method, request, operatorIn(metadata)).then(
+      answer(method, request, readOperator(metadata)).then(
         (response) => done(null, response),
-        (error: unknown) => done(serviceError(refusalOf(error))),
+        (error: unknown) => done(toServiceError(toRejection(error))),
       );
     };
     server.addService({ [method.name]: definition }, { [method.name]: handle });
   }
 }
 
-/** Rejects with the returned error, or with the result of `silence` if there is no response. */
+/** Rejects with the returned error, or with the result of `noResponseError` if there is no response. */
 export function callMethod(
   client: Client,
   method: DescMethod,
@@ -62,7 +62,7 @@ export function callMethod(
     readonly deadlineMs: number;
     /** The caller's name, unless the caller is another node. */
     readonly operator?: string;
-    readonly silence: (error: ServiceError | null) => ParleyError;
+    readonly noResponseError: (error: ServiceError | null) => ParleyError;
   },
 ): Promise<Uint8Array> {
   const deadline = Date.now() + options.deadlineMs;
@@ -71,21 +71,21 @@ export function callMethod(
   metadata.set(OPERATOR, encodeURIComponent(options.operator ?? ''));
   return new Promise((done, fail) => {
     client.makeUnaryRequest<Uint8Array, Uint8Array>(
-      pathOf(method),
-      asBuffer,
-      asBuffer,
+      getMethodPath(method),
+      toBuffer,
+      toBuffer,
       request,
       metadata,
       { deadline },
       (error, response) => {
         if (error === null && response !== undefined) done(response);
-        else fail(refusalIn(error) ?? options.silence(error));
+        else fail(parseRejection(error) ?? options.noResponseError(error));
       },
     );
   });
 }
 
-function operatorIn(metadata: Metadata): string {
+function readOperator(metadata: Metadata): string {
   const [name] = metadata.get(OPERATOR);
   try {
     return typeof name === 'string' ? truncate(decodeURIComponent(name), NAME_MAX) : '';
@@ -99,12 +99,12 @@ export function isUnknownMethod(error: ServiceError | null): boolean {
   return error?.code === status.UNIMPLEMENTED;
 }
 
-function refusalIn(error: ServiceError | null): ParleyError | undefined {
+function parseRejection(error: ServiceError | null): ParleyError | undefined {
   const [reason] = error?.metadata.get('parley-reason') ?? [];
   if (error === null || typeof reason !== 'string' || !isReason(reason)) return undefined;
   return new ParleyError(reason, error.details.replace(`${reason}: `, ''));
 }
 
-function pathOf(method: DescMethod): string {
+function getMethodPath(method: DescMethod): string {
   return `/${method.parent.typeName}/${method.name}`;
 }

@@ -3,11 +3,11 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
-import type { Pems } from '../../gateways/http/tls-certificate.ts';
+import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
-import { authorityAt, createAuthority, issueTo } from './certificate-files.ts';
-import { keyFileAuthority } from './node-certificates.ts';
-import { ownFault } from './node-trust.ts';
+import { loadAuthority, createAuthority, writeNodeCertificate } from './certificate-files.ts';
+import { deriveAuthority } from './node-certificates.ts';
+import { checkOwnCertificate } from './node-trust.ts';
 
 describe('files written by parley ca', () => {
   let root = '';
@@ -16,14 +16,19 @@ describe('files written by parley ca', () => {
 
   const at = (...names: string[]): string => join(root, ...names);
   const textOf = (...names: string[]): string => readFileSync(at(...names), 'utf8');
-  const pemsIn = (folder: string): Pems => ({
+  const pemsIn = (folder: string): PemBundle => ({
     cert: textOf(folder, 'cert.pem'),
     key: textOf(folder, 'key.pem'),
     ca: textOf(folder, 'ca.pem'),
   });
   const issueBy = async (authority: string, folder: string): Promise<void> =>
-    issueTo(at(folder), { authority: await authorityAt(at(authority)), days: 30 }, REAL_CLOCK);
-  const faultOf = (pems: Pems): string | undefined => ownFault(pems, 'host', REAL_CLOCK.nowMs());
+    writeNodeCertificate(
+      at(folder),
+      { authority: await loadAuthority(at(authority)), days: 30 },
+      REAL_CLOCK,
+    );
+  const faultOf = (pems: PemBundle): string | undefined =>
+    checkOwnCertificate(pems, 'host', REAL_CLOCK.nowMs());
 
   it('create the authority once and issue node certificates repeatedly', async () => {
     const key = await createAuthority(at('ours'), REAL_CLOCK);
@@ -37,12 +42,12 @@ describe('files written by parley ca', () => {
     assert.equal(faultOf(second), undefined);
     assert.notEqual(second.cert, first.cert);
     assert.equal(second.ca, first.ca);
-    await assert.rejects(authorityAt(at('node-1')), { reason: 'BAD_FIELD' });
+    await assert.rejects(loadAuthority(at('node-1')), { reason: 'BAD_FIELD' });
   });
 
   it('keep a node trusting its known authorities after it gets a certificate from another one', async () => {
-    const authority = await keyFileAuthority(new Uint8Array(32).fill(1), REAL_CLOCK);
-    await issueTo(at('node-1'), { authority, days: 30 }, REAL_CLOCK);
+    const authority = await deriveAuthority(new Uint8Array(32).fill(1), REAL_CLOCK);
+    await writeNodeCertificate(at('node-1'), { authority, days: 30 }, REAL_CLOCK);
     const { cert, key } = pemsIn('node-1');
     await createAuthority(at('ours'), REAL_CLOCK);
     await issueBy('ours', 'node-1');

@@ -15,38 +15,38 @@ export interface RelayLink extends Link {
 const CREDIT_PORTION_BYTES = LINK_WINDOW_BYTES / 8;
 
 export class CreditWindow {
-  #underWay = 0;
+  #inFlight = 0;
   #owed = 0;
   #wasFull = false;
   /** While true, credits are withheld, because the bytes were only forwarded and are still queued downstream. */
   isWithholding = false;
 
   get bytesUnderWay(): number {
-    return this.#underWay;
+    return this.#inFlight;
   }
 
   get isWritable(): boolean {
-    return this.#underWay < LINK_WINDOW_BYTES;
+    return this.#inFlight < LINK_WINDOW_BYTES;
   }
 
   /** Returns the error to close the Link with if the limit is exceeded. */
-  sent(bytes: number): ParleyError | undefined {
-    this.#underWay += bytes;
-    if (this.#underWay >= LINK_WINDOW_BYTES) this.#wasFull = true;
-    if (this.#underWay <= LINK_QUEUE_BYTES_MAX) return undefined;
+  recordSent(bytes: number): ParleyError | undefined {
+    this.#inFlight += bytes;
+    if (this.#inFlight >= LINK_WINDOW_BYTES) this.#wasFull = true;
+    if (this.#inFlight <= LINK_QUEUE_BYTES_MAX) return undefined;
     return new ParleyError('SLOW_CONSUMER', 'the peer stopped reading from the link');
   }
 
   /** Returns true if the window was full and is now writable again. */
-  credited(bytes: number): boolean {
-    this.#underWay = Math.max(0, this.#underWay - bytes);
+  addCredit(bytes: number): boolean {
+    this.#inFlight = Math.max(0, this.#inFlight - bytes);
     if (!this.#wasFull || !this.isWritable) return false;
     this.#wasFull = false;
     return true;
   }
 
   /** Returns the number of bytes to credit to the peer now, or 0 if no credit is due yet. */
-  consumed(bytes: number): number {
+  recordConsumed(bytes: number): number {
     this.#owed += bytes;
     if (this.#owed < CREDIT_PORTION_BYTES || this.isWithholding) return 0;
     const portion = this.#owed;

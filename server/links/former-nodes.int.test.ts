@@ -3,14 +3,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'mocha';
-import { withFormerNodes } from './former-nodes.ts';
+import { withPreviousNodes } from './former-nodes.ts';
 
 describe('nodes that were removed from the list', () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'parley-former-'));
   after(() => rmSync(dataDir, { recursive: true }));
   const start = (list: Readonly<Record<number, string>>): Record<number, string> => {
     const listed = Object.entries(list).map(([node, address]) => [Number(node), address] as const);
-    return Object.fromEntries(withFormerNodes(dataDir, new Map(listed)));
+    return Object.fromEntries(withPreviousNodes(dataDir, new Map(listed)));
   };
 
   it('stay reachable for one more start, unless another node has their address', () => {

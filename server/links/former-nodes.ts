@@ -7,23 +7,25 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeWhole } from '../../services/system/whole-file.ts';
+import { writeFileAtomic } from '../../services/system/whole-file.ts';
 
 type Addresses = ReadonlyMap<number, string>;
 
 const FILE = 'addresses.json';
 
 /** Returns the node list plus any nodes that have been removed since the previous start. Called once per start. */
-export function withFormerNodes(dataDir: string, listed: Addresses): Addresses {
+export function withPreviousNodes(dataDir: string, listed: Addresses): Addresses {
   const file = join(dataDir, FILE);
   const taken = new Set(listed.values());
-  const former = listIn(file).filter(([node, address]) => !listed.has(node) && !taken.has(address));
-  writeWhole(file, `${JSON.stringify([...listed])}\n`);
+  const former = readNodeList(file).filter(
+    ([node, address]) => !listed.has(node) && !taken.has(address),
+  );
+  writeFileAtomic(file, `${JSON.stringify([...listed])}\n`);
   return new Map([...listed, ...former]);
 }
 
 /** An unreadable file is treated as an empty list. */
-function listIn(file: string): readonly (readonly [number, string])[] {
+function readNodeList(file: string): readonly (readonly [number, string])[] {
   try {
     const list: unknown = JSON.parse(readFileSync(file, 'utf8'));
     return Array.isArray(list) ? list.filter(isEntry) : [];

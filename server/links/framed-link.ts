@@ -7,7 +7,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { LinkEvents } from '../../core/link.ts';
 import { decodeError, encodeError } from '../../core/link-payload.ts';
-import { SLAB_BYTES, isWholeSlab, type Slab } from '../../core/record.ts';
+import { SLAB_BYTES, isCompleteSlab, type Slab } from '../../core/record.ts';
 import { CreditWindow, type RelayLink } from './credit-window.ts';
 
 const PROTOCOL_VERSION = 1;
@@ -15,7 +15,7 @@ const CONTROL = { hello: 1, credit: 2, close: 3 } as const;
 const CONTROL_BYTES = 12;
 
 /** A transport that delivers frames to the peer in order. */
-export interface FrameCarrier {
+export interface FrameTransport {
   /** May call `written`, but only once the bytes are no longer needed. */
   write(frame: Buffer, written?: () => void): void;
   /** Flushes pending writes, then closes. */
@@ -27,14 +27,14 @@ export interface FrameCarrier {
 }
 
 export class FramedLink implements RelayLink {
-  readonly #carrier: FrameCarrier;
+  readonly #transport: FrameTransport;
   readonly #window = new CreditWindow();
   #events: LinkEvents | undefined;
   #isClosed = false;
 
-  constructor(carrier: FrameCarrier) {
-    this.#carrier = carrier;
-    carrier.write(control(CONTROL.hello, PROTOCOL_VERSION));
+  constructor(transport: FrameTransport) {
+    this.#transport = transport;
+    transport.write(encodeControl(CONTROL.hello, PROTOCOL_VERSION));
   }
 
   get isWritable(): boolean {
@@ -48,78 +48,78 @@ export class FramedLink implements RelayLink {
   listen(events: LinkEvents): void {
     invariant(this.#events === undefined, 'link.listened-once');
     this.#events = events;
-    this.#carrier.listen((slab, bytes) => this.#arrived(slab, bytes, events));
+    this.#transport.listen((slab, bytes) => this.#onFrame(slab, bytes, events));
   }
 
   send(slab: Slab): void {
     if (this.#isClosed) return;
     const { used } = slab;
-    this.#carrier.write(Buffer.from(slab.buffer, 0, used), () => this.#written(slab));
-    const overrun = this.#window.sent(used);
+    this.#transport.write(Buffer.from(slab.buffer, 0, used), () => this.#onWritten(slab));
+    const overrun = this.#window.recordSent(used);
     if (overrun !== undefined) this.close(overrun);
   }
 
-  giveBack(slab: Slab): void {
-    if (slab.buffer.byteLength === SLAB_BYTES) this.#carrier.recycle(slab);
+  recycle(slab: Slab): void {
+    if (slab.buffer.byteLength === SLAB_BYTES) this.#transport.recycle(slab);
   }
 
   withholdCredits(isOn: boolean): void {
     this.#window.isWithholding = isOn;
-    this.#credit(this.#window.consumed(0));
+    this.#credit(this.#window.recordConsumed(0));
   }
 
   close(reason?: ParleyError): void {
     if (this.#isClosed) return;
     const detail = reason === undefined ? new Uint8Array(0) : encodeError(reason);
-    this.#carrier.write(Buffer.concat([control(CONTROL.close, 0), detail]));
-    this.#ended(reason);
+    this.#transport.write(Buffer.concat([encodeControl(CONTROL.close, 0), detail]));
+    this.#finish(reason);
   }
 
   /** Called when the transport fails or the peer closes it without a close frame. */
-  broken(cause: unknown): void {
-    this.#ended(
+  onTransportError(cause: unknown): void {
+    this.#finish(
       new ParleyError('SHARD_UNAVAILABLE', 'the link to another node was lost', {}, { cause }),
     );
   }
 
   /** Returns the slab to the sender for reuse. */
-  #written(slab: Slab): void {
+  #onWritten(slab: Slab): void {
     if (this.#isClosed || slab.buffer.byteLength !== SLAB_BYTES) return;
-    slab.empty();
-    this.#events?.slab(slab);
+    slab.clear();
+    this.#events?.onSlab(slab);
   }
 
-  #arrived(slab: Slab, bytes: number, events: LinkEvents): void {
+  #onFrame(slab: Slab, bytes: number, events: LinkEvents): void {
     if (this.#isClosed) return;
     if (bytes < CONTROL_BYTES) {
       this.close(new ParleyError('MALFORMED', 'a link frame is too short'));
       return;
     }
     if (slab.words[0] === 0) {
-      this.#controlled(slab, bytes, events);
+      this.#onControlFrame(slab, bytes, events);
       return;
     }
-    if (!isWholeSlab(slab, bytes)) {
+    if (!isCompleteSlab(slab, bytes)) {
       this.close(new ParleyError('MALFORMED', 'a link frame contains an incomplete record'));
       return;
     }
     slab.used = bytes;
-    const credit = this.#window.consumed(bytes);
-    events.slab(slab);
+    const credit = this.#window.recordConsumed(bytes);
+    events.onSlab(slab);
     this.#credit(credit);
   }
 
   #credit(bytes: number): void {
-    if (bytes > 0 && !this.#isClosed) this.#carrier.write(control(CONTROL.credit, bytes));
+    if (bytes > 0 && !this.#isClosed) this.#transport.write(encodeControl(CONTROL.credit, bytes));
   }
 
-  #controlled(slab: Slab, bytes: number, events: LinkEvents): void {
+  #onControlFrame(slab: Slab, bytes: number, events: LinkEvents): void {
     const [, kind = 0, value = 0] = slab.words;
     if (kind === CONTROL.credit) {
-      if (this.#window.credited(value)) events.writable();
+      if (this.#window.addCredit(value)) events.onWritable();
     } else if (kind === CONTROL.close) {
       const detail = slab.bytes.slice(CONTROL_BYTES, bytes);
-      this.#ended(detail.length === 0 ? undefined : reasonIn(detail));
+      this.#finish(detail.length === 0 ? undefined : decodeCloseReason(detail));
     } else if (kind === CONTROL.hello && value !== PROTOCOL_VERSION) {
       this.close(
         new ParleyError(
@@ -130,15 +130,15 @@ export class FramedLink implements RelayLink {
     }
   }
 
-  #ended(reason: ParleyError | undefined): void {
+  #finish(reason: ParleyError | undefined): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#events?.closed(reason);
-    this.#carrier.end();
+    this.#transport.end();
   }
 }
 
-function reasonIn(detail: Uint8Array): ParleyError {
+function decodeCloseReason(detail: Uint8Array): ParleyError {
   try {
     return decodeError(detail);
   } catch (cause) {
@@ -146,7 +146,7 @@ function reasonIn(detail: Uint8Array): ParleyError {
   }
 }
 
-function control(kind: number, value: number): Buffer {
+function encodeControl(kind: number, value: number): Buffer {
   const frame = Buffer.alloc(CONTROL_BYTES);
   frame.writeUInt32LE(kind, 4);
   frame.writeUInt32LE(value, 8);

@@ -3,11 +3,11 @@
  * the Link endpoints to this node's gateway threads, or requests that another node do so.
  */
 import type { MessagePort } from 'node:worker_threads';
-import type { GatewayPlace } from '../../gateways/gateway-place.ts';
+import type { GatewayLocation } from '../../gateways/gateway-place.ts';
 import type { NodeLane } from './node-links.ts';
-import { transferred } from './rpc.ts';
+import { markTransferable } from './rpc.ts';
 
-interface GatewayLinksParts {
+interface GatewayLinksOptions {
   readonly node: number;
   /** This node's running gateways, indexed by number. */
   readonly gateways: () => readonly {
@@ -20,26 +20,26 @@ interface GatewayLinksParts {
 }
 
 export class GatewayLinks {
-  readonly #parts: GatewayLinksParts;
+  readonly #options: GatewayLinksOptions;
 
-  constructor(parts: GatewayLinksParts) {
-    this.#parts = parts;
+  constructor(options: GatewayLinksOptions) {
+    this.#options = options;
   }
 
   /** The Link closes if there is no such gateway. */
-  async connect(port: MessagePort, { node, gateway }: GatewayPlace): Promise<void> {
-    const links = this.#parts.links();
-    const isHere = node === this.#parts.node;
-    const there = isHere ? this.#parts.gateways()[gateway] : undefined;
-    if (there !== undefined) await there.connectGateway(transferred(port));
+  async connect(port: MessagePort, { node, gateway }: GatewayLocation): Promise<void> {
+    const links = this.#options.links();
+    const isHere = node === this.#options.node;
+    const there = isHere ? this.#options.gateways()[gateway] : undefined;
+    if (there !== undefined) await there.connectGateway(markTransferable(port));
     else if (isHere || links === undefined) port.close();
     else await links.dial(node, `sessions-${gateway}`, port);
   }
 
   /** Accepts a Link that another node opened to a gateway. Returns undefined if the Link is for something else. */
-  arrived(lane: NodeLane, port: MessagePort): Promise<void> | undefined {
+  accept(lane: NodeLane, port: MessagePort): Promise<void> | undefined {
     const [, gateway] = /^sessions-(\d+)$/.exec(lane) ?? [];
     if (gateway === undefined) return undefined;
-    return this.connect(port, { node: this.#parts.node, gateway: Number(gateway) });
+    return this.connect(port, { node: this.#options.node, gateway: Number(gateway) });
   }
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { formatCode, parseCode, proofOf, sealOf } from './join-code.ts';
+import { formatCode, parseCode, deriveProof, deriveCipher } from './join-code.ts';
 
 const CODE = {
   secret: new Uint8Array(16).fill(7),
@@ -30,8 +30,10 @@ describe('a join code', () => {
   });
 
   it('decrypts its payload only with its own secret, which the proof does not reveal', () => {
-    const sealed = sealOf(CODE.secret).wrap(Buffer.from('the key file'));
-    assert.equal(Buffer.from(sealOf(CODE.secret).unwrap(sealed)).toString(), 'the key file');
-    assert.throws(() => sealOf(Buffer.from(proofOf(CODE.secret), 'base64url')).unwrap(sealed));
+    const sealed = deriveCipher(CODE.secret).wrap(Buffer.from('the key file'));
+    assert.equal(Buffer.from(deriveCipher(CODE.secret).unwrap(sealed)).toString(), 'the key file');
+    assert.throws(() =>
+      deriveCipher(Buffer.from(deriveProof(CODE.secret), 'base64url')).unwrap(sealed),
+    );
   });
 });

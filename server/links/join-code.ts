@@ -8,7 +8,7 @@
 import { hkdfSync } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { ParleyError } from '../../core/errors.ts';
-import { secretWrap, type SecretWrap } from '../storage/key-wrap.ts';
+import { createSecretWrap, type SecretWrap } from '../storage/key-wrap.ts';
 
 export interface JoinCode {
   readonly secret: Uint8Array;
@@ -26,7 +26,7 @@ const ADDRESS_AT = AUTHORITY_AT + AUTHORITY_BYTES;
 
 export function formatCode({ secret, authority, address }: JoinCode): string {
   const head = Buffer.concat([Buffer.of(VERSION), secret, authority, Buffer.from(address)]);
-  return Buffer.concat([head, sumOf(head)]).toString('base64url');
+  return Buffer.concat([head, computeChecksum(head)]).toString('base64url');
 }
 
 /** Rejects a mistyped or truncated code before any node is contacted. */
@@ -38,7 +38,7 @@ export function parseCode(text: string): JoinCode {
   const isWhole =
     bytes.toString('base64url') === packed &&
     head.length > ADDRESS_AT &&
-    sumOf(head).equals(bytes.subarray(-SUM_BYTES));
+    computeChecksum(head).equals(bytes.subarray(-SUM_BYTES));
   if (!isWhole)
     throw new ParleyError(
       'BAD_FIELD',
@@ -57,20 +57,20 @@ export function parseCode(text: string): JoinCode {
 }
 
 /** Derives the proof that the new machine sends instead of the secret. */
-export function proofOf(secret: Uint8Array): string {
-  return derived(secret, 'parley.join.proof.v1').toString('base64url');
+export function deriveProof(secret: Uint8Array): string {
+  return deriveKey(secret, 'parley.join.proof.v1').toString('base64url');
 }
 
 /** Returns the cipher for data that only the holder of the code may read. */
-export function sealOf(secret: Uint8Array): SecretWrap {
-  return secretWrap(derived(secret, 'parley.join.seal.v1'));
+export function deriveCipher(secret: Uint8Array): SecretWrap {
+  return createSecretWrap(deriveKey(secret, 'parley.join.seal.v1'));
 }
 
-function derived(secret: Uint8Array, purpose: string): Buffer {
+function deriveKey(secret: Uint8Array, purpose: string): Buffer {
   return Buffer.from(hkdfSync('sha256', secret, '', purpose, 32));
 }
 
-function sumOf(bytes: Uint8Array): Buffer {
+function computeChecksum(bytes: Uint8Array): Buffer {
   const sum = Buffer.alloc(SUM_BYTES);
   sum.writeUInt32BE(crc32(bytes));
   return sum;

@@ -10,7 +10,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Random } from '../../core/clock.ts';
 import { hex } from '../../core/bytes.ts';
-import { writeWhole } from '../../services/system/whole-file.ts';
+import { writeFileAtomic } from '../../services/system/whole-file.ts';
 import type { Greeting } from './tls-link.ts';
 
 /** One run of a node on a data directory. */
@@ -39,22 +39,24 @@ const OTHERS_FILE = 'nodes.json';
 /** Records a new run on this data directory. The record is durable when this returns. */
 export function beginRun(dataDir: string, random: Random): Run {
   const file = join(dataDir, OWN_FILE);
-  const last = read(file) as (Partial<Run> & { readonly names?: readonly string[] }) | undefined;
+  const last = readJson(file) as
+    | (Partial<Run> & { readonly names?: readonly string[] })
+    | undefined;
   const data = last?.data ?? hex(random.bytes(ID_BYTES));
   const start = (last?.start ?? 0) + 1;
   const name = hex(random.bytes(ID_BYTES));
   const earlier = (last?.names ?? []).slice(0, EARLIER_MAX);
-  writeWhole(file, `${JSON.stringify({ data, start, names: [name, ...earlier] })}\n`);
+  writeFileAtomic(file, `${JSON.stringify({ data, start, names: [name, ...earlier] })}\n`);
   return { data, start, name, earlier };
 }
 
 /** Encodes the run as greeting fields. Older versions read only `run`. */
-export function runAsGreeting({ data, start, name, earlier }: Run): Greeting {
+export function encodeRun({ data, start, name, earlier }: Run): Greeting {
   return { run: `${data} ${start} ${name}`, earlier: earlier.join(' ') };
 }
 
 /** Returns undefined for older nodes, which do not send a run. */
-export function runIn({ run = '', earlier = '' }: Greeting): Run | undefined {
+export function parseRun({ run = '', earlier = '' }: Greeting): Run | undefined {
   const [, data = '', start = '', name = ''] = /^(\w+) (\d{1,15}) (\w+)$/.exec(run) ?? [];
   if (data === '') return undefined;
   return { data, start: Number(start), name, earlier: earlier.match(/\w+/g) ?? [] };
@@ -75,10 +77,10 @@ export class KnownRuns {
   }
 
   /** Sets the current cluster. Records of nodes from another cluster or epoch are discarded. */
-  belong(cluster: string): void {
+  setCluster(cluster: string): void {
     this.#cluster = cluster;
     this.#known.clear();
-    const stored = read(this.#file) as
+    const stored = readJson(this.#file) as
       | { readonly cluster: string; readonly nodes: Readonly<Record<string, KnownRun>> }
       | undefined;
     if (stored?.cluster !== cluster) return;
@@ -99,7 +101,7 @@ export class KnownRuns {
   }
 
   /** Returns the reason for rejecting the node's Link, or undefined if the Link is allowed. */
-  refusal(node: number, run: Run): string | undefined {
+  getRejection(node: number, run: Run): string | undefined {
     const open = this.#open.get(node);
     if (open !== undefined && open.name !== run.name)
       return 'another process is connected as this node: its data directory was copied, or two nodes have the same ID';
@@ -119,7 +121,7 @@ export class KnownRuns {
   }
 
   /** Registers an open Link for this run. Call the returned function when the Link closes. */
-  opened(node: number, { name }: Run): () => void {
+  trackLink(node: number, { name }: Run): () => void {
     const open = this.#open.get(node) ?? { name, links: 0 };
     open.links++;
     this.#open.set(node, open);
@@ -140,12 +142,12 @@ export class KnownRuns {
   ): void {
     this.#known.set(node, { data, start, name, former, wasListed: this.#listed.has(node) });
     const nodes = Object.fromEntries(this.#known);
-    writeWhole(this.#file, `${JSON.stringify({ cluster: this.#cluster, nodes })}\n`);
+    writeFileAtomic(this.#file, `${JSON.stringify({ cluster: this.#cluster, nodes })}\n`);
   }
 }
 
 /** An unreadable file is treated as missing. The node then counts as new, and other nodes track its starts from that point. */
-function read(file: string): unknown {
+function readJson(file: string): unknown {
   try {
     return JSON.parse(readFileSync(file, 'utf8'));
   } catch {

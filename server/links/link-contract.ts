@@ -8,7 +8,7 @@ import {
   SLAB_BYTES,
   Slab,
   SlabWriter,
-  eachRecord,
+  forEachRecord,
   payloadAt,
   requestAt,
 } from '../../core/record.ts';
@@ -21,24 +21,28 @@ interface LinkPair {
 }
 
 /** `givenBack` is the number of slabs, out of 20 sent and read, that are returned for reuse. */
-export function suite(name: string, givenBack: number, make: () => Promise<LinkPair>): void {
+export function testLinkContract(
+  name: string,
+  givenBack: number,
+  make: () => Promise<LinkPair>,
+): void {
   describe(name, () => {
     it('delivers slabs intact and in order in both directions', async () => {
       const pair = await make();
-      const heard: number[] = [];
+      const received: number[] = [];
       const back = new Promise<void>((done) => {
-        pair.a.listen(listener({ slab: () => done() }));
+        pair.a.listen(createListener({ slab: () => done() }));
       });
       const all = new Promise<void>((done) => {
         pair.b.listen(
-          listener({
+          createListener({
             slab: (slab) => {
-              eachRecord(slab, (at) => {
-                heard.push(requestAt(slab, at));
+              forEachRecord(slab, (at) => {
+                received.push(requestAt(slab, at));
                 assert.equal(payloadAt(slab, at).length, requestAt(slab, at) % 9);
               });
-              if (heard.length === 500) {
-                pair.b.send(filled(64));
+              if (received.length === 500) {
+                pair.b.send(createFullSlab(64));
                 done();
               }
             },
@@ -54,7 +58,7 @@ export function suite(name: string, givenBack: number, make: () => Promise<LinkP
       await all;
       await back;
       assert.deepEqual(
-        heard,
+        received,
         Array.from({ length: 500 }, (_, i) => i + 1),
       );
       await pair.close();
@@ -62,21 +66,21 @@ export function suite(name: string, givenBack: number, make: () => Promise<LinkP
 
     it('buffers slabs that arrive before there is a listener', async () => {
       const pair = await make();
-      pair.a.send(filled(64));
+      pair.a.send(createFullSlab(64));
       await new Promise((done) => setTimeout(done, 20));
-      await new Promise<void>((done) => pair.b.listen(listener({ slab: () => done() })));
+      await new Promise<void>((done) => pair.b.listen(createListener({ slab: () => done() })));
       await pair.close();
     });
 
     it('becomes unwritable when the window is full, and writable again when credits return', async () => {
       const pair = await make();
       const writable = new Promise<void>((done) =>
-        pair.a.listen(listener({ writable: () => done() })),
+        pair.a.listen(createListener({ writable: () => done() })),
       );
       const chunk = 1024 * 1024;
-      for (let i = 0; i <= LINK_WINDOW_BYTES / chunk; i++) pair.a.send(filled(chunk));
+      for (let i = 0; i <= LINK_WINDOW_BYTES / chunk; i++) pair.a.send(createFullSlab(chunk));
       assert.equal(pair.a.isWritable, false);
-      pair.b.listen(listener({}));
+      pair.b.listen(createListener({}));
       await writable;
       assert.equal(pair.a.isWritable, true);
       await pair.close();
@@ -87,25 +91,25 @@ export function suite(name: string, givenBack: number, make: () => Promise<LinkP
       const back: Slab[] = [];
       const again: Slab[] = [];
       pair.a.listen(
-        listener({
+        createListener({
           slab: (slab) => {
             back.push(slab);
-            pair.a.giveBack(slab);
+            pair.a.recycle(slab);
           },
         }),
       );
       await new Promise<void>((done) => {
         let arrived = 0;
         pair.b.listen(
-          listener({
+          createListener({
             slab: (slab) => {
               if (slab.isEmpty) again.push(slab);
-              else pair.b.giveBack(slab);
+              else pair.b.recycle(slab);
               if (++arrived === 20) done();
             },
           }),
         );
-        for (let i = 0; i < 20; i++) pair.a.send(filled(SLAB_BYTES));
+        for (let i = 0; i < 20; i++) pair.a.send(createFullSlab(SLAB_BYTES));
       });
       await waitFor(() => back.length >= givenBack);
       // Allow time for any extra slabs to arrive.
@@ -118,11 +122,11 @@ export function suite(name: string, givenBack: number, make: () => Promise<LinkP
 
     it('reports the close reason to the other side exactly once', async () => {
       const pair = await make();
-      pair.a.listen(listener({}));
+      pair.a.listen(createListener({}));
       const reasons: (ParleyError | undefined)[] = [];
       const closed = new Promise<void>((done) =>
         pair.b.listen(
-          listener({
+          createListener({
             closed: (reason) => {
               reasons.push(reason);
               done();
@@ -136,7 +140,7 @@ export function suite(name: string, givenBack: number, make: () => Promise<LinkP
       assert.equal(reasons[0]?.reason, 'DRAINING');
       assert.equal(reasons[0]?.retryAfterMs, 7);
       assert.equal(pair.a.isWritable, false);
-      pair.a.send(filled(64));
+      pair.a.send(createFullSlab(64));
       await pair.close();
       assert.equal(reasons.length, 1);
     });
@@ -144,29 +148,29 @@ export function suite(name: string, givenBack: number, make: () => Promise<LinkP
     it('closes itself with SLOW_CONSUMER instead of growing without bound', async () => {
       const pair = await make();
       let reason: ParleyError | undefined;
-      pair.a.listen(listener({ closed: (why) => (reason = why) }));
+      pair.a.listen(createListener({ closed: (why) => (reason = why) }));
       const chunk = 16 * 1024 * 1024;
-      for (let i = 0; i <= LINK_QUEUE_BYTES_MAX / chunk; i++) pair.a.send(filled(chunk));
+      for (let i = 0; i <= LINK_QUEUE_BYTES_MAX / chunk; i++) pair.a.send(createFullSlab(chunk));
       assert.equal(reason?.reason, 'SLOW_CONSUMER');
       await pair.close();
     });
   });
 }
 
-function listener(some: {
+function createListener(some: {
   slab?: (slab: Slab) => void;
   writable?: () => void;
   closed?: (reason: ParleyError | undefined) => void;
 }): Parameters<Link['listen']>[0] {
   const nothing = (): void => undefined;
   return {
-    slab: some.slab ?? nothing,
-    writable: some.writable ?? nothing,
+    onSlab: some.slab ?? nothing,
+    onWritable: some.writable ?? nothing,
     closed: some.closed ?? nothing,
   };
 }
 
-function filled(bytes: number): Slab {
+function createFullSlab(bytes: number): Slab {
   const slab = new Slab(new ArrayBuffer(bytes));
   slab.used = bytes;
   slab.words[0] = bytes;

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { RECORD, SlabWriter, eachRecord, kindAt } from '../../core/record.ts';
+import { RECORD, SlabWriter, forEachRecord, kindAt } from '../../core/record.ts';
 import type { Link } from '../../core/link.ts';
-import { linkSource } from './link-source.ts';
+import { createLinkSource } from './link-source.ts';
 import { MessagePortLink } from './message-port-link.ts';
 
-function say(link: Link): void {
+function sendRecord(link: Link): void {
   const writer = new SlabWriter(
     (slab) => link.send(slab),
     () => undefined,
@@ -17,11 +17,11 @@ function say(link: Link): void {
 }
 
 /** Resolves with the kind of the first record that arrives. */
-function heard(port: MessagePort): Promise<number> {
+function receiveKind(port: MessagePort): Promise<number> {
   return new Promise((resolve) =>
     new MessagePortLink(port).listen({
-      slab: (slab) => eachRecord(slab, (at) => resolve(kindAt(slab, at))),
-      writable: () => undefined,
+      onSlab: (slab) => forEachRecord(slab, (at) => resolve(kindAt(slab, at))),
+      onWritable: () => undefined,
       closed: () => undefined,
     }),
   );
@@ -31,32 +31,32 @@ describe('a thread’s links', () => {
   it('reconnect to the store after a failure and deliver data that was written immediately', async () => {
     const first = new MessageChannel();
     const attached: MessagePort[] = [];
-    const next = linkSource(first.port1, async (port) => void attached.push(port));
+    const next = createLinkSource(first.port1, async (port) => void attached.push(port));
     const one = next();
-    say(one);
-    assert.equal(await heard(first.port2), RECORD.progress);
+    sendRecord(one);
+    assert.equal(await receiveKind(first.port2), RECORD.progress);
     const closed = new Promise((resolve) =>
-      one.listen({ slab: () => undefined, writable: () => undefined, closed: resolve }),
+      one.listen({ onSlab: () => undefined, onWritable: () => undefined, closed: resolve }),
     );
     one.close(new ParleyError('SLOW_CONSUMER', 'the other side of a link stopped reading'));
     await closed;
     const two = next();
-    say(two);
+    sendRecord(two);
     const [port] = attached;
     assert.ok(port !== undefined);
-    assert.equal(await heard(port), RECORD.progress);
+    assert.equal(await receiveKind(port), RECORD.progress);
     two.close();
   });
   it('close if the store is unreachable, so that the connection is retried', async () => {
     const first = new MessageChannel();
-    const next = linkSource(first.port1, () =>
+    const next = createLinkSource(first.port1, () =>
       Promise.reject(new ParleyError('SHARD_UNAVAILABLE', 'gone')),
     );
     next().close();
     await new Promise((closed) =>
       next().listen({
-        slab: () => undefined,
-        writable: () => undefined,
+        onSlab: () => undefined,
+        onWritable: () => undefined,
         closed: () => closed(undefined),
       }),
     );

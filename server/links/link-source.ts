@@ -7,7 +7,7 @@ import type { Link } from '../../core/link.ts';
 import { MessagePortLink } from './message-port-link.ts';
 
 /** `attach` passes one end of the channel to the store. Data sent in the meantime is queued in the channel. */
-export function linkSource(
+export function createLinkSource(
   first: MessagePort | undefined,
   attach: (port: MessagePort) => Promise<void>,
 ): () => Link {

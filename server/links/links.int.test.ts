@@ -5,14 +5,14 @@ import { after, before, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import type { Link } from '../../core/link.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
-import { suite } from './link-contract.ts';
+import { testLinkContract } from './link-contract.ts';
 import { MessagePortLink } from './message-port-link.ts';
-import type { Pems } from '../../gateways/http/tls-certificate.ts';
-import { nodeCertificates } from './node-certificates.ts';
+import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
+import { createNodeCertificates } from './node-certificates.ts';
 import { LINK_PROTOCOL, acceptTlsLink, dialTlsLink } from './tls-link.ts';
 
 // Slabs are returned in batches of eight.
-suite('MessagePortLink', 16, async () => {
+testLinkContract('MessagePortLink', 16, async () => {
   const { port1, port2 } = new MessageChannel();
   const a = new MessagePortLink(port1);
   const b = new MessagePortLink(port2);
@@ -28,10 +28,10 @@ suite('MessagePortLink', 16, async () => {
 
 describe('TlsLink', () => {
   let server: TlsServer;
-  let identity: Pems;
+  let identity: PemBundle;
   const accepted: ((link: Link) => void)[] = [];
   before(async () => {
-    identity = await nodeCertificates(new Uint8Array(32), REAL_CLOCK);
+    identity = await createNodeCertificates(new Uint8Array(32), REAL_CLOCK);
     server = createServer({ ...identity, ALPNProtocols: [LINK_PROTOCOL] }, (socket) =>
       acceptTlsLink(socket, (link, { lane }) => {
         assert.equal(lane, 'raft');
@@ -57,7 +57,7 @@ describe('TlsLink', () => {
     return { ...identity, host: '127.0.0.1', port: address.port };
   };
 
-  suite('between nodes', 20, async () => {
+  testLinkContract('between nodes', 20, async () => {
     const arrived = new Promise<Link>((done) => accepted.push(done));
     const a = dial();
     const b = await arrived;
@@ -86,8 +86,8 @@ describe('TlsLink', () => {
       raw.write(greeting);
       const link = await arrived;
       const closed = new Promise((done) => {
-        const slab = (): never => assert.fail('a slab came of it');
-        link.listen({ slab, writable: () => undefined, closed: done });
+        const onSlab = (): never => assert.fail('a slab came of it');
+        link.listen({ onSlab, onWritable: () => undefined, closed: done });
       });
       const sent = Buffer.from(frame);
       // On the wire, a control frame starts with its length.

@@ -10,7 +10,7 @@ import { decodeError, encodeError } from '../../core/link-payload.ts';
 import { SLAB_BYTES, Slab } from '../../core/record.ts';
 import { CreditWindow, type RelayLink } from './credit-window.ts';
 
-type Carried = ArrayBuffer | ArrayBuffer[] | number | Uint8Array | null;
+type PortMessage = ArrayBuffer | ArrayBuffer[] | number | Uint8Array | null;
 
 /** Small messages are batched, because their overhead exceeds the cost of their payload. */
 const GIVEN_BACK_AT_ONCE = 8;
@@ -41,23 +41,23 @@ export class MessagePortLink implements RelayLink {
   listen(events: LinkEvents): void {
     invariant(this.#events === undefined, 'link.listened-once');
     this.#events = events;
-    this.#port.on('message', (carried: Carried) => this.#arrived(carried, events));
+    this.#port.on('message', (carried: PortMessage) => this.#onMessage(carried, events));
     // The thread on the other side ended without closing the Link.
-    this.#port.on('close', () => this.#ended(undefined));
+    this.#port.on('close', () => this.#finish(undefined));
   }
 
   send(slab: Slab): void {
     if (this.#isClosed) return;
     const bytes = slab.used;
     this.#port.postMessage(slab.buffer, [slab.buffer]);
-    const overrun = this.#window.sent(bytes);
+    const overrun = this.#window.recordSent(bytes);
     if (overrun !== undefined) this.close(overrun);
   }
 
-  giveBack(slab: Slab): void {
+  recycle(slab: Slab): void {
     if (this.#isClosed || slab.buffer.byteLength !== SLAB_BYTES) return;
     if (slab.isEmpty && !this.#isRelay) return;
-    slab.empty();
+    slab.clear();
     this.#spent.push(slab.buffer);
     if (this.#spent.length < GIVEN_BACK_AT_ONCE) return;
     const spent = this.#spent;
@@ -67,34 +67,34 @@ export class MessagePortLink implements RelayLink {
 
   withholdCredits(isOn: boolean): void {
     this.#window.isWithholding = isOn;
-    this.#credit(this.#window.consumed(0));
+    this.#credit(this.#window.recordConsumed(0));
   }
 
   close(reason?: ParleyError): void {
     if (this.#isClosed) return;
     this.#port.postMessage(reason === undefined ? null : encodeError(reason));
-    this.#ended(reason);
+    this.#finish(reason);
     this.#port.close();
   }
 
-  #arrived(carried: Carried, events: LinkEvents): void {
+  #onMessage(carried: PortMessage, events: LinkEvents): void {
     if (this.#isClosed) return;
     if (typeof carried === 'number') {
-      if (this.#window.credited(carried)) events.writable();
+      if (this.#window.addCredit(carried)) events.onWritable();
       return;
     }
     if (carried === null || carried instanceof Uint8Array) {
-      this.#ended(carried === null ? undefined : decodeError(carried));
+      this.#finish(carried === null ? undefined : decodeError(carried));
       this.#port.close();
       return;
     }
     if (Array.isArray(carried)) {
-      for (const buffer of carried) events.slab(new Slab(buffer));
+      for (const buffer of carried) events.onSlab(new Slab(buffer));
       return;
     }
     const slab = new Slab(carried);
-    const credit = this.#window.consumed(slab.used);
-    events.slab(slab);
+    const credit = this.#window.recordConsumed(slab.used);
+    events.onSlab(slab);
     this.#credit(credit);
   }
 
@@ -102,7 +102,7 @@ export class MessagePortLink implements RelayLink {
     if (bytes > 0 && !this.#isClosed) this.#port.postMessage(bytes);
   }
 
-  #ended(reason: ParleyError | undefined): void {
+  #finish(reason: ParleyError | undefined): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#events?.closed(reason);

@@ -1,10 +1,10 @@
 /** Parses the `host:port` addresses used in node lists. */
 
 /** IPv6 addresses are enclosed in brackets in node lists. */
-export function hostIn(address: string): string {
+export function parseHost(address: string): string {
   return address.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
 }
 
-export function portIn(address: string): number {
+export function parsePort(address: string): number {
   return Number(address.replace(/^.*:/, ''));
 }

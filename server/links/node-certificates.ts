@@ -15,7 +15,7 @@ import {
   X509CertificateGenerator,
 } from '@peculiar/x509';
 import type { Clock } from '../../core/clock.ts';
-import type { Pems } from '../../gateways/http/tls-certificate.ts';
+import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
 import { ANY_NODE } from './node-trust.ts';
 
 /** A CA that signs node certificates. */
@@ -33,23 +33,23 @@ const VALID_BEFORE_MS: number = 30 * DAY_MS;
 const DAYS = 3650;
 
 /** `secret` is the content of the key file. */
-export async function nodeCertificates(secret: Uint8Array, clock: Clock): Promise<Pems> {
-  return issue(await keyFileAuthority(secret, clock), clock);
+export async function createNodeCertificates(secret: Uint8Array, clock: Clock): Promise<PemBundle> {
+  return issueCertificate(await deriveAuthority(secret, clock), clock);
 }
 
 /** Returns the cluster's built-in CA, which has the same key and name on every node. */
-export async function keyFileAuthority(secret: Uint8Array, clock: Clock): Promise<Authority> {
-  return selfSigned('Parley cluster', await keysFrom(secret), clock);
+export async function deriveAuthority(secret: Uint8Array, clock: Clock): Promise<Authority> {
+  return createSelfSigned('Parley cluster', await deriveKeys(secret), clock);
 }
 
 /** Creates a CA that is independent of the key file. Its name distinguishes it from other CAs. */
-export async function newAuthority(clock: Clock): Promise<Authority> {
+export async function generateAuthority(clock: Clock): Promise<Authority> {
   const day = new Date(clock.nowMs()).toISOString().slice(0, 10);
-  return selfSigned(`Parley nodes, ${day}`, await newKeys(), clock);
+  return createSelfSigned(`Parley nodes, ${day}`, await generateKeys(), clock);
 }
 
 /** Throws if the text is not a certificate with its key. */
-export async function authorityIn({ cert, key }: Omit<Pems, 'ca'>): Promise<Authority> {
+export async function parseAuthority({ cert, key }: Omit<PemBundle, 'ca'>): Promise<Authority> {
   const der = Buffer.from(key.replaceAll(/-----.*-----|\s/g, ''), 'base64');
   return {
     certificate: new X509Certificate(cert),
@@ -58,18 +58,18 @@ export async function authorityIn({ cert, key }: Omit<Pems, 'ca'>): Promise<Auth
 }
 
 /** Issues a new certificate and key for a node, valid for any address. */
-export async function issue(
+export async function issueCertificate(
   { certificate: authority, key: signingKey }: Authority,
   clock: Clock,
   days: number = DAYS,
-): Promise<Pems> {
+): Promise<PemBundle> {
   const nowMs = clock.nowMs();
-  const { publicKey, privateKey } = await newKeys();
+  const { publicKey, privateKey } = await generateKeys();
   const certificate = await X509CertificateGenerator.create({
     serialNumber: nowMs.toString(16).padStart(16, '0'),
     subject: `CN=${ANY_NODE}`,
     issuer: authority.subject,
-    ...validity(nowMs, days),
+    ...computeValidity(nowMs, days),
     signingAlgorithm: ALGORITHM,
     publicKey,
     signingKey,
@@ -81,17 +81,17 @@ export async function issue(
   return {
     ca: `${authority.toString('pem')}\n`,
     cert: `${certificate.toString('pem')}\n`,
-    key: await pemOf(privateKey),
+    key: await exportPem(privateKey),
   };
 }
 
 /** Exports the key as PKCS #8 in PEM format. */
-export async function pemOf(key: webcrypto.CryptoKey): Promise<string> {
+export async function exportPem(key: webcrypto.CryptoKey): Promise<string> {
   const bytes = Buffer.from(await webcrypto.subtle.exportKey('pkcs8', key));
   return `-----BEGIN PRIVATE KEY-----\n${bytes.toString('base64')}\n-----END PRIVATE KEY-----\n`;
 }
 
-async function selfSigned(
+async function createSelfSigned(
   name: string,
   keys: webcrypto.CryptoKeyPair,
   clock: Clock,
@@ -99,7 +99,7 @@ async function selfSigned(
   const certificate = await X509CertificateGenerator.createSelfSigned({
     serialNumber: '01',
     name: [{ CN: [name] }],
-    ...validity(clock.nowMs(), DAYS),
+    ...computeValidity(clock.nowMs(), DAYS),
     signingAlgorithm: ALGORITHM,
     keys,
     extensions: [
@@ -110,19 +110,19 @@ async function selfSigned(
   return { certificate, key: keys.privateKey };
 }
 
-function validity(nowMs: number, days: number): { notBefore: Date; notAfter: Date } {
+function computeValidity(nowMs: number, days: number): { notBefore: Date; notAfter: Date } {
   return {
     notBefore: new Date(nowMs - VALID_BEFORE_MS),
     notAfter: new Date(nowMs + days * DAY_MS),
   };
 }
 
-function newKeys(): Promise<webcrypto.CryptoKeyPair> {
+function generateKeys(): Promise<webcrypto.CryptoKeyPair> {
   return webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
 }
 
 /** Derives the same key pair on every node. */
-async function keysFrom(secret: Uint8Array): Promise<webcrypto.CryptoKeyPair> {
+async function deriveKeys(secret: Uint8Array): Promise<webcrypto.CryptoKeyPair> {
   const scalar = Buffer.from(hkdfSync('sha256', secret, '', 'parley.node.authority.v1', 32));
   const curve = createECDH(CURVE);
   curve.setPrivateKey(scalar);

@@ -8,17 +8,22 @@ import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Link } from '../../core/link.ts';
-import { SILENT, type LogFields, type Logger } from '../../core/observe.ts';
-import { freePort } from '../../core/testing/free-port.ts';
-import { RECORD, SlabWriter, eachRecord, payloadAt } from '../../core/record.ts';
+import { NOOP_LOGGER, type LogFields, type Logger } from '../../core/observe.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
+import { RECORD, SlabWriter, forEachRecord, payloadAt } from '../../core/record.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import type { Pems } from '../../gateways/http/tls-certificate.ts';
+import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
 import { NODE_METHODS } from './node-methods.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import type { Run } from './known-runs.ts';
-import { issue, newAuthority, nodeCertificates, type Authority } from './node-certificates.ts';
+import {
+  issueCertificate,
+  generateAuthority,
+  createNodeCertificates,
+  type Authority,
+} from './node-certificates.ts';
 import { NodeLinks, type NodeLane } from './node-links.ts';
-import { certificateFor } from './testing/certificate-for.ts';
+import { issueTestCertificate } from './testing/certificate-for.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'parley-links-'));
 const ADDRESSES = new Map<number, string>();
@@ -28,7 +33,7 @@ interface Identity {
   readonly secret: number;
   readonly clusterId: string;
   /** Overrides the certificates derived from the key file. */
-  readonly certificates?: Pems;
+  readonly certificates?: PemBundle;
   readonly log?: Logger;
   readonly dataDir?: string;
   readonly listed?: readonly number[];
@@ -43,31 +48,32 @@ async function linksOf(
   const links = new NodeLinks({
     node,
     addresses: new Map([...ADDRESSES].filter(([number]) => of.listed?.includes(number) ?? true)),
-    introduction: () => ({ clusterFile: 'the file', isFounding: true }),
+    getIntroduction: () => ({ clusterFile: 'the file', isFounding: true }),
     dataDir: of.dataDir ?? mkdtempSync(join(root, 'node-')),
     run,
-    answer: async (method, request) => {
+    handleCall: async (method, request) => {
       if (request.length === 0) throw new ParleyError('BAD_FIELD', 'nothing was asked');
       return Buffer.from(`${method.name} of ${node}`);
     },
     certificates:
-      of.certificates ?? (await nodeCertificates(new Uint8Array(32).fill(of.secret), REAL_CLOCK)),
-    log: of.log ?? SILENT,
+      of.certificates ??
+      (await createNodeCertificates(new Uint8Array(32).fill(of.secret), REAL_CLOCK)),
+    log: of.log ?? NOOP_LOGGER,
     redeem: () => Promise.reject(new ParleyError('BAD_FIELD', 'no code was made')),
     accept,
   });
-  links.belong(of.clusterId);
+  links.setCluster(of.clusterId);
   return links;
 }
 
 function closed(link: Link): Promise<ParleyError | undefined> {
   return new Promise((done) =>
-    link.listen({ slab: () => undefined, writable: () => undefined, closed: done }),
+    link.listen({ onSlab: () => undefined, onWritable: () => undefined, closed: done }),
   );
 }
 
 async function findPorts(): Promise<void> {
-  for (const node of [1, 2]) ADDRESSES.set(node, `127.0.0.1:${await freePort()}`);
+  for (const node of [1, 2]) ADDRESSES.set(node, `127.0.0.1:${await findFreePort()}`);
 }
 
 after(() => rmSync(root, { recursive: true }));
@@ -80,11 +86,11 @@ describe('links between nodes', () => {
   before(async () => {
     server = await linksOf(1, { secret: 1, clusterId: 'ours' }, (link, lane, from) =>
       link.listen({
-        slab: (slab) =>
-          eachRecord(slab, (at) =>
+        onSlab: (slab) =>
+          forEachRecord(slab, (at) =>
             arrived.push([lane, from, Buffer.from(payloadAt(slab, at)).toString()]),
           ),
-        writable: () => undefined,
+        onWritable: () => undefined,
         closed: () => undefined,
       }),
     );
@@ -130,7 +136,7 @@ describe('links between nodes', () => {
   it('give a node without the key file neither a link nor the cluster’s identity', async () => {
     const foreign = await linksOf(2, { secret: 2, clusterId: 'ours' });
     assert.equal((await closed(foreign.dial(1, 'gateway')))?.reason, 'SHARD_UNAVAILABLE');
-    assert.equal(await foreign.introductionOf(1), undefined);
+    assert.equal(await foreign.fetchIntroduction(1), undefined);
     assert.equal(arrived.length, 1);
   });
 
@@ -138,7 +144,7 @@ describe('links between nodes', () => {
     const node = await linksOf(2, { secret: 1, clusterId: 'ours' });
     const [method] = NODE_METHODS as readonly [DescMethod];
     const ask = (of: NodeLinks, to: number, request: string): Promise<string> =>
-      of.ask(to, method, Buffer.from(request)).then((answer) => Buffer.from(answer).toString());
+      of.call(to, method, Buffer.from(request)).then((answer) => Buffer.from(answer).toString());
     assert.equal(await ask(node, 1, 'x'), 'GetNode of 1');
     await assert.rejects(ask(node, 1, ''), { reason: 'BAD_FIELD', message: 'nothing was asked' });
     await assert.rejects(ask(node, 2, 'x'), { message: `no response from ${ADDRESSES.get(2)}` });
@@ -148,8 +154,11 @@ describe('links between nodes', () => {
 
   it('send the cluster’s identity to a new node', async () => {
     const node = await linksOf(2, { secret: 1, clusterId: '' });
-    assert.deepEqual(await node.introductionOf(1), { clusterFile: 'the file', isFounding: true });
-    assert.equal(await node.introductionOf(2), undefined);
+    assert.deepEqual(await node.fetchIntroduction(1), {
+      clusterFile: 'the file',
+      isFounding: true,
+    });
+    assert.equal(await node.fetchIntroduction(2), undefined);
   });
 });
 
@@ -161,7 +170,7 @@ describe('links from a node that is not in the list', () => {
   it('are accepted from a new node and rejected from a removed node', async () => {
     const dataDir = mkdtempSync(join(root, 'node-'));
     const warnings: string[] = [];
-    const log: Logger = { ...SILENT, warn: (text) => void warnings.push(text) };
+    const log: Logger = { ...NOOP_LOGGER, warn: (text) => void warnings.push(text) };
     const restart = async (listed: readonly number[]): Promise<void> => {
       server?.stop();
       await findPorts();
@@ -196,7 +205,7 @@ describe('links from a node that is not in the list', () => {
 describe('links between nodes with certificates from the operator’s own authority', () => {
   const DAY_MS = 24 * 3_600_000;
   const said: LogFields[] = [];
-  const log: Logger = { ...SILENT, warn: (_, fields = {}) => void said.push(fields) };
+  const log: Logger = { ...NOOP_LOGGER, warn: (_, fields = {}) => void said.push(fields) };
   const accepted: Link[] = [];
   let authority: Authority;
   let server: NodeLinks;
@@ -204,17 +213,17 @@ describe('links between nodes with certificates from the operator’s own author
     ...REAL_CLOCK,
     nowMs: () => REAL_CLOCK.nowMs() + days * DAY_MS,
   });
-  const nodeWith = (certificates: Pems): Promise<NodeLinks> =>
+  const nodeWith = (certificates: PemBundle): Promise<NodeLinks> =>
     linksOf(2, { secret: 1, clusterId: 'ours', certificates });
-  const refusalOf = async (certificates: Pems): Promise<string> =>
+  const rejectionOf = async (certificates: PemBundle): Promise<string> =>
     (await closed((await nodeWith(certificates)).dial(1, 'raft')))?.message ?? '';
 
   before(findPorts);
   beforeEach(async () => {
     said.length = 0;
     accepted.length = 0;
-    authority = await newAuthority(REAL_CLOCK);
-    const certificates = await issue(authority, REAL_CLOCK);
+    authority = await generateAuthority(REAL_CLOCK);
+    const certificates = await issueCertificate(authority, REAL_CLOCK);
     server = await linksOf(1, { secret: 1, clusterId: 'ours', certificates, log }, (link) => {
       accepted.push(link);
       void closed(link);
@@ -234,67 +243,69 @@ describe('links between nodes with certificates from the operator’s own author
   }
 
   it('reject, log and count a certificate that is expired, not yet valid, untrusted or missing a node name', async () => {
-    const ours = await issue(authority, REAL_CLOCK);
+    const ours = await issueCertificate(authority, REAL_CLOCK);
     const { ca } = ours;
-    const foreign = await issue(await newAuthority(REAL_CLOCK), REAL_CLOCK);
-    const refused: readonly (readonly [Pems, RegExp])[] = [
-      [await issue(authority, at(-10), 5), /its certificate has expired/],
-      [await issue(authority, at(40)), /its certificate is not valid yet/],
+    const foreign = await issueCertificate(await generateAuthority(REAL_CLOCK), REAL_CLOCK);
+    const refused: readonly (readonly [PemBundle, RegExp])[] = [
+      [await issueCertificate(authority, at(-10), 5), /its certificate has expired/],
+      [await issueCertificate(authority, at(40)), /its certificate is not valid yet/],
       [{ ...foreign, ca }, /a certificate from an unknown CA/],
-      [{ ...(await certificateFor('billing.example', authority)), ca }, /names neither/],
+      [{ ...(await issueTestCertificate('billing.example', authority)), ca }, /names neither/],
     ];
     for (const [certificates, why] of refused) {
-      assert.match(await refusalOf(certificates), why);
+      assert.match(await rejectionOf(certificates), why);
       assert.match(String(said.at(-1)?.['why']), why);
       assert.match(String(said.at(-1)?.['of']), /127\.0\.0\.1 .*CN=/);
     }
     assert.equal(server.distrusted, refused.length);
-    await refusalOf(refused[0]?.[0] ?? ours);
+    await rejectionOf(refused[0]?.[0] ?? ours);
     assert.equal(said.length, refused.length, 'the same again is counted and not logged');
     assert.equal(accepted.length, 0);
     assert.ok(await isAccepted(await nodeWith(ours)));
     assert.ok(
-      await isAccepted(await nodeWith({ ...(await certificateFor('127.0.0.1', authority)), ca })),
+      await isAccepted(
+        await nodeWith({ ...(await issueTestCertificate('127.0.0.1', authority)), ca }),
+      ),
     );
   });
 
   it('apply the same checks on the dialing side', async () => {
-    server.use(await issue(authority, at(-10), 5));
+    server.setCertificates(await issueCertificate(authority, at(-10), 5));
     const node = await linksOf(2, {
       secret: 1,
       clusterId: 'ours',
-      certificates: await issue(authority, REAL_CLOCK),
+      certificates: await issueCertificate(authority, REAL_CLOCK),
       log,
     });
     await closed(node.dial(1, 'raft'));
     assert.deepEqual(said, [{ of: 'node 1', why: 'its certificate has expired' }]);
-    assert.equal(await node.introductionOf(1), undefined);
+    assert.equal(await node.fetchIntroduction(1), undefined);
     assert.equal(node.distrusted, 2);
   });
 
   it('keep working while the cluster moves from the key file’s authority to another', async () => {
-    const byKeyFile = await nodeCertificates(new Uint8Array(32).fill(1), REAL_CLOCK);
-    const own = await issue(authority, REAL_CLOCK);
+    const byKeyFile = await createNodeCertificates(new Uint8Array(32).fill(1), REAL_CLOCK);
+    const own = await issueCertificate(authority, REAL_CLOCK);
     const ca = own.ca + byKeyFile.ca;
     const unchanged = await nodeWith(byKeyFile);
     assert.equal(await isAccepted(unchanged), false);
-    server.use({ ...byKeyFile, ca });
+    server.setCertificates({ ...byKeyFile, ca });
     assert.ok(await isAccepted(unchanged));
     const moved = await nodeWith({ ...byKeyFile, ca });
-    moved.use({ ...own, ca });
+    moved.setCertificates({ ...own, ca });
     assert.ok(await isAccepted(moved));
-    server.use({ ...own, ca });
+    server.setCertificates({ ...own, ca });
     assert.ok(await isAccepted(moved));
-    server.use(own);
+    server.setCertificates(own);
     assert.ok(await isAccepted(moved));
     assert.equal(await isAccepted(unchanged), false);
   });
 
   it('reconnect with the new certificate if they are already open', async () => {
-    const node = await nodeWith(await issue(authority, REAL_CLOCK));
+    const node = await nodeWith(await issueCertificate(authority, REAL_CLOCK));
     const ended = closed(node.dial(1, 'raft'));
     await waitFor(() => accepted.length > 0);
-    server.use(await issue(authority, REAL_CLOCK));
+    server.setCertificates(await issueCertificate(authority, REAL_CLOCK));
     assert.equal((await ended)?.message, 'a certificate was renewed');
   });
 });

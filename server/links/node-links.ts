@@ -18,19 +18,19 @@ import {
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
-import type { Pems } from '../../gateways/http/tls-certificate.ts';
-import { addMethods, callMethod, isUnknownMethod, type AnswerCall } from './admin-wire.ts';
+import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
+import { addMethods, callMethod, isUnknownMethod, type CallHandler } from './admin-wire.ts';
 import { NODE_METHODS } from './node-methods.ts';
-import { JOIN_PROTOCOL, answerJoin } from './join-call.ts';
+import { JOIN_PROTOCOL, handleJoin } from './join-call.ts';
 import type { RelayLink } from './credit-window.ts';
-import { KnownRuns, runAsGreeting, runIn, type Run } from './known-runs.ts';
-import { hostIn, portIn } from './node-address.ts';
-import { authorityOf, distrustIn, namelessness } from './node-trust.ts';
+import { KnownRuns, encodeRun, parseRun, type Run } from './known-runs.ts';
+import { parseHost, parsePort } from './node-address.ts';
+import { getIssuerFingerprint, explainTlsError, checkNodeName } from './node-trust.ts';
 import {
   LINK_PROTOCOL,
   acceptTlsLink,
   dialTlsLink,
-  refuseTlsLink,
+  rejectTlsLink,
   type Greeting,
 } from './tls-link.ts';
 
@@ -45,12 +45,12 @@ interface NodeLinksOptions {
   /** The listen address of each cluster node, by node number. */
   readonly addresses: ReadonlyMap<number, string>;
   /** The information that this node sends to a node that has not joined a cluster yet. */
-  readonly introduction: () => Introduction;
+  readonly getIntroduction: () => Introduction;
   /** Handles operator requests forwarded by another node. */
-  readonly answer: AnswerCall;
+  readonly handleCall: CallHandler;
   /** Returns the data that a new machine receives after proving that it has a join code. */
   readonly redeem: (proof: string) => Promise<Uint8Array>;
-  readonly certificates: Pems;
+  readonly certificates: PemBundle;
   /** The directory that stores information about the other nodes. */
   readonly dataDir: string;
   /** The current run of this node. */
@@ -69,7 +69,7 @@ export interface Introduction {
 
 const INTRODUCE_PATH = '/parley.broker.v1.LinkService/Introduce';
 const INTRODUCE_MS = 2000;
-const ASK_MS = 5000;
+const CALL_TIMEOUT_MS = 5000;
 /** The other node may wait for external services to time out. */
 const CHECK_SERVICES_MS = 25_000;
 const MESSAGE_BYTES_MAX = 32 * 1024 * 1024;
@@ -96,32 +96,32 @@ const REMOVED =
 const LANE = /^(gateway|raft|state|sessions-\d{1,3})$/;
 
 const NOTHING = Buffer.alloc(0);
-const asBuffer = (bytes: Buffer): Buffer => bytes;
+const passThrough = (bytes: Buffer): Buffer => bytes;
 const INTRODUCTIONS: ServiceDefinition = {
   Introduce: {
     path: INTRODUCE_PATH,
     requestStream: false,
     responseStream: false,
-    requestSerialize: asBuffer,
-    requestDeserialize: asBuffer,
-    responseSerialize: asBuffer,
-    responseDeserialize: asBuffer,
+    requestSerialize: passThrough,
+    requestDeserialize: passThrough,
+    responseSerialize: passThrough,
+    responseDeserialize: passThrough,
   },
 };
 
 export class NodeLinks {
   readonly #options: NodeLinksOptions;
   readonly #server = new Server(GRPC_OPTIONS);
-  #certificates: Pems;
+  #certificates: PemBundle;
   #credentials: ChannelCredentials;
   #clusterId = '';
   #listener: TlsServer | undefined;
   readonly #sockets = new Set<TLSSocket>();
   /** Connections from new machines that are asking to join. */
-  readonly #newcomers = new Set<TLSSocket>();
+  readonly #joiningSockets = new Set<TLSSocket>();
   readonly #open = new Set<RelayLink>();
-  readonly #strangers = new Set<string>();
-  #strangersSinceMs = 0;
+  readonly #untrusted = new Set<string>();
+  #untrustedSinceMs = 0;
   readonly #runs: KnownRuns;
   /**
    * Removed nodes that have already been logged. They are kept out of `refusals`, whose entries are only cleared when a
@@ -139,18 +139,18 @@ export class NodeLinks {
     this.#options = options;
     this.#runs = new KnownRuns(options.dataDir, new Set(options.addresses.keys()));
     this.#certificates = options.certificates;
-    this.#credentials = this.#credentialsOf(options.certificates);
+    this.#credentials = this.#createCredentials(options.certificates);
     this.#server.addService(INTRODUCTIONS, {
       Introduce: (_: unknown, answer: sendUnaryData<Buffer>) =>
-        answer(null, Buffer.from(JSON.stringify(options.introduction()))),
+        answer(null, Buffer.from(JSON.stringify(options.getIntroduction()))),
     });
-    addMethods(this.#server, NODE_METHODS, options.answer);
+    addMethods(this.#server, NODE_METHODS, options.handleCall);
   }
 
   /** Listens on the port of this node's cluster address. */
   async start(): Promise<void> {
     const { addresses, node } = this.#options;
-    const port = portIn(addresses.get(node) ?? '');
+    const port = parsePort(addresses.get(node) ?? '');
     const calls = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
     const listener = createServer(
       // Verify peers here rather than in TLS, so that a rejected peer can be given the reason.
@@ -161,9 +161,9 @@ export class NodeLinks {
         ALPNProtocols: [LINK_PROTOCOL, 'h2', JOIN_PROTOCOL],
       },
       (socket) => {
-        if (socket.alpnProtocol === JOIN_PROTOCOL) return this.#letIn(socket);
-        const distrust = this.#distrustOf(socket);
-        if (distrust !== undefined) return this.#turnAway(socket, distrust);
+        if (socket.alpnProtocol === JOIN_PROTOCOL) return this.#acceptJoining(socket);
+        const distrust = this.#getTrustError(socket);
+        if (distrust !== undefined) return this.#rejectSocket(socket, distrust);
         this.#sockets.add(socket);
         socket.on('close', () => this.#sockets.delete(socket));
         if (socket.alpnProtocol === LINK_PROTOCOL)
@@ -186,28 +186,28 @@ export class NodeLinks {
   }
 
   /** A new machine does not have a certificate yet, so it authenticates with its join code. */
-  #letIn(socket: TLSSocket): void {
-    if (this.#newcomers.size >= NEWCOMERS_MAX) return void socket.destroy();
-    this.#newcomers.add(socket);
-    socket.on('close', () => this.#newcomers.delete(socket));
-    answerJoin(socket, this.#options.redeem);
+  #acceptJoining(socket: TLSSocket): void {
+    if (this.#joiningSockets.size >= NEWCOMERS_MAX) return void socket.destroy();
+    this.#joiningSockets.add(socket);
+    socket.on('close', () => this.#joiningSockets.delete(socket));
+    handleJoin(socket, this.#options.redeem);
   }
 
   /** The fingerprint of the CA that signed this node's certificate. */
   get authority(): Uint8Array {
-    return authorityOf(this.#certificates);
+    return getIssuerFingerprint(this.#certificates);
   }
 
   stop(): void {
     this.#listener?.close();
-    for (const socket of [...this.#sockets, ...this.#newcomers]) socket.destroy();
+    for (const socket of [...this.#sockets, ...this.#joiningSockets]) socket.destroy();
     this.#server.forceShutdown();
   }
 
   /** Switches to these certificates. Links established with other certificates are closed one by one and redialed. */
-  use(certificates: Pems): void {
+  setCertificates(certificates: PemBundle): void {
     this.#certificates = certificates;
-    this.#credentials = this.#credentialsOf(certificates);
+    this.#credentials = this.#createCredentials(certificates);
     this.#listener?.setSecureContext(certificates);
     const links = [...this.#open];
     const renewed = new ParleyError('SHARD_UNAVAILABLE', 'a certificate was renewed');
@@ -215,59 +215,62 @@ export class NodeLinks {
       setTimeout(() => link.close(renewed), (i * RENEW_MS) / links.length).unref();
   }
 
-  #credentialsOf({ ca, cert, key }: Pems): ChannelCredentials {
+  #createCredentials({ ca, cert, key }: PemBundle): ChannelCredentials {
     return credentials.createSsl(Buffer.from(ca), Buffer.from(key), Buffer.from(cert), {
-      checkServerIdentity: (_, { raw }) => this.#identityFault(raw, this.#hosts()),
+      checkServerIdentity: (_, { raw }) => this.#checkIdentity(raw, this.#getHosts()),
     });
   }
 
   /** Returns the hosts of all nodes, or the host of the given node. */
-  #hosts(node?: number): readonly string[] {
+  #getHosts(node?: number): readonly string[] {
     const { addresses } = this.#options;
     const meant = node === undefined ? [...addresses.values()] : [addresses.get(node) ?? ''];
-    return meant.map((address) => hostIn(address));
+    return meant.map((address) => parseHost(address));
   }
 
-  #identityFault(certificate: Buffer, hosts: readonly string[]): Error | undefined {
-    const fault = namelessness(new X509Certificate(certificate), hosts);
+  #checkIdentity(certificate: Buffer, hosts: readonly string[]): Error | undefined {
+    const fault = checkNodeName(new X509Certificate(certificate), hosts);
     return fault === undefined ? undefined : new Error(fault);
   }
 
-  #distrustOf(socket: TLSSocket): string | undefined {
+  #getTrustError(socket: TLSSocket): string | undefined {
     const certificate = socket.getPeerX509Certificate();
     if (certificate === undefined) return 'it has no certificate';
     if (!socket.authorized) {
-      const said = String(socket.authorizationError);
-      return distrustIn(said) ?? said;
+      const errorText = String(socket.authorizationError);
+      return explainTlsError(errorText) ?? errorText;
     }
-    return namelessness(certificate, this.#hosts());
+    return checkNodeName(certificate, this.#getHosts());
   }
 
-  #turnAway(socket: TLSSocket, why: string): void {
+  #rejectSocket(socket: TLSSocket, why: string): void {
     const subject = socket.getPeerX509Certificate()?.subject?.replaceAll('\n', ', ') ?? '';
-    this.#distrusted(`${socket.remoteAddress} ${subject.slice(0, SUBJECT_CHARS_MAX)}`.trim(), why);
-    if (socket.alpnProtocol === LINK_PROTOCOL) refuseTlsLink(socket, refusalOf(why));
+    this.#logUntrusted(
+      `${socket.remoteAddress} ${subject.slice(0, SUBJECT_CHARS_MAX)}`.trim(),
+      why,
+    );
+    if (socket.alpnProtocol === LINK_PROTOCOL) rejectTlsLink(socket, rejectionError(why));
     else socket.destroy();
   }
 
   /** Limit the log lines per minute, because anyone can reconnect repeatedly under different names. */
-  #distrusted(who: string, why: string): void {
+  #logUntrusted(who: string, why: string): void {
     this.distrusted++;
     const nowMs = performance.now();
-    if (nowMs - this.#strangersSinceMs > STRANGERS_MS) {
-      this.#strangers.clear();
-      this.#strangersSinceMs = nowMs;
+    if (nowMs - this.#untrustedSinceMs > STRANGERS_MS) {
+      this.#untrusted.clear();
+      this.#untrustedSinceMs = nowMs;
     }
     const line = `${who}: ${why}`;
-    if (this.#strangers.size >= STRANGERS_MAX || this.#strangers.has(line)) return;
-    this.#strangers.add(line);
+    if (this.#untrusted.size >= STRANGERS_MAX || this.#untrusted.has(line)) return;
+    this.#untrusted.add(line);
     this.#options.log.warn('a certificate was rejected', { of: who, why });
   }
 
   /** Sets the cluster that this node belongs to. Other nodes cannot open a Link until this is called. */
-  belong(clusterId: string): void {
+  setCluster(clusterId: string): void {
     this.#clusterId = clusterId;
-    this.#runs.belong(clusterId);
+    this.#runs.setCluster(clusterId);
   }
 
   /** Nodes that have a Link to this node, and are therefore in the same cluster and epoch. */
@@ -276,30 +279,30 @@ export class NodeLinks {
   }
 
   /** Returns undefined if no node responds at that address. */
-  introductionOf(node: number): Promise<Introduction | undefined> {
+  fetchIntroduction(node: number): Promise<Introduction | undefined> {
     const { addresses } = this.#options;
     const client = new Client(addresses.get(node) ?? '', this.#credentials, GRPC_OPTIONS);
     return new Promise((done) => {
       const settle = (error: ServiceError | null, answer?: Buffer): void => {
         client.close();
-        const distrust = distrustIn(error?.details ?? '');
-        if (distrust !== undefined) this.#distrusted(`node ${node}`, distrust);
-        done(error === null && answer !== undefined ? introductionIn(answer) : undefined);
+        const distrust = explainTlsError(error?.details ?? '');
+        if (distrust !== undefined) this.#logUntrusted(`node ${node}`, distrust);
+        done(error === null && answer !== undefined ? parseIntroduction(answer) : undefined);
       };
       const deadline = { deadline: Date.now() + INTRODUCE_MS };
-      client.makeUnaryRequest(INTRODUCE_PATH, asBuffer, asBuffer, NOTHING, deadline, settle);
+      client.makeUnaryRequest(INTRODUCE_PATH, passThrough, passThrough, NOTHING, deadline, settle);
     });
   }
 
   /** Forwards an operator request to another node. Rejects with that node's error, or with the error that prevented the call. */
-  async ask(node: number, method: DescMethod, request: Uint8Array): Promise<Uint8Array> {
+  async call(node: number, method: DescMethod, request: Uint8Array): Promise<Uint8Array> {
     const address = this.#options.addresses.get(node) ?? '';
     const client = new Client(address, this.#credentials, GRPC_OPTIONS);
-    const silence = (error: ServiceError | null): ParleyError =>
-      new ParleyError('SHARD_UNAVAILABLE', silenceOf(error, address), {}, { cause: error });
+    const noResponseError = (error: ServiceError | null): ParleyError =>
+      new ParleyError('SHARD_UNAVAILABLE', describeFailure(error, address), {}, { cause: error });
     try {
-      const deadlineMs = method.name === 'CheckServices' ? CHECK_SERVICES_MS : ASK_MS;
-      return await callMethod(client, method, request, { deadlineMs, silence });
+      const deadlineMs = method.name === 'CheckServices' ? CHECK_SERVICES_MS : CALL_TIMEOUT_MS;
+      return await callMethod(client, method, request, { deadlineMs, noResponseError });
     } finally {
       client.close();
     }
@@ -310,24 +313,24 @@ export class NodeLinks {
     const address = addresses.get(to);
     if (address === undefined)
       throw new ParleyError('SHARD_UNAVAILABLE', `PARLEY_CLUSTER_NODES does not list node ${to}`);
-    const greeting = { cluster: this.#clusterId, node: String(node), lane, ...runAsGreeting(run) };
+    const greeting = { cluster: this.#clusterId, node: String(node), lane, ...encodeRun(run) };
     const socket = connect({
       ...this.#certificates,
-      host: hostIn(address),
-      port: portIn(address),
+      host: parseHost(address),
+      port: parsePort(address),
       ALPNProtocols: [LINK_PROTOCOL],
-      checkServerIdentity: (_, { raw }) => this.#identityFault(raw, this.#hosts(to)),
+      checkServerIdentity: (_, { raw }) => this.#checkIdentity(raw, this.#getHosts(to)),
     });
     socket.once('error', ({ message }) => {
-      const distrust = distrustIn(message);
-      if (distrust !== undefined) this.#distrusted(`node ${to}`, distrust);
+      const distrust = explainTlsError(message);
+      if (distrust !== undefined) this.#logUntrusted(`node ${to}`, distrust);
     });
     const link = dialTlsLink(socket, greeting);
-    this.#keep(link, socket);
+    this.#trackLink(link, socket);
     return link;
   }
 
-  #keep(link: RelayLink, socket: TLSSocket): void {
+  #trackLink(link: RelayLink, socket: TLSSocket): void {
     this.#open.add(link);
     socket.once('close', () => this.#open.delete(link));
   }
@@ -337,21 +340,22 @@ export class NodeLinks {
     const { node = '', lane = '' } = greeting;
     const from = Number(node);
     const isKnown = isLane(lane) && Number.isInteger(from);
-    const refusal = isKnown ? this.#refusal(from, greeting) : 'it runs a different version';
-    if (refusal === undefined && isLane(lane)) {
+    const rejection = isKnown ? this.#getRejection(from, greeting) : 'it runs a different version';
+    if (rejection === undefined && isLane(lane)) {
       this.refusals.delete(from);
-      this.#keep(link, socket);
-      const run = runIn(greeting);
-      if (run !== undefined && !socket.closed) socket.once('close', this.#runs.opened(from, run));
+      this.#trackLink(link, socket);
+      const run = parseRun(greeting);
+      if (run !== undefined && !socket.closed)
+        socket.once('close', this.#runs.trackLink(from, run));
       this.#options.accept(link, lane, from);
       return;
     }
-    link.listen({ slab: () => undefined, writable: () => undefined, closed: () => undefined });
-    if (this.#clusterId !== '') this.#refused(from, refusal ?? '');
-    link.close(refusalOf(refusal ?? ''));
+    link.listen({ onSlab: () => undefined, onWritable: () => undefined, closed: () => undefined });
+    if (this.#clusterId !== '') this.#logRejection(from, rejection ?? '');
+    link.close(rejectionError(rejection ?? ''));
   }
 
-  #refusal(from: number, greeting: Greeting): string | undefined {
+  #getRejection(from: number, greeting: Greeting): string | undefined {
     const { cluster = '' } = greeting;
     if (this.#clusterId === '') return 'it is still starting';
     if (cluster !== this.#clusterId) {
@@ -360,13 +364,13 @@ export class NodeLinks {
         ? 'its data is from before the cluster was recovered'
         : 'its data belongs to another cluster';
     }
-    const said = runIn(greeting);
-    if (this.#runs.isRemoved(from, said)) return REMOVED;
-    return said === undefined ? undefined : this.#runs.refusal(from, said);
+    const errorText = parseRun(greeting);
+    if (this.#runs.isRemoved(from, errorText)) return REMOVED;
+    return errorText === undefined ? undefined : this.#runs.getRejection(from, errorText);
   }
 
   /** Logs once per reason, because a rejected node keeps retrying. */
-  #refused(from: number, why: string): void {
+  #logRejection(from: number, why: string): void {
     this.refused++;
     if (why === REMOVED ? this.#removed.has(from) : this.refusals.get(from) === why) return;
     if (why === REMOVED) this.#removed.add(from);
@@ -375,7 +379,7 @@ export class NodeLinks {
   }
 }
 
-function refusalOf(why: string): ParleyError {
+function rejectionError(why: string): ParleyError {
   return new ParleyError('SHARD_UNAVAILABLE', `that node rejected this node: ${why}`);
 }
 
@@ -383,21 +387,21 @@ function isLane(text: string): text is NodeLane {
   return LANE.test(text);
 }
 
-function silenceOf(error: ServiceError | null, address: string): string {
+function describeFailure(error: ServiceError | null, address: string): string {
   if (isUnknownMethod(error)) return 'its version does not support admin requests';
-  return distrustIn(error?.details ?? '') ?? `no response from ${address}`;
+  return explainTlsError(error?.details ?? '') ?? `no response from ${address}`;
 }
 
-function introductionIn(bytes: Buffer): Introduction | undefined {
-  let said: unknown;
+function parseIntroduction(bytes: Buffer): Introduction | undefined {
+  let errorText: unknown;
   try {
-    said = JSON.parse(bytes.toString());
+    errorText = JSON.parse(bytes.toString());
   } catch {
     return undefined;
   }
-  if (typeof said !== 'object' || said === null) return undefined;
-  if (!('clusterFile' in said) || !('isFounding' in said)) return undefined;
-  const { clusterFile, isFounding } = said;
+  if (typeof errorText !== 'object' || errorText === null) return undefined;
+  if (!('clusterFile' in errorText) || !('isFounding' in errorText)) return undefined;
+  const { clusterFile, isFounding } = errorText;
   if (typeof clusterFile !== 'string' || typeof isFounding !== 'boolean') return undefined;
   return { clusterFile, isFounding };
 }

@@ -17,6 +17,6 @@ export const NODE_METHODS: readonly DescMethod[] = [
   AdminService.method.checkServices,
 ];
 
-export function nodeMethod(name: string): DescMethod | undefined {
+export function findNodeMethod(name: string): DescMethod | undefined {
   return NODE_METHODS.find((method) => method.name === name);
 }

@@ -5,7 +5,7 @@
 import { X509Certificate, createHash } from 'node:crypto';
 import { isIP } from 'node:net';
 import { invariant } from '../../core/invariant.ts';
-import type { Pems } from '../../gateways/http/tls-certificate.ts';
+import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
 
 /** A certificate name that identifies a node regardless of its address. */
 export const ANY_NODE = 'parley-node';
@@ -28,12 +28,12 @@ const FINGERPRINT_BYTES = 16;
 const PEM = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 /** Maps a TLS error to the reason why the peer is not a cluster node. Returns undefined for unrelated errors. */
-export function distrustIn(said: string): string | undefined {
-  return FAULTS.find(([pattern]) => pattern.test(said))?.[1];
+export function explainTlsError(errorText: string): string | undefined {
+  return FAULTS.find(([pattern]) => pattern.test(errorText))?.[1];
 }
 
 /** Returns why this certificate does not identify a node at one of these hosts, or undefined if it does. */
-export function namelessness(
+export function checkNodeName(
   certificate: X509Certificate,
   hosts: readonly string[],
 ): string | undefined {
@@ -48,10 +48,14 @@ export function namelessness(
 }
 
 /** Returns why other nodes with the same CAs would reject the node at this host, or undefined if they would accept it. */
-export function ownFault({ cert, ca }: Pems, host: string, nowMs: number): string | undefined {
-  const authorities = certificatesIn(ca);
+export function checkOwnCertificate(
+  { cert, ca }: PemBundle,
+  host: string,
+  nowMs: number,
+): string | undefined {
+  const authorities = parseCertificates(ca);
   if (authorities.length === 0) return 'PARLEY_NODE_TLS_CA_FILE contains no certificate';
-  const chain = certificatesIn(cert);
+  const chain = parseCertificates(cert);
   const [own] = chain;
   if (own === undefined) return 'it contains no certificate';
   for (let one: X509Certificate | undefined = own; one !== undefined; ) {
@@ -67,21 +71,21 @@ export function ownFault({ cert, ca }: Pems, host: string, nowMs: number): strin
   const uses = own.keyUsage as readonly string[] | undefined;
   if (uses !== undefined && !SERVER_AND_CLIENT.every((use) => uses.includes(use)))
     return NO_PURPOSE;
-  return namelessness(own, [host]);
+  return checkNodeName(own, [host]);
 }
 
 /** Returns the fingerprint of the CA that signed a node's certificate. */
-export function authorityOf({ cert, ca }: Pems): Buffer {
-  const [own, ...more] = certificatesIn(cert);
+export function getIssuerFingerprint({ cert, ca }: PemBundle): Buffer {
+  const [own, ...more] = parseCertificates(cert);
   const signer =
-    own && [...more, ...certificatesIn(ca)].find((authority) => isSignedBy(own, authority));
+    own && [...more, ...parseCertificates(ca)].find((authority) => isSignedBy(own, authority));
   // A node never runs with a certificate that other nodes would reject.
   invariant(signer !== undefined, 'node-trust.signed');
-  return fingerprintOf(signer);
+  return computeFingerprint(signer);
 }
 
 /** Hashes the public key, because the key file's CA has the same key but a different certificate on each node. */
-export function fingerprintOf({ publicKey }: X509Certificate): Buffer {
+export function computeFingerprint({ publicKey }: X509Certificate): Buffer {
   const key = publicKey.export({ type: 'spki', format: 'der' });
   return createHash('sha256').update(key).digest().subarray(0, FINGERPRINT_BYTES);
 }
@@ -90,6 +94,6 @@ function isSignedBy(certificate: X509Certificate, authority: X509Certificate): b
   return certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
 }
 
-function certificatesIn(pems: string): X509Certificate[] {
+function parseCertificates(pems: string): X509Certificate[] {
   return [...pems.matchAll(PEM)].map(([pem]) => new X509Certificate(pem));
 }

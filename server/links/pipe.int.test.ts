@@ -20,7 +20,7 @@ describe('a pipe between two Links', () => {
     pipe(new MessagePortLink(near.port2, relay), new MessagePortLink(far.port1, relay));
     const nothing = (): void => undefined;
     const writable = new Promise<void>((done) =>
-      sender.listen({ slab: nothing, writable: done, closed: nothing }),
+      sender.listen({ onSlab: nothing, onWritable: done, closed: nothing }),
     );
     const writer = new SlabWriter((slab) => sender.send(slab), nothing);
     let [sent, received] = [0, 0];
@@ -31,7 +31,7 @@ describe('a pipe between two Links', () => {
         writer.flush();
         for (let i = 0; i < TURNS; i++) await turn();
       }
-      receiver.listen({ slab: () => void received++, writable: nothing, closed: nothing });
+      receiver.listen({ onSlab: () => void received++, onWritable: nothing, closed: nothing });
       await writable;
       await waitFor(() => received >= sent);
       assert.ok(sender.isWritable);

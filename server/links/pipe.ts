@@ -11,13 +11,13 @@ export function pipe(a: RelayLink, b: RelayLink): void {
 
 function forward(from: RelayLink, to: RelayLink): void {
   from.listen({
-    slab: (slab) => {
+    onSlab: (slab) => {
       // Pass on empty slabs that were returned for reuse, because this thread never fills slabs itself.
-      if (slab.isEmpty) return to.giveBack(slab);
+      if (slab.isEmpty) return to.recycle(slab);
       to.send(slab);
       if (!to.isWritable) from.withholdCredits(true);
     },
-    writable: () => to.withholdCredits(false),
+    onWritable: () => to.withholdCredits(false),
     closed: (reason) => to.close(reason),
   });
 }

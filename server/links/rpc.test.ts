@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { MessageChannel } from 'node:worker_threads';
 import { after, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { SILENT } from '../../core/observe.ts';
-import { callsTo, serveCalls } from './rpc.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
+import { createRpcClient, serveCalls } from './rpc.ts';
 
 interface Adder {
   add(a: number, b: number): Promise<number>;
@@ -15,7 +15,7 @@ interface Adder {
 describe('calls between threads', () => {
   const { port1, port2 } = new MessageChannel();
   after(() => port1.close());
-  serveCalls(port1, SILENT, {
+  serveCalls(port1, NOOP_LOGGER, {
     add: async (a: number, b: number) => a + b,
     refuse: async () => {
       throw new ParleyError('ROLE_REQUIRED', 'only owners', { role: 'owner' }, { retryAfterMs: 5 });
@@ -24,7 +24,7 @@ describe('calls between threads', () => {
       throw new TypeError('a secret detail');
     },
   });
-  const adder = callsTo<Adder>(port2);
+  const adder = createRpcClient<Adder>(port2);
 
   it('match each response to its call, in any order', async () => {
     assert.deepEqual(await Promise.all([adder.add(1, 2), adder.add(3, 4)]), [3, 7]);
@@ -47,11 +47,14 @@ describe('calls between threads', () => {
     const channel = new MessageChannel();
     const slow = (): Promise<string> =>
       new Promise((done) => setTimeout(() => done('recovered'), 60));
-    serveCalls(channel.port1, SILENT, { start: slow, metrics: slow });
-    const store = callsTo<{ start(): Promise<string>; metrics(): Promise<string> }>(channel.port2, {
-      unbounded: ['start'],
-      deadlineMs: 5,
-    });
+    serveCalls(channel.port1, NOOP_LOGGER, { start: slow, metrics: slow });
+    const store = createRpcClient<{ start(): Promise<string>; metrics(): Promise<string> }>(
+      channel.port2,
+      {
+        unbounded: ['start'],
+        deadlineMs: 5,
+      },
+    );
     await assert.rejects(store.metrics(), { reason: 'DEADLINE' });
     assert.equal(await store.start(), 'recovered');
     channel.port1.close();

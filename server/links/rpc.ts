@@ -29,11 +29,11 @@ interface Response {
  */
 export function serveCalls(port: MessagePort, log: Logger, ...targets: readonly object[]): void {
   port.on('message', (request: Request) => {
-    void answer(targets, request, log).then((response) => port.postMessage(response));
+    void handleRequest(targets, request, log).then((response) => port.postMessage(response));
   });
 }
 
-async function answer(
+async function handleRequest(
   targets: readonly object[],
   request: Request,
   log: Logger,
@@ -46,19 +46,19 @@ async function answer(
     const result: unknown = await Reflect.apply(method, target, request.args);
     return { id: request.id, result };
   } catch (error) {
-    const refusal = toParleyError(error);
-    if (refusal.reason === 'INVARIANT')
-      log.error('call failed', { method: request.method, cause: String(refusal.cause) });
-    return { id: request.id, error: encodeError(refusal) };
+    const rejection = toParleyError(error);
+    if (rejection.reason === 'INVARIANT')
+      log.error('call failed', { method: request.method, cause: String(rejection.cause) });
+    return { id: request.id, error: encodeError(rejection) };
   }
 }
 
 /** Arguments that are transferred to the other thread instead of being copied. */
-const moved = new WeakSet<object>();
+const transferables = new WeakSet<object>();
 
 /** Marks a port argument to be transferred with the call. */
-export function transferred(port: MessagePort): MessagePort {
-  moved.add(port);
+export function markTransferable(port: MessagePort): MessagePort {
+  transferables.add(port);
   return port;
 }
 
@@ -70,14 +70,17 @@ interface CallOptions<T> {
 }
 
 /** Returns a proxy for the methods that the other thread serves. Every method returns a promise. */
-export function callsTo<T extends object>(port: MessagePort, options: CallOptions<T> = {}): T {
+export function createRpcClient<T extends object>(
+  port: MessagePort,
+  options: CallOptions<T> = {},
+): T {
   const deadlineMs = options.deadlineMs ?? DEADLINE_MS;
   const unbounded = new Set<string>(options.unbounded);
   const pending = new Map<
     number,
     {
-      done: (value: unknown) => void;
-      fail: (error: unknown) => void;
+      resolve: (value: unknown) => void;
+      reject: (error: unknown) => void;
       timer: NodeJS.Timeout | undefined;
     }
   >();
@@ -87,8 +90,8 @@ export function callsTo<T extends object>(port: MessagePort, options: CallOption
     if (call === undefined) return;
     pending.delete(response.id);
     clearTimeout(call.timer);
-    if (response.error === undefined) call.done(response.result);
-    else call.fail(decodeError(response.error));
+    if (response.error === undefined) call.resolve(response.result);
+    else call.reject(decodeError(response.error));
   });
   const invoke = (method: string, args: readonly unknown[]): Promise<unknown> => {
     if (pending.size >= PENDING_MAX)
@@ -96,15 +99,16 @@ export function callsTo<T extends object>(port: MessagePort, options: CallOption
         new ParleyError('OVERLOADED', 'too many calls are in flight', {}, { retryAfterMs: 1000 }),
       );
     const id = next++;
-    return new Promise((done, fail) => {
+    return new Promise((resolve, reject) => {
       const late = (): void => {
         pending.delete(id);
-        fail(new ParleyError('DEADLINE', `${method} took longer than ${deadlineMs} ms`));
+        reject(new ParleyError('DEADLINE', `${method} took longer than ${deadlineMs} ms`));
       };
       const timer = unbounded.has(method) ? undefined : setTimeout(late, deadlineMs).unref();
-      pending.set(id, { done, fail, timer });
+      pending.set(id, { resolve, reject, timer });
       const transfer = args.filter(
-        (arg): arg is MessagePort => typeof arg === 'object' && arg !== null && moved.has(arg),
+        (arg): arg is MessagePort =>
+          typeof arg === 'object' && arg !== null && transferables.has(arg),
       );
       port.postMessage({ id, method, args } satisfies Request, transfer);
     });

@@ -6,7 +6,7 @@ import type { TLSSocket } from 'node:tls';
 import { ParleyError } from '../../core/errors.ts';
 import { SLAB_BYTES, Slab } from '../../core/record.ts';
 import type { RelayLink } from './credit-window.ts';
-import { FramedLink, type FrameCarrier } from './framed-link.ts';
+import { FramedLink, type FrameTransport } from './framed-link.ts';
 
 const FRAME_BYTES_MAX = 32 * 1024 * 1024;
 const LENGTH_BYTES = 4;
@@ -27,13 +27,13 @@ export const LINK_PROTOCOL = 'parley-link/1';
 /** The first frame sent by the node that opens a Link. It states the Link's purpose in JSON. */
 export type Greeting = Readonly<Record<string, string>>;
 
-type Arrived = (slab: Slab, bytes: number) => void;
+type FrameListener = (slab: Slab, bytes: number) => void;
 
 /** `socket` must be connecting and offer only LINK_PROTOCOL. */
 export function dialTlsLink(socket: TLSSocket, greeting: Greeting): RelayLink {
-  const carrier = new TlsCarrier(socket, (cause) => link.broken(cause));
-  carrier.write(Buffer.concat([controlOf(GREETING), Buffer.from(JSON.stringify(greeting))]));
-  const link = new FramedLink(carrier);
+  const transport = new TlsTransport(socket, (cause) => link.onTransportError(cause));
+  transport.write(Buffer.concat([encodeControl(GREETING), Buffer.from(JSON.stringify(greeting))]));
+  const link = new FramedLink(transport);
   return link;
 }
 
@@ -43,67 +43,67 @@ export function acceptTlsLink(
   accept: (link: RelayLink, greeting: Greeting) => void,
 ): void {
   let link: FramedLink | undefined;
-  const carrier = new TlsCarrier(socket, (cause) => link?.broken(cause));
-  carrier.listen((slab, bytes) => {
-    const greeting = greetingIn(slab, bytes);
+  const transport = new TlsTransport(socket, (cause) => link?.onTransportError(cause));
+  transport.listen((slab, bytes) => {
+    const greeting = parseGreeting(slab, bytes);
     if (greeting === undefined) return void socket.destroy();
-    carrier.pause();
-    link = new FramedLink(carrier);
+    transport.pause();
+    link = new FramedLink(transport);
     accept(link, greeting);
   });
 }
 
 /** Closes a connection with a reason, before reading anything from it. */
-export function refuseTlsLink(socket: TLSSocket, reason: ParleyError): void {
-  new FramedLink(new TlsCarrier(socket, () => undefined)).close(reason);
+export function rejectTlsLink(socket: TLSSocket, reason: ParleyError): void {
+  new FramedLink(new TlsTransport(socket, () => undefined)).close(reason);
 }
 
-function greetingIn({ words, bytes: all }: Slab, bytes: number): Greeting | undefined {
+function parseGreeting({ words, bytes: all }: Slab, bytes: number): Greeting | undefined {
   if (words[0] !== 0 || words[1] !== GREETING) return undefined;
-  let said: unknown;
+  let parsed: unknown;
   try {
-    said = JSON.parse(Buffer.from(all.subarray(CONTROL_BYTES, bytes)).toString());
+    parsed = JSON.parse(Buffer.from(all.subarray(CONTROL_BYTES, bytes)).toString());
   } catch {
     return undefined;
   }
-  if (typeof said !== 'object' || said === null) return undefined;
-  return Object.fromEntries(Object.entries(said).map(([name, value]) => [name, String(value)]));
+  if (typeof parsed !== 'object' || parsed === null) return undefined;
+  return Object.fromEntries(Object.entries(parsed).map(([name, value]) => [name, String(value)]));
 }
 
-function controlOf(kind: number): Buffer {
+function encodeControl(kind: number): Buffer {
   const control = Buffer.alloc(CONTROL_BYTES);
   control.writeUInt32LE(kind, 4);
   return control;
 }
 
-class TlsCarrier implements FrameCarrier {
+class TlsTransport implements FrameTransport {
   readonly #socket: TLSSocket;
-  readonly #broken: (cause: unknown) => void;
+  readonly #onError: (cause: unknown) => void;
   readonly #pool: Slab[] = [];
-  readonly #pings: NodeJS.Timeout;
+  readonly #pingTimer: NodeJS.Timeout;
   readonly #length = Buffer.alloc(LENGTH_BYTES);
   #lengthRead = 0;
   #slab: Slab | undefined;
   #frameBytes = 0;
-  #read = 0;
-  #heardMs = performance.now();
-  #arrived: Arrived | undefined;
+  #frameRead = 0;
+  #lastReceivedMs = performance.now();
+  #onFrame: FrameListener | undefined;
   /** Data received while no listener was attached. */
   #rest: Buffer = Buffer.alloc(0);
 
   /** `broken` is called when the connection closes, regardless of which side closed it. */
   constructor(socket: TLSSocket, broken: (cause: unknown) => void) {
     this.#socket = socket;
-    this.#broken = broken;
+    this.#onError = broken;
     socket.setNoDelay(true);
     socket.pause();
     socket.on('data', (chunk: Buffer) => this.#receive(chunk));
     socket.on('error', broken);
     socket.on('close', () => {
-      clearInterval(this.#pings);
+      clearInterval(this.#pingTimer);
       broken(undefined);
     });
-    this.#pings = setInterval(() => this.#ping(), PING_MS).unref();
+    this.#pingTimer = setInterval(() => this.#ping(), PING_MS).unref();
   }
 
   write(frame: Buffer, written?: () => void): void {
@@ -120,15 +120,15 @@ class TlsCarrier implements FrameCarrier {
   }
 
   end(): void {
-    clearInterval(this.#pings);
+    clearInterval(this.#pingTimer);
     this.#socket.end();
     // The peer may never respond.
     setTimeout(() => this.#socket.destroy(), SILENT_MS_MAX).unref();
   }
 
-  listen(arrived: Arrived): void {
-    this.#arrived = arrived;
-    this.#heardMs = performance.now();
+  listen(arrived: FrameListener): void {
+    this.#onFrame = arrived;
+    this.#lastReceivedMs = performance.now();
     const rest = this.#rest;
     this.#rest = Buffer.alloc(0);
     this.#receive(rest);
@@ -137,34 +137,37 @@ class TlsCarrier implements FrameCarrier {
 
   /** Incoming data is buffered until a listener is attached again. */
   pause(): void {
-    this.#arrived = undefined;
+    this.#onFrame = undefined;
     this.#socket.pause();
   }
 
   recycle(slab: Slab): void {
     if (this.#pool.length >= POOLED_MAX) return;
-    slab.empty();
+    slab.clear();
     this.#pool.push(slab);
   }
 
   #ping(): void {
     // Nothing is read until a listener is attached.
-    if (this.#arrived !== undefined && performance.now() - this.#heardMs > SILENT_MS_MAX) {
+    if (this.#onFrame !== undefined && performance.now() - this.#lastReceivedMs > SILENT_MS_MAX) {
       this.#socket.destroy();
-      this.#broken(new ParleyError('PING_TIMEOUT', 'the other node is not responding'));
+      this.#onError(new ParleyError('PING_TIMEOUT', 'the other node is not responding'));
     } else this.write(PING);
   }
 
   #receive(chunk: Buffer): void {
-    this.#heardMs = performance.now();
+    this.#lastReceivedMs = performance.now();
     let at = 0;
-    while (at < chunk.length && this.#arrived !== undefined && !this.#socket.destroyed)
-      at += this.#slab === undefined ? this.#begin(chunk, at) : this.#fill(this.#slab, chunk, at);
-    if (this.#arrived === undefined) this.#rest = Buffer.concat([this.#rest, chunk.subarray(at)]);
+    while (at < chunk.length && this.#onFrame !== undefined && !this.#socket.destroyed)
+      at +=
+        this.#slab === undefined
+          ? this.#readLength(chunk, at)
+          : this.#readBody(this.#slab, chunk, at);
+    if (this.#onFrame === undefined) this.#rest = Buffer.concat([this.#rest, chunk.subarray(at)]);
   }
 
   /** Reads the length of the next frame. Returns the number of bytes consumed. */
-  #begin(chunk: Buffer, at: number): number {
+  #readLength(chunk: Buffer, at: number): number {
     const taken = chunk.copy(
       this.#length,
       this.#lengthRead,
@@ -179,28 +182,28 @@ class TlsCarrier implements FrameCarrier {
     const bytes = isControl ? word - CONTROL_BIT : word;
     if (bytes <= LENGTH_BYTES || bytes > FRAME_BYTES_MAX) {
       this.#socket.destroy();
-      this.#broken(new ParleyError('MALFORMED', `another node sent a frame of ${bytes} bytes`));
+      this.#onError(new ParleyError('MALFORMED', `another node sent a frame of ${bytes} bytes`));
       return taken;
     }
-    const slab = this.#slabFor(bytes);
+    const slab = this.#allocateSlab(bytes);
     slab.words[0] = isControl ? 0 : bytes;
     this.#slab = slab;
     this.#frameBytes = bytes;
-    this.#read = LENGTH_BYTES;
+    this.#frameRead = LENGTH_BYTES;
     return taken;
   }
 
-  #fill(slab: Slab, chunk: Buffer, at: number): number {
-    const taken = Math.min(chunk.length - at, this.#frameBytes - this.#read);
-    slab.bytes.set(chunk.subarray(at, at + taken), this.#read);
-    this.#read += taken;
-    if (this.#read < this.#frameBytes) return taken;
+  #readBody(slab: Slab, chunk: Buffer, at: number): number {
+    const taken = Math.min(chunk.length - at, this.#frameBytes - this.#frameRead);
+    slab.bytes.set(chunk.subarray(at, at + taken), this.#frameRead);
+    this.#frameRead += taken;
+    if (this.#frameRead < this.#frameBytes) return taken;
     this.#slab = undefined;
-    this.#arrived?.(slab, this.#frameBytes);
+    this.#onFrame?.(slab, this.#frameBytes);
     return taken;
   }
 
-  #slabFor(bytes: number): Slab {
+  #allocateSlab(bytes: number): Slab {
     if (bytes > SLAB_BYTES) return new Slab(new ArrayBuffer((bytes + 7) & ~7));
     return this.#pool.pop() ?? new Slab(new ArrayBuffer(SLAB_BYTES));
   }

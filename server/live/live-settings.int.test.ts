@@ -4,37 +4,37 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import type { SetValue } from '../../services/identity/adapters/pg-settings.ts';
+import type { StoredSetting } from '../../services/identity/adapters/pg-settings.ts';
 import type { ConfigOrigins } from '../config/config.ts';
 import { identitySlice } from '../config/config-slices.ts';
 import { defaultConfig } from '../testing/default-config.ts';
 import { LiveSettings } from './live-settings.ts';
-import { SettingsWatch } from './settings-watch.ts';
+import { SettingsWatcher } from './settings-watch.ts';
 
-const set = (name: string, value: string | undefined, timeMs = 1): SetValue => ({
+const set = (name: string, value: string | undefined, timeMs = 1): StoredSetting => ({
   ...{ name, value, timeMs },
 });
 const newSettings = (overrides = {}): LiveSettings => {
   const config = defaultConfig({ signup: 'closed', ...overrides });
-  return new LiveSettings({ config, origins: {} as ConfigOrigins, log: SILENT });
+  return new LiveSettings({ config, origins: {} as ConfigOrigins, log: NOOP_LOGGER });
 };
 
 describe('settings of a running node', () => {
   it('are visible to every reader of the configuration, and can be reset to their startup values', () => {
     const live = newSettings();
     const slice = identitySlice(live.config);
-    live.take([set('PARLEY_SIGNUP', 'invite')]);
+    live.apply([set('PARLEY_SIGNUP', 'invite')]);
     assert.deepEqual([live.config.signup, slice.signup], ['invite', 'invite']);
     assert.equal(structuredClone(slice).signup, 'invite');
-    live.take([set('PARLEY_SIGNUP', undefined, 2)]);
+    live.apply([set('PARLEY_SIGNUP', undefined, 2)]);
     assert.equal(slice.signup, 'closed');
   });
 
   it('skip values from another version that this version cannot use, and apply the rest', () => {
     const live = newSettings();
-    live.take([
+    live.apply([
       set('PARLEY_GROUP_MEMBERS_MAX', '800'),
       set('PARLEY_SIGNUP', 'by-mail'),
       set('PARLEY_OF_TOMORROW', '1'),
@@ -45,7 +45,7 @@ describe('settings of a running node', () => {
   it('accept names as users type them, and report all problems at once', () => {
     const typed = ['group-members-max=800', '--signup = invite', 'PARLEY_HISTORY_MS=0'];
     assert.deepEqual(
-      [...newSettings().planned(typed, ['editWindowMs'])],
+      [...newSettings().planChanges(typed, ['editWindowMs'])],
       [
         ['groupMembersMax', '800'],
         ['signup', 'invite'],
@@ -56,13 +56,16 @@ describe('settings of a running node', () => {
     const names = ['PARLEY_SINGUP=open', 'PARLEY_HTTP_PORT=1', 'signup'];
     const values = ['group-members-max=1', 'features-off=sms'];
     assert.throws(
-      () => newSettings().planned([...names, ...values], []),
+      () => newSettings().planChanges([...names, ...values], []),
       /SINGUP: unknown setting\n.*HTTP_PORT requires a restart.*\n.*signup: expected NAME=value.*\n.*MEMBERS_MAX: "1" is not.*\n.*FEATURES_OFF: "sms" is not/,
     );
-    assert.throws(() => newSettings().planned([], []), /no setting was specified/);
-    assert.throws(() => newSettings().planned(['history-ms=30'], []), /would delete nearly all/);
+    assert.throws(() => newSettings().planChanges([], []), /no setting was specified/);
+    assert.throws(
+      () => newSettings().planChanges(['history-ms=30'], []),
+      /would delete nearly all/,
+    );
     const presence = ['features-off=edit,presence'];
-    assert.throws(() => newSettings().planned(presence, []), /presence requires a restart/);
+    assert.throws(() => newSettings().planChanges(presence, []), /presence requires a restart/);
   });
 });
 
@@ -75,19 +78,26 @@ describe('following the cluster-wide settings', () => {
   });
   afterEach(() => rmSync(dataDir, { recursive: true, force: true }));
 
-  function watch(live: LiveSettings, read: () => Promise<readonly SetValue[] | undefined>) {
+  function watch(live: LiveSettings, read: () => Promise<readonly StoredSetting[] | undefined>) {
     const applied: string[] = [];
     const apply = (): Promise<void> => {
       applied.push(live.config.signup);
       return Promise.resolve();
     };
-    const watching = new SettingsWatch({ live, dataDir, read, apply, timers: time, log: SILENT });
+    const watching = new SettingsWatcher({
+      live,
+      dataDir,
+      read,
+      apply,
+      timers: time,
+      log: NOOP_LOGGER,
+    });
     return { watching, applied };
   }
 
   it('notifies each component of a change once within seconds, and retries if that fails', async () => {
     const live = newSettings();
-    let now: readonly SetValue[] = [];
+    let now: readonly StoredSetting[] = [];
     const { watching, applied } = watch(live, () => Promise.resolve(now));
     watching.restore();
     watching.start();
@@ -105,9 +115,9 @@ describe('following the cluster-wide settings', () => {
     let now = [set('PARLEY_GROUP_MEMBERS_MAX', '800', 7)];
     const { watching, applied } = watch(live, () => Promise.resolve(now));
     watching.restore();
-    await watching.look();
+    await watching.poll();
     now = [...now, set('PARLEY_SIGNUP', 'open', 7)];
-    await watching.look();
+    await watching.poll();
     assert.deepEqual(applied, ['closed', 'open']);
     const again = newSettings();
     watch(again, () => Promise.resolve(undefined)).watching.restore();
@@ -116,18 +126,18 @@ describe('following the cluster-wide settings', () => {
 
   it('starts with the last known settings while no node is reachable', async () => {
     const first = newSettings();
-    await watch(first, () => Promise.resolve([set('PARLEY_SIGNUP', 'invite')])).watching.look();
+    await watch(first, () => Promise.resolve([set('PARLEY_SIGNUP', 'invite')])).watching.poll();
     const again = newSettings();
     const away = new ParleyError('BACKEND_UNAVAILABLE', 'away');
     const { watching, applied } = watch(again, () => Promise.reject(away));
     watching.restore();
-    await watching.look();
+    await watching.poll();
     assert.deepEqual([again.config.signup, applied], ['invite', []]);
     // A node that has not seen the change yet does not revert it.
     const behind = newSettings();
     const other = watch(behind, () => Promise.resolve([])).watching;
     other.restore();
-    await other.look();
+    await other.poll();
     assert.equal(behind.config.signup, 'invite');
   });
 });

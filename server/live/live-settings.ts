@@ -4,94 +4,94 @@
  */
 import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
-import type { SetValue } from '../../services/identity/adapters/pg-settings.ts';
+import type { StoredSetting } from '../../services/identity/adapters/pg-settings.ts';
 import {
-  changedConfig,
-  configNames,
-  envNameOf,
+  applyConfigChanges,
+  listConfigNames,
+  toEnvName,
   type Config,
   type ConfigOrigins,
 } from '../config/config.ts';
 import { CONFIG_TABLE } from '../config/config-table.ts';
 import { MINUTE } from '../../core/units.ts';
 
-interface LiveSettingsParts {
+interface LiveSettingsOptions {
   readonly config: Config;
   readonly origins: ConfigOrigins;
   readonly log: Logger;
 }
 
-type Name = keyof Config;
-type Texts = ReadonlyMap<Name, string>;
+type SettingName = keyof Config;
+type SettingValues = ReadonlyMap<SettingName, string>;
 /** Undefined restores the value that the node was started with. */
-type Changes = ReadonlyMap<Name, string | undefined>;
+type Changes = ReadonlyMap<SettingName, string | undefined>;
 
 export class LiveSettings {
   /** Always holds the current values. */
   readonly config: Config;
-  readonly #parts: LiveSettingsParts;
-  #now: Config;
-  #set: readonly SetValue[] = [];
+  readonly #options: LiveSettingsOptions;
+  #current: Config;
+  #overrides: readonly StoredSetting[] = [];
 
-  constructor(parts: LiveSettingsParts) {
-    this.#parts = parts;
-    this.#now = parts.config;
-    const view = { ...parts.config };
-    for (const name of configNames())
+  constructor(options: LiveSettingsOptions) {
+    this.#options = options;
+    this.#current = options.config;
+    const view = { ...options.config };
+    for (const name of listConfigNames())
       if (isLive(name))
-        Object.defineProperty(view, name, { enumerable: true, get: () => this.#now[name] });
+        Object.defineProperty(view, name, { enumerable: true, get: () => this.#current[name] });
     this.config = Object.freeze(view);
   }
 
   /** The configuration that the node was started with. */
   get started(): Config {
-    return this.#parts.config;
+    return this.#options.config;
   }
 
   get origins(): ConfigOrigins {
-    return this.#parts.origins;
+    return this.#options.origins;
   }
 
-  get set(): readonly SetValue[] {
-    return this.#set;
+  get set(): readonly StoredSetting[] {
+    return this.#overrides;
   }
 
   get version(): number {
-    return versionOf(this.#set);
+    return getVersion(this.#overrides);
   }
 
   /** Applies the cluster-wide settings. Values written by another version that this version cannot use are skipped and logged. */
-  take(set: readonly SetValue[]): void {
-    if (JSON.stringify(set) === JSON.stringify(this.#set)) return;
-    this.#set = set;
-    let texts: Texts = new Map();
-    for (const [name, value] of textsIn(set)) {
+  apply(set: readonly StoredSetting[]): void {
+    if (JSON.stringify(set) === JSON.stringify(this.#overrides)) return;
+    this.#overrides = set;
+    let texts: SettingValues = new Map();
+    for (const [name, value] of toKnownValues(set)) {
       const more = new Map([...texts, [name, value] as const]);
-      const [cause] = this.#problemsOf(more);
+      const [cause] = this.#validate(more);
       if (cause === undefined) texts = more;
-      else this.#parts.log.warn('ignoring a setting that this version cannot use', { cause });
+      else this.#options.log.warn('ignoring a setting that this version cannot use', { cause });
     }
-    this.#now = changedConfig(this.#parts.config, texts).config;
+    this.#current = applyConfigChanges(this.#options.config, texts).config;
   }
 
   /**
    * Validates the requested changes: NAME=value to set a value, or just a name to restore the startup value. Throws a
    * single BAD_FIELD that lists every problem.
    */
-  planned(set: readonly string[], unset: readonly string[]): Changes {
-    const { changes, problems } = changesIn(set, unset);
-    const texts = new Map(textsIn(this.#set));
+  planChanges(set: readonly string[], unset: readonly string[]): Changes {
+    const { changes, problems } = parseChanges(set, unset);
+    const texts = new Map(toKnownValues(this.#overrides));
     for (const [name, value] of changes)
       if (value === undefined) texts.delete(name);
       else texts.set(name, value);
-    const all = [...problems, ...this.#problemsOf(texts), ...hastyIn(changes)];
+    const all = [...problems, ...this.#validate(texts), ...findShortRetentions(changes)];
     if (all.length === 0) return changes;
     throw new ParleyError('BAD_FIELD', `nothing was changed:\n- ${all.join('\n- ')}`);
   }
 
-  #problemsOf(texts: Texts): readonly string[] {
-    const { config } = this.#parts;
-    const { config: changed, problems } = changedConfig(config, texts);
+  #validate(texts: SettingValues): readonly string[] {
+    const { config } = this.#options;
+    const { config: changed, problems } = applyConfigChanges(config, texts);
     // Presence tracking cannot be turned on or off at runtime.
     const isSame =
       changed.featuresOff.includes('presence') === config.featuresOff.includes('presence');
@@ -105,66 +105,66 @@ export class LiveSettings {
 }
 
 /** These settings permanently delete older messages, so guard against an operator confusing days and hours. */
-const DELETING: ReadonlySet<Name> = new Set<Name>(['historyMs', 'undeliveredMs']);
+const DELETING: ReadonlySet<SettingName> = new Set<SettingName>(['historyMs', 'undeliveredMs']);
 const HOUR: number = 60 * MINUTE;
 
-function hastyIn(changes: Changes): readonly string[] {
+function findShortRetentions(changes: Changes): readonly string[] {
   return [...changes]
     .filter(([name, value]) => DELETING.has(name) && Number(value) > 0 && Number(value) < HOUR)
     .map(
       ([name, value]) =>
-        `${envNameOf(name)}: ${value} ms would delete nearly all messages: specify at least one hour (${HOUR})`,
+        `${toEnvName(name)}: ${value} ms would delete nearly all messages: specify at least one hour (${HOUR})`,
     );
 }
 
 /** Returns only the settings that this version recognizes. */
-function textsIn(set: readonly SetValue[]): Texts {
-  const texts = new Map<Name, string>();
+function toKnownValues(set: readonly StoredSetting[]): SettingValues {
+  const texts = new Map<SettingName, string>();
   for (const { name, value } of set) {
-    const known = nameOf(name);
+    const known = resolveName(name);
     if (known !== undefined && value !== undefined) texts.set(known, value);
   }
   return texts;
 }
 
 /** Later changes have higher versions. 0 means there has never been a change. */
-export function versionOf(set: readonly SetValue[]): number {
+export function getVersion(set: readonly StoredSetting[]): number {
   return Math.max(0, ...set.map(({ timeMs }) => timeMs));
 }
 
-export function isLive(name: Name): boolean {
+export function isLive(name: SettingName): boolean {
   return CONFIG_TABLE[name].reloadable;
 }
 
 /** Resolves any spelling of a setting's name: PARLEY_GROUP_MEMBERS_MAX, --group-members-max, groupMembersMax. */
-function nameOf(typed: string): Name | undefined {
+function resolveName(typed: string): SettingName | undefined {
   const folded = (text: string): string => text.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
   const wanted = folded(typed).replace(/^parley/, '');
-  return configNames().find((name) => folded(name) === wanted);
+  return listConfigNames().find((name) => folded(name) === wanted);
 }
 
 /**
  * Formats a typed setting change for the audit log. Values of non-live settings are omitted, because they may be
  * secrets and are rejected anyway.
  */
-export function toldChange(typed: string): string {
-  const name = nameOf(typed.split('=')[0] ?? '');
+export function formatChange(typed: string): string {
+  const name = resolveName(typed.split('=')[0] ?? '');
   if (name === undefined) return '…';
-  return isLive(name) ? typed : `${envNameOf(name)}=…`;
+  return isLive(name) ? typed : `${toEnvName(name)}=…`;
 }
 
-function changesIn(
+function parseChanges(
   set: readonly string[],
   unset: readonly string[],
 ): { readonly changes: Changes; readonly problems: readonly string[] } {
   const problems: string[] = [];
-  const changes = new Map<Name, string | undefined>();
+  const changes = new Map<SettingName, string | undefined>();
   const take = (typed: string, value: string | undefined): void => {
-    const name = nameOf(typed);
+    const name = resolveName(typed);
     if (name === undefined) problems.push(`${typed}: unknown setting`);
     else if (!isLive(name))
-      problems.push(`${envNameOf(name)} requires a restart: set it in the server's environment`);
-    else if (changes.has(name)) problems.push(`${envNameOf(name)} is specified twice`);
+      problems.push(`${toEnvName(name)} requires a restart: set it in the server's environment`);
+    else if (changes.has(name)) problems.push(`${toEnvName(name)} is specified twice`);
     else changes.set(name, value);
   };
   for (const text of set) {

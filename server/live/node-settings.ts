@@ -2,19 +2,19 @@
 import { invariant } from '../../core/invariant.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { AuditLog } from '../../services/audit/contract.ts';
-import type { SetValue } from '../../services/identity/adapters/pg-settings.ts';
+import type { StoredSetting } from '../../services/identity/adapters/pg-settings.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import type { Cluster } from '../storage/cluster.ts';
-import { connectionSlice, offeredFeatures } from '../config/config-slices.ts';
+import { connectionSlice, getEnabledFeatures } from '../config/config-slices.ts';
 import { hasRole, type Config, type ConfigOrigins } from '../config/config.ts';
 import { REAL_TIMERS } from '../../services/system/real-time.ts';
 import type { GatewayCalls } from '../threads/gateway-thread.ts';
 import type { StoreCalls } from '../threads/store-thread.ts';
 import { LiveSettings } from './live-settings.ts';
-import { SettingsWatch } from './settings-watch.ts';
-import { noteStart } from './started-with.ts';
+import { SettingsWatcher } from './settings-watch.ts';
+import { auditStartup } from './started-with.ts';
 
-interface NodeSettingsParts {
+interface NodeSettingsOptions {
   readonly config: Config;
   readonly origins: ConfigOrigins;
   readonly log: Logger;
@@ -22,7 +22,7 @@ interface NodeSettingsParts {
   /** Returns undefined while accounts are unavailable, and on nodes without accounts. */
   readonly accounts: () => Pick<Accounts, 'audit' | 'settings'> | undefined;
   /** Fetches the settings from another node. */
-  readonly elsewhere: () => Promise<readonly SetValue[] | undefined>;
+  readonly fetchRemote: () => Promise<readonly StoredSetting[] | undefined>;
   readonly cluster: () => Cluster | undefined;
   readonly secret: () => Uint8Array | undefined;
   readonly gateway: () => Pick<GatewayCalls, 'configure'> | undefined;
@@ -32,15 +32,15 @@ interface NodeSettingsParts {
 
 export class NodeSettings {
   readonly live: LiveSettings;
-  readonly #parts: NodeSettingsParts;
-  readonly #watch: SettingsWatch;
-  #isStartNoted = false;
+  readonly #options: NodeSettingsOptions;
+  readonly #watcher: SettingsWatcher;
+  #isStartAudited = false;
 
-  constructor(parts: NodeSettingsParts) {
-    const { config, log } = parts;
-    this.#parts = parts;
-    this.live = new LiveSettings(parts);
-    this.#watch = new SettingsWatch({
+  constructor(options: NodeSettingsOptions) {
+    const { config, log } = options;
+    this.#options = options;
+    this.live = new LiveSettings(options);
+    this.#watcher = new SettingsWatcher({
       live: this.live,
       dataDir: config.dataDir,
       read: () => this.#read(),
@@ -52,46 +52,46 @@ export class NodeSettings {
 
   /** Restores the settings from this node's last run. Call this before creating the node's components. */
   restore(): void {
-    this.#watch.restore();
+    this.#watcher.restore();
   }
 
   /** Resolves once the node has the current settings, if they can be fetched. */
   async start(): Promise<void> {
-    this.#watch.start();
-    await this.#watch.look();
+    this.#watcher.start();
+    await this.#watcher.poll();
   }
 
-  look(): Promise<void> {
-    return this.#watch.look();
+  reload(): Promise<void> {
+    return this.#watcher.poll();
   }
 
   stop(): Promise<void> {
-    return this.#watch.stop();
+    return this.#watcher.stop();
   }
 
-  async #read(): Promise<readonly SetValue[] | undefined> {
-    const { config, accounts, elsewhere, secret, audit } = this.#parts;
-    if (!hasRole(config, 'gateway') && !hasRole(config, 'worker')) return elsewhere();
+  async #read(): Promise<readonly StoredSetting[] | undefined> {
+    const { config, accounts, fetchRemote, secret, audit } = this.#options;
+    if (!hasRole(config, 'gateway') && !hasRole(config, 'worker')) return fetchRemote();
     const opened = accounts();
     if (opened === undefined) return undefined;
     const key = secret();
-    if (!this.#isStartNoted && key !== undefined) {
-      await noteStart({ config, entries: opened.audit, audit, secret: key });
-      this.#isStartNoted = true;
+    if (!this.#isStartAudited && key !== undefined) {
+      await auditStartup({ config, entries: opened.audit, audit, secret: key });
+      this.#isStartAudited = true;
     }
     return opened.settings.read();
   }
 
   async #apply(): Promise<void> {
-    const { gateway, store, workers } = this.#parts;
+    const { gateway, store, workers } = this.#options;
     const { config } = this.live;
     const { requestRate, rateLimits } = connectionSlice(config);
     const { historyMs, undeliveredMs, groupMembersMax: membersMax, editWindowMs } = config;
-    const cluster = this.#parts.cluster();
+    const cluster = this.#options.cluster();
     invariant(cluster !== undefined, 'settings.cluster-opened');
     await Promise.all([
       gateway()?.configure({
-        features: offeredFeatures(config, cluster),
+        features: getEnabledFeatures(config, cluster),
         limits: { requestRate, rateLimits },
       }),
       store()?.configure({

@@ -8,15 +8,15 @@ import { join } from 'node:path';
 import type { Timer, Timers } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
-import type { SetValue } from '../../services/identity/adapters/pg-settings.ts';
-import { writeWhole } from '../../services/system/whole-file.ts';
-import { versionOf, type LiveSettings } from './live-settings.ts';
+import type { StoredSetting } from '../../services/identity/adapters/pg-settings.ts';
+import { writeFileAtomic } from '../../services/system/whole-file.ts';
+import { getVersion, type LiveSettings } from './live-settings.ts';
 
-interface SettingsWatchParts {
+interface SettingsWatcherOptions {
   readonly live: LiveSettings;
   readonly dataDir: string;
   /** Returns undefined if no source is currently available. */
-  readonly read: () => Promise<readonly SetValue[] | undefined>;
+  readonly read: () => Promise<readonly StoredSetting[] | undefined>;
   /** Notifies the node's components that keep their own copies of values. */
   readonly apply: () => Promise<void>;
   readonly timers: Timers;
@@ -24,76 +24,76 @@ interface SettingsWatchParts {
 }
 
 const FILE = 'settings.json';
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 
-export class SettingsWatch {
-  readonly #parts: SettingsWatchParts;
+export class SettingsWatcher {
+  readonly #options: SettingsWatcherOptions;
   #timer: Timer | undefined;
-  #looking: Promise<void> | undefined;
+  #polling: Promise<void> | undefined;
   /**
    * The values applied to the node's components. When two changes are concurrent, the one that arrives later may have
    * the earlier timestamp.
    */
-  #applied: readonly SetValue[];
-  #kept: readonly SetValue[];
+  #applied: readonly StoredSetting[];
+  #saved: readonly StoredSetting[];
 
-  constructor(parts: SettingsWatchParts) {
-    this.#parts = parts;
-    this.#applied = parts.live.set;
-    this.#kept = parts.live.set;
+  constructor(options: SettingsWatcherOptions) {
+    this.#options = options;
+    this.#applied = options.live.set;
+    this.#saved = options.live.set;
   }
 
   /** Call this before creating the node's components. */
   restore(): void {
-    const { live, dataDir } = this.#parts;
+    const { live, dataDir } = this.#options;
     try {
       // The file is written by the code below.
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion
       const file = JSON.parse(readFileSync(join(dataDir, FILE), 'utf8')) as {
-        readonly set: readonly SetValue[];
+        readonly set: readonly StoredSetting[];
       };
-      live.take(file.set);
+      live.apply(file.set);
     } catch {
       // The file does not exist or was lost. The first poll recreates it.
     }
     this.#applied = live.set;
-    this.#kept = live.set;
+    this.#saved = live.set;
   }
 
   start(): void {
-    this.#timer ??= this.#parts.timers.every(LOOK_MS, () => void this.look());
+    this.#timer ??= this.#options.timers.every(POLL_MS, () => void this.poll());
   }
 
   async stop(): Promise<void> {
     this.#timer?.cancel();
     this.#timer = undefined;
-    await this.#looking;
+    await this.#polling;
   }
 
   /** Resolves once the node has applied the current settings. Never rejects. */
-  async look(): Promise<void> {
-    await this.#looking;
-    this.#looking ??= this.#look().finally(() => {
-      this.#looking = undefined;
+  async poll(): Promise<void> {
+    await this.#polling;
+    this.#polling ??= this.#pollOnce().finally(() => {
+      this.#polling = undefined;
     });
-    return this.#looking;
+    return this.#polling;
   }
 
-  async #look(): Promise<void> {
-    const { live, read, apply, dataDir, log } = this.#parts;
+  async #pollOnce(): Promise<void> {
+    const { live, read, apply, dataDir, log } = this.#options;
     try {
       const set = await read();
       // Another node may have older settings than this one.
-      if (set !== undefined && versionOf(set) >= live.version) live.take(set);
+      if (set !== undefined && getVersion(set) >= live.version) live.apply(set);
       const { set: now } = live;
       if (now !== this.#applied) {
         await apply();
         this.#applied = now;
-        log.info('settings were changed', { set: told(now) });
+        log.info('settings were changed', { set: formatSettings(now) });
       }
-      if (now === this.#kept) return;
-      writeWhole(join(dataDir, FILE), `${JSON.stringify({ version: 1, set: now })}\n`);
-      this.#kept = now;
+      if (now === this.#saved) return;
+      writeFileAtomic(join(dataDir, FILE), `${JSON.stringify({ version: 1, set: now })}\n`);
+      this.#saved = now;
     } catch (thrown) {
       const { reason, message, retryAfterMs } = toParleyError(thrown);
       // The accounts service already logs when its database is unavailable.
@@ -106,7 +106,7 @@ export class SettingsWatch {
   }
 }
 
-function told(set: readonly SetValue[]): string {
+function formatSettings(set: readonly StoredSetting[]): string {
   return set
     .flatMap(({ name, value }) => (value === undefined ? [] : [`${name}=${value}`]))
     .join(' ');

@@ -5,11 +5,11 @@ import { connect, type AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, describe, it } from 'mocha';
 import { CUT_OFF } from '../monitoring/ops-page.ts';
-import { FrontDoor } from './front-door.ts';
+import { LoadBalancer } from './front-door.ts';
 
 describe('the load balancer of a local cluster', () => {
   const nodes: Server[] = [];
-  let door: FrontDoor | undefined;
+  let balancer: LoadBalancer | undefined;
 
   /** Starts a node that responds with its name. `ready` is its status code for /readyz. */
   async function node(name: string, ready = 200): Promise<Server> {
@@ -25,8 +25,8 @@ describe('the load balancer of a local cluster', () => {
 
   async function open(...behind: readonly Server[]): Promise<number> {
     const nodePorts = behind.map((server) => (server.address() as AddressInfo).port);
-    door = new FrontDoor({ host: '127.0.0.1', port: 0, nodePorts });
-    return door.start();
+    balancer = new LoadBalancer({ host: '127.0.0.1', port: 0, nodePorts });
+    return balancer.start();
   }
 
   async function ask(port: number): Promise<string> {
@@ -36,7 +36,7 @@ describe('the load balancer of a local cluster', () => {
   }
 
   afterEach(() => {
-    door?.stop();
+    balancer?.stop();
     for (const server of nodes.splice(0)) {
       server.close();
       server.closeAllConnections();

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { listenOn } from '../../gateways/listening.ts';
 import { CUT_OFF } from '../monitoring/ops-page.ts';
 
-export interface FrontDoorOptions {
+export interface LoadBalancerOptions {
   readonly host: string;
   /** 0 means any free port. */
   readonly port: number;
@@ -31,7 +31,7 @@ const LISTENER = {
   hostSetting: 'PARLEY_HOST',
   portSetting: 'PARLEY_HTTP_PORT',
 } as const;
-const LOOK_PERIOD_MS = 250;
+const PROBE_PERIOD_MS = 250;
 const ANSWER_MS_MAX = 1_000;
 /** A suspended process accepts connections but never responds. Its existing connections are closed after this time. */
 const SILENCE_MS_MAX = 3_000;
@@ -40,15 +40,15 @@ const WAIT_MS_MAX = 10_000;
 const WAIT_STEP_MS = 25;
 const CONNECTIONS_MAX = 50_000;
 
-export class FrontDoor {
-  readonly #options: FrontDoorOptions;
+export class LoadBalancer {
+  readonly #options: LoadBalancerOptions;
   readonly #targets: readonly Target[];
   readonly #server: Server;
   readonly #clients = new Set<Socket>();
-  readonly #looks: NodeJS.Timeout[] = [];
+  readonly #probeTimers: NodeJS.Timeout[] = [];
   #isStopping = false;
 
-  constructor(options: FrontDoorOptions) {
+  constructor(options: LoadBalancerOptions) {
     this.#options = options;
     this.#targets = options.nodePorts.map((port) => ({
       port,
@@ -59,7 +59,7 @@ export class FrontDoor {
     // A half-closed connection still delivers its response.
     this.#server = createServer({ pauseOnConnect: true, allowHalfOpen: true, noDelay: true });
     this.#server.maxConnections = CONNECTIONS_MAX;
-    this.#server.on('connection', (client) => void this.#enter(client));
+    this.#server.on('connection', (client) => void this.#acceptClient(client));
   }
 
   /** Returns the port. Connections wait until a node is serving. */
@@ -67,7 +67,7 @@ export class FrontDoor {
     const { host, port } = this.#options;
     const bound = await listenOn(this.#server, { ...LISTENER, host, port });
     for (const target of this.#targets)
-      this.#looks.push(setInterval(() => this.#look(target), LOOK_PERIOD_MS));
+      this.#probeTimers.push(setInterval(() => this.#probe(target), PROBE_PERIOD_MS));
     return bound;
   }
 
@@ -79,45 +79,45 @@ export class FrontDoor {
 
   stop(): void {
     this.close();
-    for (const look of this.#looks.splice(0)) clearInterval(look);
+    for (const timer of this.#probeTimers.splice(0)) clearInterval(timer);
     for (const client of this.#clients) client.destroy();
   }
 
-  #look(target: Target): void {
+  #probe(target: Target): void {
     const url = `http://${LOOPBACK}:${target.port}/readyz`;
-    const asked = get(url, { agent: false, timeout: ANSWER_MS_MAX }, (answer) => {
+    const request = get(url, { agent: false, timeout: ANSWER_MS_MAX }, (answer) => {
       target.answeredMs = performance.now();
       void text(answer)
         .catch(() => '')
-        .then((said) => {
-          const notServing = said.includes(CUT_OFF) ? 'cut-off' : 'away';
+        .then((body) => {
+          const notServing = body.includes(CUT_OFF) ? 'cut-off' : 'away';
           target.state = answer.statusCode === 200 ? 'serves' : notServing;
         });
     });
-    asked.on('timeout', () => asked.destroy(new Error('timed out')));
-    asked.on('error', () => {
+    request.on('timeout', () => request.destroy(new Error('timed out')));
+    request.on('error', () => {
       target.state = 'away';
       if (performance.now() - target.answeredMs < SILENCE_MS_MAX) return;
       for (const connection of target.connections) connection.destroy();
     });
   }
 
-  async #enter(client: Socket): Promise<void> {
+  async #acceptClient(client: Socket): Promise<void> {
     this.#clients.add(client);
     client.on('error', () => undefined);
     client.once('close', () => this.#clients.delete(client));
     const deadline = performance.now() + WAIT_MS_MAX;
     while (!client.destroyed && !this.#isStopping && performance.now() < deadline) {
-      const target = this.#leastBusy('serves') ?? this.#leastBusy('cut-off');
+      const target = this.#findLeastBusy('serves') ?? this.#findLeastBusy('cut-off');
       const node = target === undefined ? undefined : await connect(target.port);
-      if (target !== undefined && node !== undefined) return join(client, node, target);
+      if (target !== undefined && node !== undefined) return pipeSockets(client, node, target);
       if (target !== undefined) target.state = 'away';
       await sleep(WAIT_STEP_MS);
     }
     client.destroy();
   }
 
-  #leastBusy(wanted: Target['state']): Target | undefined {
+  #findLeastBusy(wanted: Target['state']): Target | undefined {
     return this.#targets
       .filter(({ state }) => state === wanted)
       .reduce<Target | undefined>(
@@ -128,7 +128,7 @@ export class FrontDoor {
   }
 }
 
-function join(client: Socket, node: Socket, target: Target): void {
+function pipeSockets(client: Socket, node: Socket, target: Target): void {
   target.connections.add(node);
   node.once('close', () => {
     target.connections.delete(node);

@@ -15,7 +15,7 @@ const PORT_MIN = 12_000;
 const PORT_MAX = 32_000;
 const PORT_TRIES_MAX = 1_000;
 
-export async function nodePorts(count: number): Promise<readonly NodePorts[]> {
+export async function findNodePorts(count: number): Promise<readonly NodePorts[]> {
   const taken = new Set<number>();
   const next = async (): Promise<number> => {
     for (let tries = 0; tries < PORT_TRIES_MAX; tries++) {

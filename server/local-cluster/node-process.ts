@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync, renameSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { threadFile } from '../../core/thread-file.ts';
+import { resolveThreadFile } from '../../core/thread-file.ts';
 
 export interface NodeProcessOptions {
   /** The node number: 1, 2, 3 and so on. */
@@ -12,7 +12,7 @@ export interface NodeProcessOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The node's log file, which captures its standard error. */
   readonly logFile: string;
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
 const RESTART_MS = 2_000;
@@ -23,13 +23,13 @@ const READY = /^Parley is ready: open (\S+) +\(WebSocket ([^,]+),/m;
 export class NodeProcess {
   readonly #options: NodeProcessOptions;
   #child: ChildProcess | undefined;
-  #restart: NodeJS.Timeout | undefined;
+  #restartTimer: NodeJS.Timeout | undefined;
   /** The number of consecutive starts that failed before the node was serving. */
   #failures = 0;
   #isStopping = false;
-  #settled: (() => void) | undefined;
+  #onSettled: (() => void) | undefined;
   /** Resolves when the node first starts serving, or when its first start fails. */
-  readonly settled: Promise<void> = new Promise((done) => (this.#settled = done));
+  readonly settled: Promise<void> = new Promise((done) => (this.#onSettled = done));
   hasServed = false;
 
   constructor(options: NodeProcessOptions) {
@@ -37,9 +37,9 @@ export class NodeProcess {
   }
 
   start(): void {
-    const { id, flags, env, logFile, say } = this.#options;
+    const { id, flags, env, logFile, print } = this.#options;
     const log = openLog(logFile);
-    const program = fileURLToPath(threadFile('../cluster-node', import.meta.url));
+    const program = fileURLToPath(resolveThreadFile('../cluster-node', import.meta.url));
     // Detached, so that Ctrl-C in the terminal reaches only the launcher, which stops the nodes before their database.
     const child = spawn(process.execPath, [...process.execArgv, program, ...flags], {
       env,
@@ -48,28 +48,28 @@ export class NodeProcess {
     });
     closeSync(log);
     this.#child = child;
-    let said = '';
+    let output = '';
     child.stdout?.on('data', (bytes: Buffer) => {
-      said += bytes.toString();
-      const [, url, webSocketUrl] = READY.exec(said) ?? [];
+      output += bytes.toString();
+      const [, url, webSocketUrl] = READY.exec(output) ?? [];
       if (url === undefined) return;
-      said = '';
+      output = '';
       this.#failures = 0;
       this.hasServed = true;
-      say(`node ${id} serves: process ${child.pid}, ${url}, ${webSocketUrl}`);
-      this.#settled?.();
+      print(`node ${id} serves: process ${child.pid}, ${url}, ${webSocketUrl}`);
+      this.#onSettled?.();
     });
     // A process that fails to spawn does not emit 'exit'.
-    child.once('error', (error) => this.#ended(String(error)));
+    child.once('error', (error) => this.#onExit(String(error)));
     child.once('exit', (code, signal) =>
-      this.#ended(signal === null ? `with code ${code}, see ${logFile}` : `by ${signal}`),
+      this.#onExit(signal === null ? `with code ${code}, see ${logFile}` : `by ${signal}`),
     );
   }
 
   /** Sends SIGTERM, then SIGKILL after the deadline. */
   async stop(deadlineMs: number): Promise<void> {
     this.#isStopping = true;
-    clearTimeout(this.#restart);
+    clearTimeout(this.#restartTimer);
     const child = this.#child;
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
     const exited = once(child, 'exit');
@@ -81,14 +81,14 @@ export class NodeProcess {
     clearTimeout(late);
   }
 
-  #ended(how: string): void {
+  #onExit(how: string): void {
     this.#child = undefined;
-    this.#settled?.();
+    this.#onSettled?.();
     if (this.#isStopping) return;
     const waitMs = Math.min(RESTART_MS * 2 ** this.#failures++, RESTART_MS_MAX);
-    const { id, say } = this.#options;
-    say(`node ${id} ended ${how}; restarting it in ${waitMs / 1000} s`);
-    this.#restart = setTimeout(() => this.start(), waitMs);
+    const { id, print } = this.#options;
+    print(`node ${id} ended ${how}; restarting it in ${waitMs / 1000} s`);
+    this.#restartTimer = setTimeout(() => this.start(), waitMs);
   }
 }
 

@@ -6,9 +6,9 @@ import type { Administration } from '../../services/identity/administration.ts';
 const DAY_MS = 86_400_000;
 const FRESH_MS = 300_000;
 
-export class ActivePeople {
+export class ActiveUsers {
   readonly #clock: Clock;
-  #counted: Promise<number> | undefined;
+  #cachedCount: Promise<number> | undefined;
   #countedMs = 0;
 
   constructor(clock: Clock) {
@@ -18,15 +18,15 @@ export class ActivePeople {
   /** Returns an empty list while the count is unavailable. */
   async metrics(accounts: Pick<Administration, 'countActive'>): Promise<readonly MetricSample[]> {
     const nowMs = this.#clock.monotonicMs();
-    if (this.#counted === undefined || nowMs - this.#countedMs >= FRESH_MS) {
+    if (this.#cachedCount === undefined || nowMs - this.#countedMs >= FRESH_MS) {
       this.#countedMs = nowMs;
-      this.#counted = accounts.countActive(DAY_MS);
+      this.#cachedCount = accounts.countActive(DAY_MS);
     }
     try {
       const help = 'Users active within the last day, across all nodes';
-      return [gauge('parley_users_active_day', help, await this.#counted)];
+      return [gauge('parley_users_active_day', help, await this.#cachedCount)];
     } catch {
-      this.#counted = undefined;
+      this.#cachedCount = undefined;
       return [];
     }
   }

@@ -29,7 +29,7 @@ export function createLogger(level: LogLevel, thread: string): Logger {
       base: { thread },
       formatters: { level: (label) => ({ level: label }) },
       timestamp: pino.stdTimeFunctions.isoTime,
-      hooks: { streamWrite: (line) => line.replace(OBEYED, escaped) },
+      hooks: { streamWrite: (line) => line.replace(OBEYED, escapeCharacter) },
     },
     pino.destination({ fd: 2, sync: true }),
   );
@@ -37,7 +37,7 @@ export function createLogger(level: LogLevel, thread: string): Logger {
 }
 
 /** Returns the character as a JSON escape sequence. */
-function escaped(character: string): string {
+function escapeCharacter(character: string): string {
   const units = character.split('').map((unit) => unit.charCodeAt(0).toString(16).padStart(4, '0'));
   return units.map((unit) => `\\u${unit}`).join('');
 }

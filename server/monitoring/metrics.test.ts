@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { Histogram } from '../../core/histogram.ts';
 import { counter, gauge } from '../../core/observe.ts';
-import { MetricsPage, textOf } from './metrics.ts';
+import { MetricsPage, formatSamples } from './metrics.ts';
 
 describe('the metrics page', () => {
   it('reports process metrics under both the standard names and the released names', async () => {
-    const text = await new MetricsPage(() => Promise.resolve([])).text();
+    const text = await new MetricsPage(() => Promise.resolve([])).render();
     for (const name of ['process_cpu_seconds_total', 'nodejs_heap_size_used_bytes'])
       for (const prefix of ['', 'parley_process_'])
         assert.match(text, new RegExp(`^# TYPE ${prefix}${name} \\w+\\n${prefix}${name} \\d`, 'm'));
@@ -14,10 +14,10 @@ describe('the metrics page', () => {
 
   it('sums the values from several threads and writes histograms in Prometheus format', async () => {
     const [first, second] = [new Histogram([0.1, 1]), new Histogram([0.1, 1])];
-    for (const seconds of [0.05, 0.1, 0.7]) first.add(seconds);
-    second.add(4);
+    for (const seconds of [0.05, 0.1, 0.7]) first.observe(seconds);
+    second.observe(4);
     const of = (histogram: Histogram) => histogram.samples('wait_seconds', 'Waits', { to: 'log' });
-    const text = await textOf([
+    const text = await formatSamples([
       counter('sends_total', 'Sends', 2),
       ...of(first),
       counter('sends_total', 'Sends', 3),

@@ -1,19 +1,19 @@
 /** `/metrics`: the metrics of every thread's components, in Prometheus format. */
 import { Gauge, Counter, Registry, collectDefaultMetrics } from 'prom-client';
 import type { MetricSample } from '../../core/observe.ts';
-import { threadTime } from './thread-time.ts';
+import { sampleThreadTime } from './thread-time.ts';
 
 const DEADLINE_MS = 1000;
 
 /** If a thread does not report its metrics in time, they are omitted. */
-export async function toldInTime(
-  asked: readonly (Promise<readonly MetricSample[]> | undefined)[],
+export async function collectWithTimeout(
+  requests: readonly (Promise<readonly MetricSample[]> | undefined)[],
 ): Promise<readonly MetricSample[]> {
   const late = new Promise<readonly MetricSample[]>((done) =>
     setTimeout(() => done([]), DEADLINE_MS).unref(),
   );
-  const told = asked.map((one) => Promise.race([one ?? Promise.resolve([]), late]));
-  return (await Promise.all(told)).flat();
+  const results = requests.map((one) => Promise.race([one ?? Promise.resolve([]), late]));
+  return (await Promise.all(results)).flat();
 }
 
 export class MetricsPage {
@@ -25,37 +25,37 @@ export class MetricsPage {
     this.#collect = collect;
   }
 
-  async text(): Promise<string> {
+  async render(): Promise<string> {
     if (this.#process === undefined) {
       // Monitoring the event loop wakes the process 100 times per second, so start only on the first scrape.
       this.#process = new Registry();
       collectDefaultMetrics({ register: this.#process, prefix: 'parley_process_' });
     }
-    const samples = [...(await this.#collect()), ...threadTime('main')];
+    const samples = [...(await this.#collect()), ...sampleThreadTime('main')];
     // Until the event loop has been sampled, its mean delay is undefined, and the library writes it as `Nan`.
     const process = (await this.#process.metrics()).replaceAll(/ Nan$/gm, ' 0');
     // Existing dashboards expect the standard names. The prefixed names have been released, so they are kept.
     const standard = process.replaceAll('parley_process_', '');
-    return `${standard}\n${process}\n${await textOf(samples)}`;
+    return `${standard}\n${process}\n${await formatSamples(samples)}`;
   }
 }
 
 /** Samples from several threads with the same name and labels are summed. */
-export async function textOf(samples: readonly MetricSample[]): Promise<string> {
+export async function formatSamples(samples: readonly MetricSample[]): Promise<string> {
   const page = new Registry();
   const made = new Map<string, Gauge | Counter>();
   for (const sample of samples) {
     if (sample.kind === 'histogram') continue;
     const known = made.get(sample.name);
-    const metric = known ?? metricOf(sample, page);
+    const metric = known ?? createMetric(sample, page);
     if (known === undefined) made.set(sample.name, metric);
     metric.inc(sample.labels ?? {}, sample.value);
   }
   const histograms = samples.filter(({ kind }) => kind === 'histogram');
-  return `${await page.metrics()}${histogramText(histograms)}`;
+  return `${await page.metrics()}${formatHistograms(histograms)}`;
 }
 
-function metricOf(sample: MetricSample, page: Registry): Gauge | Counter {
+function createMetric(sample: MetricSample, page: Registry): Gauge | Counter {
   const shape = {
     name: sample.name,
     help: sample.help,
@@ -66,7 +66,7 @@ function metricOf(sample: MetricSample, page: Registry): Gauge | Counter {
 }
 
 /** Formats histograms manually, because the library only supports histograms built from individual observations. */
-function histogramText(samples: readonly MetricSample[]): string {
+function formatHistograms(samples: readonly MetricSample[]): string {
   const families = new Map<
     string,
     { readonly help: string; readonly lines: Map<string, number> }

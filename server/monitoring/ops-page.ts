@@ -8,7 +8,7 @@ export interface OpsSources {
   /** Returns the reasons that the node is not ready, one per line. Empty if it is ready. */
   readonly notReady: () => readonly string[];
   /** Returns the problems that do not prevent serving requests, one per line. */
-  readonly amiss: () => readonly string[];
+  readonly warnings: () => readonly string[];
   readonly metrics: () => Promise<string>;
 }
 
@@ -24,28 +24,32 @@ export class OpsPages implements HttpService {
     this.#sources = sources;
   }
 
-  methods(path: string): readonly string[] {
+  getMethods(path: string): readonly string[] {
     return PATHS.has(path) ? ['GET'] : [];
   }
 
-  async answer({ request }: HttpExchange): Promise<HttpResponse> {
+  async handle({ request }: HttpExchange): Promise<HttpResponse> {
     switch (request.path) {
       case '/livez':
-        return plain(200, 'live\n');
+        return textResponse(200, 'live\n');
       case '/readyz': {
         const reasons = this.#sources.notReady();
-        if (reasons.length > 0) return plain(503, `${reasons.join('\n')}\n`);
-        return plain(200, `${['ready', ...this.#sources.amiss()].join('\n')}\n`);
+        if (reasons.length > 0) return textResponse(503, `${reasons.join('\n')}\n`);
+        return textResponse(200, `${['ready', ...this.#sources.warnings()].join('\n')}\n`);
       }
       default:
         return this.#sources.metrics().then(
-          (text) => plain(200, text, 'text/plain; version=0.0.4; charset=utf-8'),
-          () => plain(503, 'the metrics could not be collected\n'),
+          (text) => textResponse(200, text, 'text/plain; version=0.0.4; charset=utf-8'),
+          () => textResponse(503, 'the metrics could not be collected\n'),
         );
     }
   }
 }
 
-function plain(status: number, body: string, type = 'text/plain; charset=utf-8'): HttpResponse {
+function textResponse(
+  status: number,
+  body: string,
+  type = 'text/plain; charset=utf-8',
+): HttpResponse {
   return { status, headers: { 'content-type': type }, body };
 }

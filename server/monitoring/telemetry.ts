@@ -5,7 +5,7 @@
 import { diag, DiagLogLevel, trace } from '@opentelemetry/api';
 import type * as Sdk from '@opentelemetry/sdk-trace';
 import type { Logger } from '../../core/observe.ts';
-import { programVersion } from './version.ts';
+import { readProgramVersion } from './version.ts';
 
 type Environment = Readonly<Partial<Record<string, string>>>;
 
@@ -19,18 +19,21 @@ export async function startTelemetry(
   log: Logger,
   env: Environment = process.env,
 ): Promise<() => Promise<void>> {
-  if (!isWanted(env)) return () => Promise.resolve();
+  if (!isTracingEnabled(env)) return () => Promise.resolve();
   const [sdk, { OTLPTraceExporter }, resources] = await Promise.all([
     import('@opentelemetry/sdk-trace'),
     import('@opentelemetry/exporter-trace-otlp-proto'),
     import('@opentelemetry/resources'),
   ]);
-  diag.setLogger(complaints(log), { logLevel: DiagLogLevel.WARN, suppressOverrideMessage: true });
+  diag.setLogger(createDiagLogger(log), {
+    logLevel: DiagLogLevel.WARN,
+    suppressOverrideMessage: true,
+  });
   const provider = new sdk.TracerProvider({
     resource: resources
       .resourceFromAttributes({
         'service.name': 'parley',
-        'service.version': programVersion(),
+        'service.version': readProgramVersion(),
         'thread.name': thread,
       })
       .merge(
@@ -38,7 +41,7 @@ export async function startTelemetry(
           detectors: [resources.resourceAttributesEnvDetector, resources.serviceNameEnvDetector],
         }),
       ),
-    sampler: samplerOf(env, sdk),
+    sampler: createSampler(env, sdk),
     spanProcessors: [new sdk.BatchSpanProcessor({ exporter: new OTLPTraceExporter() })],
   });
   trace.setGlobalTracerProvider(provider);
@@ -50,7 +53,7 @@ export async function startTelemetry(
   };
 }
 
-function isWanted(env: Environment): boolean {
+function isTracingEnabled(env: Environment): boolean {
   const endpoint =
     env['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'] ?? env['OTEL_EXPORTER_OTLP_ENDPOINT'] ?? '';
   return (
@@ -58,7 +61,7 @@ function isWanted(env: Environment): boolean {
   );
 }
 
-function samplerOf(
+function createSampler(
   { OTEL_TRACES_SAMPLER: named = '', OTEL_TRACES_SAMPLER_ARG: given = '' }: Environment,
   sdk: typeof Sdk,
 ): Sdk.Sampler {
@@ -74,14 +77,14 @@ function samplerOf(
 }
 
 /** Suppresses consecutive duplicates of an error, because an unavailable receiver would otherwise flood the log. */
-function complaints(log: Logger): Parameters<typeof diag.setLogger>[0] {
+function createDiagLogger(log: Logger): Parameters<typeof diag.setLogger>[0] {
   let last = '';
-  const say = (message: string, ...more: unknown[]): void => {
+  const report = (message: string, ...more: unknown[]): void => {
     const cause = [message, ...more].join(' ').slice(0, 500);
     if (cause === last) return;
     last = cause;
     log.warn('cannot export spans', { cause });
   };
   const nothing = (): void => undefined;
-  return { error: say, warn: say, info: nothing, debug: nothing, verbose: nothing };
+  return { error: report, warn: report, info: nothing, debug: nothing, verbose: nothing };
 }

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { invariant } from '../../core/invariant.ts';
 
 /** Reads the version from the package manifest. */
-export function programVersion(): string {
+export function readProgramVersion(): string {
   const path = fileURLToPath(new URL('../../package.json', import.meta.url));
   const read: unknown = JSON.parse(readFileSync(path, 'utf8'));
   const version =

@@ -17,9 +17,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { EmbeddedPostgres } from './embedded-postgres.ts';
-import { accountFor, canReach } from './postgres-account.ts';
-import { runnableBinaries } from './postgres-binaries.ts';
-import { packageWithoutLinks } from '../testing/postgres-package.ts';
+import { resolveAccount, canReach } from './postgres-account.ts';
+import { prepareBinaries } from './postgres-binaries.ts';
+import { copyWithoutSymlinks } from '../testing/postgres-package.ts';
 
 const SERVICE_UID = 65_534;
 
@@ -40,10 +40,10 @@ describe('embedded PostgreSQL as root', () => {
 
   it('copies binaries from an inaccessible directory once, to where the account can reach them', () => {
     const closed = newPlace();
-    const native = packageWithoutLinks(closed);
+    const native = copyWithoutSymlinks(closed);
     chmodSync(closed, 0o700);
-    const account = accountFor(undefined) ?? assert.fail('root has an account for it');
-    const { postgres } = runnableBinaries(native, account, newPlace());
+    const account = resolveAccount(undefined) ?? assert.fail('root has an account for it');
+    const { postgres } = prepareBinaries(native, account, newPlace());
     const copy = dirname(dirname(postgres));
     places.push(copy);
     assert.ok(!copy.startsWith(closed) && canReach(postgres, account));
@@ -52,7 +52,7 @@ describe('embedded PostgreSQL as root', () => {
     const { uid, gid } = account;
     const version = execFileSync(postgres, ['--version'], { encoding: 'utf8', uid, gid, cwd: '/' });
     assert.match(version, /PostgreSQL/);
-    assert.deepEqual(runnableBinaries(native, account, newPlace()).postgres, postgres);
+    assert.deepEqual(prepareBinaries(native, account, newPlace()).postgres, postgres);
     assert.ok(!existsSync(join(copy, 'lib', 'pkgconfig')));
   });
 

@@ -19,20 +19,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'mocha';
 import pg from 'pg';
-import { processTree } from '../../bench/machine.ts';
+import { getProcessTree } from '../../bench/machine.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import {
   EmbeddedPostgres,
-  runningPostgres,
+  findRunningPostgres,
   type EmbeddedPostgresOptions,
   type PostgresConnection,
 } from './embedded-postgres.ts';
 import { isAlive, isListening, readPostmaster } from './postmaster.ts';
 
 /** Higher than any pid that Linux assigns. */
-const NOBODY = 5_000_000;
+const UNUSED_PID = 5_000_000;
 const isRoot = process.getuid?.() === 0;
 const places: string[] = [];
 const running: EmbeddedPostgres[] = [];
@@ -115,7 +115,7 @@ function pidOf(dataDir: string): number {
 function asSeenElsewhere(dataDir: string): { undo(): void } {
   const pidFile = join(dataDir, 'postgres', 'postmaster.pid');
   const text = readFileSync(pidFile, 'utf8');
-  writeFileSync(pidFile, text.replace(/^\d+/, String(NOBODY)));
+  writeFileSync(pidFile, text.replace(/^\d+/, String(UNUSED_PID)));
   return { undo: () => writeFileSync(pidFile, text) };
 }
 
@@ -166,10 +166,10 @@ describe('embedded PostgreSQL', function () {
     const pid = pidOf(dataDir);
     await first.postgres.stop();
     assert.ok(!isAlive(pid));
-    assert.equal(runningPostgres(dataDir), undefined);
+    assert.equal(findRunningPostgres(dataDir), undefined);
     const second = await start(dataDir);
     assert.deepEqual(await query(second.connection, 'select n from kept'), [{ n: 42 }]);
-    assert.ok(runningPostgres(dataDir)?.host === second.connection.host);
+    assert.ok(findRunningPostgres(dataDir)?.host === second.connection.host);
     for (const file of ['postgres.json', 'postgres.log'])
       assert.equal(statSync(join(dataDir, file)).mode & 0o077, 0, `${file} is for the owner only`);
     assert.equal(statSync(join(dataDir, 'postgres')).uid !== 0, true, 'never root');
@@ -178,11 +178,11 @@ describe('embedded PostgreSQL', function () {
   it('is stopped by the next start after the server is killed with SIGKILL, and keeps every row', async () => {
     const server = await startElsewhere(dataDir, 5_000);
     const guard =
-      processTree(server.pid ?? 0).find((one) =>
+      getProcessTree(server.pid ?? 0).find((one) =>
         readFileSync(`/proc/${one}/cmdline`, 'utf8').includes('parley-postgres-guard'),
       ) ?? assert.fail('no guard');
     const pid = pidOf(dataDir);
-    const there = runningPostgres(dataDir) ?? assert.fail('not running');
+    const there = findRunningPostgres(dataDir) ?? assert.fail('not running');
     await query(there, 'create table kept_7 as select 7 as n');
     await kill(server, 'SIGKILL');
     assert.ok(isAlive(pid));
@@ -197,7 +197,7 @@ describe('embedded PostgreSQL', function () {
   it('recovers every committed row after both the server and PostgreSQL are killed with SIGKILL', async () => {
     const server = await startElsewhere(dataDir, 60_000);
     const pid = pidOf(dataDir);
-    const there = runningPostgres(dataDir) ?? assert.fail('not running');
+    const there = findRunningPostgres(dataDir) ?? assert.fail('not running');
     await query(there, 'create table many as select generate_series(1, 5000) as n');
     await kill(server, 'SIGKILL');
     process.kill(pid, 'SIGKILL');
@@ -228,9 +228,9 @@ describe('embedded PostgreSQL', function () {
   });
 
   it('reports a failed restart and retries it without stopping the server', async () => {
-    const troubles: string[] = [];
-    const { postgres } = await start(dataDir, { onTrouble: (e) => troubles.push(e.message) });
-    const isTold = (what: RegExp) => (): boolean => troubles.some((each) => what.test(each));
+    const problems: string[] = [];
+    const { postgres } = await start(dataDir, { onError: (e) => problems.push(e.message) });
+    const isTold = (what: RegExp) => (): boolean => problems.some((each) => what.test(each));
     const pid = postgres.pid ?? assert.fail('no pid');
     const password = join(dataDir, 'postgres.json');
     const log = join(dataDir, 'postgres.log');
@@ -248,14 +248,14 @@ describe('embedded PostgreSQL', function () {
   });
 
   it('is restarted if it dies while the server is running', async () => {
-    const troubles: ParleyError[] = [];
-    const { postgres, connection } = await start(dataDir, { onTrouble: (e) => troubles.push(e) });
+    const problems: ParleyError[] = [];
+    const { postgres, connection } = await start(dataDir, { onError: (e) => problems.push(e) });
     const pid = postgres.pid ?? assert.fail('no pid');
     process.kill(pid, 'SIGKILL');
     const isBack = (): boolean => postgres.pid !== pid && postgres.pid !== undefined;
     await waitFor(isBack);
     assert.deepEqual(await query(connection, 'select 1 as one'), [{ one: 1 }]);
-    assert.match(troubles[0]?.message ?? '', /restarting it/);
+    assert.match(problems[0]?.message ?? '', /restarting it/);
   });
 
   it('starts even if the pid in its pid file now belongs to another process', async () => {
@@ -267,7 +267,7 @@ describe('embedded PostgreSQL', function () {
     const pidFile = join(dataDir, 'postgres', 'postmaster.pid');
     writeFileSync(pidFile, `${stranger.pid}\n/elsewhere\n1\n5432\n.\n\n  1  1\nready   \n`);
     chownSync(pidFile, owner.uid, owner.gid);
-    assert.equal(runningPostgres(dataDir), undefined);
+    assert.equal(findRunningPostgres(dataDir), undefined);
     const { connection } = await start(dataDir);
     assert.deepEqual(await query(connection, 'select 1 as one'), [{ one: 1 }]);
     assert.equal(stranger.exitCode, null, 'the stranger was left alone');
@@ -278,7 +278,7 @@ describe('embedded PostgreSQL', function () {
     const { connection } = await start(own);
     assert.equal(connection.host, '127.0.0.1');
     assert.deepEqual(await query(connection, 'select 1 as one'), [{ one: 1 }]);
-    assert.equal(runningPostgres(own)?.port, connection.port);
+    assert.equal(findRunningPostgres(own)?.port, connection.port);
     assert.ok(await isListening(join(own, 'postgres')), 'seen from other containers all the same');
   });
 
@@ -286,8 +286,8 @@ describe('embedded PostgreSQL', function () {
     const first = await start(dataDir);
     await query(first.connection, 'create table acknowledged as select 1 as n');
     const other = asSeenElsewhere(dataDir);
-    const refusal = await failure(start(dataDir, { othersWaitMs: 200 }));
-    assert.match(refusal.message, /another container is running PostgreSQL on .*start again/);
+    const rejection = await failure(start(dataDir, { othersWaitMs: 200 }));
+    assert.match(rejection.message, /another container is running PostgreSQL on .*start again/);
     other.undo();
     await query(first.connection, 'insert into acknowledged values (2)');
     assert.ok(isAlive(first.postgres.pid ?? 0));
@@ -308,7 +308,7 @@ describe('embedded PostgreSQL', function () {
   it('also refuses to start if an instance in another container is about to listen', async () => {
     const clusterDir = join(dataDir, 'postgres');
     const pidFile = join(clusterDir, 'postmaster.pid');
-    writeFileSync(pidFile, `${NOBODY}\n/elsewhere\n1\n5432\n`);
+    writeFileSync(pidFile, `${UNUSED_PID}\n/elsewhere\n1\n5432\n`);
     // Startup waits one second for the socket. Cap its clock so that the socket appears after 200 ms, however long the
     // sleep takes.
     const now = performance.now.bind(performance);
@@ -318,7 +318,7 @@ describe('embedded PostgreSQL', function () {
     await deliberatePause(200, 'how long the other PostgreSQL takes to listen');
     Reflect.deleteProperty(performance, 'now');
     const other = createServer().listen(join(clusterDir, '.s.PGSQL.5432'));
-    writeFileSync(pidFile, `${NOBODY}\n/elsewhere\n1\n5432\n.\n\n\nstarting\n`);
+    writeFileSync(pidFile, `${UNUSED_PID}\n/elsewhere\n1\n5432\n.\n\n\nstarting\n`);
     assert.match((await starting).message, /another container is running PostgreSQL/);
     other.close();
     await once(other, 'close');

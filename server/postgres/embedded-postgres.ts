@@ -21,29 +21,29 @@ import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 import type { Timer } from '../../core/clock.ts';
-import { codeOf, ParleyError } from '../../core/errors.ts';
-import { clientConfig } from '../../services/database/database-target.ts';
-import { accountFor, giveTo, type RunAs } from './postgres-account.ts';
-import { installedBinaries, runnableBinaries } from './postgres-binaries.ts';
+import { getErrorCode, ParleyError } from '../../core/errors.ts';
+import { buildClientConfig } from '../../services/database/database-target.ts';
+import { resolveAccount, chownRecursive, type RunAs } from './postgres-account.ts';
+import { findInstalledBinaries, prepareBinaries } from './postgres-binaries.ts';
 import {
-  cannotRun,
-  clusterSpawn,
-  explain,
-  makeCluster,
+  spawnError,
+  getSpawnSettings,
+  toStartupError,
+  createCluster,
   POSTGRES_DATABASE,
   POSTGRES_USER,
-  serverArguments,
+  buildServerArguments,
   SOCKET_PORT,
   type Listen,
 } from './postgres-cluster.ts';
 import {
   isAlive,
   isPostgresOn,
-  postgresProcessesOn,
+  findPostgresProcesses,
   readPostmaster,
-  removeTraces,
+  removeStaleFiles,
   stopPostmaster,
-  untilNobodyListens,
+  waitUntilNotListening,
   waitUntil,
 } from './postmaster.ts';
 import { REAL_TIMERS } from '../../services/system/real-time.ts';
@@ -59,7 +59,7 @@ export interface PostgresConnection {
 }
 
 /** Returns the URL in the format of PARLEY_POSTGRES_URL. */
-export function postgresUrlOf(connection: PostgresConnection): string {
+export function formatPostgresUrl(connection: PostgresConnection): string {
   const { host, port, user, password, database } = connection;
   const account = `${encodeURIComponent(user)}:${encodeURIComponent(password.reveal())}`;
   const query = new URLSearchParams({ host, sslmode: 'disable' });
@@ -74,7 +74,7 @@ export interface EmbeddedPostgresOptions {
   /** How long startup waits for a PostgreSQL instance in another container to stop using the same data directory. */
   readonly othersWaitMs?: number;
   /** Called when PostgreSQL has died and is being restarted, and on each failed restart. */
-  readonly onTrouble?: (trouble: ParleyError) => void;
+  readonly onError?: (error: ParleyError) => void;
 }
 
 const ORPHAN_LINGER_MS = 60_000;
@@ -102,8 +102,8 @@ export class EmbeddedPostgres {
   #listen: Listen | undefined;
   #pid: number | undefined;
   #guard: ChildProcess | undefined;
-  #watch: Timer | undefined;
-  #reviving: Promise<void> | undefined;
+  #watchTimer: Timer | undefined;
+  #restarting: Promise<void> | undefined;
   #isStopping = false;
 
   constructor(options: EmbeddedPostgresOptions) {
@@ -126,7 +126,7 @@ export class EmbeddedPostgres {
     try {
       return await this.#open();
     } catch (thrown) {
-      throw refusalOf(this.#clusterDir, thrown);
+      throw toFileError(this.#clusterDir, thrown);
     }
   }
 
@@ -134,23 +134,23 @@ export class EmbeddedPostgres {
     const clusterDir = this.#clusterDir;
     const { dataDir } = this.#options;
     const owner = existsSync(clusterDir) ? statSync(clusterDir).uid : undefined;
-    this.#runAs = accountFor(owner);
-    if (owner === 0 && this.#runAs !== undefined) giveTo(clusterDir, this.#runAs);
+    this.#runAs = resolveAccount(owner);
+    if (owner === 0 && this.#runAs !== undefined) chownRecursive(clusterDir, this.#runAs);
     const isNew = !existsSync(join(clusterDir, 'PG_VERSION'));
-    const password = isNew ? newPassword(dataDir) : readPassword(dataDir);
-    const { initdb } = this.#binaries();
-    await makeCluster({ initdb, clusterDir, password: password.reveal(), runAs: this.#runAs });
+    const password = isNew ? createPassword(dataDir) : readPassword(dataDir);
+    const { initdb } = this.#getBinaries();
+    await createCluster({ initdb, clusterDir, password: password.reveal(), runAs: this.#runAs });
     const connection = await this.#run(password);
     await ensureDatabase(connection);
-    this.#watch = REAL_TIMERS.every(WATCH_PERIOD_MS, () => this.#check());
+    this.#watchTimer = REAL_TIMERS.every(WATCH_PERIOD_MS, () => this.#check());
     return connection;
   }
 
   /** Stops PostgreSQL within the deadline. Idempotent. Clients should disconnect first. */
   async stop(deadlineMs: number = STOP_DEADLINE_MS): Promise<void> {
     this.#isStopping = true;
-    this.#watch?.cancel();
-    await this.#reviving;
+    this.#watchTimer?.cancel();
+    await this.#restarting;
     const pid = this.#pid;
     this.#pid = undefined;
     const isGone = pid === undefined || (await stopPostmaster(pid, deadlineMs));
@@ -164,7 +164,7 @@ export class EmbeddedPostgres {
   }
 
   /** Stops any PostgreSQL instance left running by a killed server. */
-  async #endLeftOver(): Promise<void> {
+  async #stopOrphan(): Promise<void> {
     const found = readPostmaster(this.#clusterDir);
     if (found === undefined || !isPostgresOn(found.pid, this.#clusterDir)) return;
     if (!(await stopPostmaster(found.pid, STOP_DEADLINE_MS)))
@@ -175,8 +175,8 @@ export class EmbeddedPostgres {
   }
 
   async #run(password: Secret): Promise<PostgresConnection> {
-    await this.#endLeftOver();
-    await this.#clearRemains();
+    await this.#stopOrphan();
+    await this.#cleanUpAfterCrash();
     for (let attempt = 1; ; attempt++) {
       this.#listen ??= await chooseListen(this.#clusterDir);
       try {
@@ -188,29 +188,29 @@ export class EmbeddedPostgres {
         this.#listen = undefined;
       }
     }
-    return connectionVia(this.#listen, this.#clusterDir, password);
+    return buildConnection(this.#listen, this.#clusterDir, password);
   }
 
   /** After a crash, waits for orphaned backends to exit and then removes the pid file. */
-  async #clearRemains(): Promise<void> {
-    await this.#othersGone();
-    const remains = (): number[] => postgresProcessesOn(this.#clusterDir);
+  async #cleanUpAfterCrash(): Promise<void> {
+    await this.#waitForOtherPostmasters();
+    const remains = (): number[] => findPostgresProcesses(this.#clusterDir);
     const areGone = (): boolean => remains().length === 0;
     if (!(await waitUntil(areGone, performance.now() + STOP_DEADLINE_MS))) {
       for (const pid of remains()) process.kill(pid, 'SIGKILL');
       await waitUntil(areGone, performance.now() + STOP_DEADLINE_MS);
     }
     // The pid in these files may now belong to another program, which PostgreSQL would mistake for a postmaster.
-    removeTraces(this.#clusterDir);
+    removeStaleFiles(this.#clusterDir);
   }
 
   /**
    * Any postmaster in this PID namespace has already been stopped, so a postmaster that is still listening must belong
    * to another container. Starting a second instance would overwrite data that the first has already acknowledged.
    */
-  async #othersGone(): Promise<void> {
+  async #waitForOtherPostmasters(): Promise<void> {
     const waitMs = this.#options.othersWaitMs ?? STOP_DEADLINE_MS;
-    if (!(await untilNobodyListens(this.#clusterDir, waitMs)))
+    if (!(await waitUntilNotListening(this.#clusterDir, waitMs)))
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
         `another container is running PostgreSQL on ${this.#clusterDir}: stop the server or admin command that uses it, then start again; if that process was killed, its PostgreSQL stops automatically within two minutes`,
@@ -221,16 +221,16 @@ export class EmbeddedPostgres {
     const logPath = join(this.#options.dataDir, 'postgres.log');
     const log = openLog(logPath);
     const logStart = statSync(logPath).size;
-    const program = this.#binaries().postgres;
+    const program = this.#getBinaries().postgres;
     // Run detached, so that Ctrl-C in the terminal reaches only the server, which stops PostgreSQL after draining.
-    const child = spawn(program, serverArguments(this.#clusterDir, listen), {
-      ...clusterSpawn(this.#clusterDir, this.#runAs),
+    const child = spawn(program, buildServerArguments(this.#clusterDir, listen), {
+      ...getSpawnSettings(this.#clusterDir, this.#runAs),
       stdio: ['ignore', log, log],
       detached: true,
     });
     closeSync(log);
     let failure: Error | undefined;
-    child.on('error', (cause) => (failure = cannotRun(program, cause)));
+    child.on('error', (cause) => (failure = spawnError(program, cause)));
     child.on('exit', () => {
       failure ??= new ParleyError('BACKEND_UNAVAILABLE', 'PostgreSQL exited');
       this.#check();
@@ -248,11 +248,11 @@ export class EmbeddedPostgres {
       this.#pid = child.pid;
       return;
     }
-    if (child.pid === undefined) throw failure ?? cannotRun(program, new Error('no process'));
+    if (child.pid === undefined) throw failure ?? spawnError(program, new Error('no process'));
     await stopPostmaster(child.pid, STOP_DEADLINE_MS);
-    const said = readFileSync(logPath).subarray(logStart).toString();
-    throw explain(
-      said,
+    const output = readFileSync(logPath).subarray(logStart).toString();
+    throw toStartupError(
+      output,
       isInTime ? 'PostgreSQL did not start' : 'PostgreSQL did not become ready in time',
     );
   }
@@ -262,7 +262,7 @@ export class EmbeddedPostgres {
     const lingerMs = this.#options.orphanLingerMs ?? ORPHAN_LINGER_MS;
     const args = ['-c', GUARD, 'parley-postgres-guard', String(lingerMs / 1000), String(pid)];
     const guard = spawn('/bin/sh', args, {
-      ...clusterSpawn(this.#clusterDir, this.#runAs),
+      ...getSpawnSettings(this.#clusterDir, this.#runAs),
       stdio: ['pipe', 'ignore', 'ignore'],
       detached: true,
     });
@@ -276,15 +276,15 @@ export class EmbeddedPostgres {
 
   /** Restarts PostgreSQL if it has died (out of memory, a stray kill). Clients reconnect on their own. */
   #check(): void {
-    if (this.#isStopping || this.#reviving !== undefined || this.#pid === undefined) return;
+    if (this.#isStopping || this.#restarting !== undefined || this.#pid === undefined) return;
     if (isAlive(this.#pid)) return;
-    this.#reviving = this.#revive().finally(() => {
-      this.#reviving = undefined;
+    this.#restarting = this.#restart().finally(() => {
+      this.#restarting = undefined;
     });
   }
 
-  async #revive(): Promise<void> {
-    this.#options.onTrouble?.(
+  async #restart(): Promise<void> {
+    this.#options.onError?.(
       new ParleyError('BACKEND_UNAVAILABLE', 'PostgreSQL exited unexpectedly; restarting it'),
     );
     for (let waitMs = 100; !this.#isStopping; waitMs = Math.min(2 * waitMs, REVIVE_WAIT_MAX_MS)) {
@@ -294,14 +294,14 @@ export class EmbeddedPostgres {
       } catch (thrown) {
         // The cause may be temporary (a full disk, a missing file), and messaging keeps working while the accounts
         // database is down.
-        this.#options.onTrouble?.(refusalOf(this.#clusterDir, thrown));
+        this.#options.onError?.(toFileError(this.#clusterDir, thrown));
       }
       await sleep(waitMs, undefined, { ref: false });
     }
   }
 
-  #binaries(): ReturnType<typeof runnableBinaries> {
-    return runnableBinaries(installedBinaries(), this.#runAs, this.#options.dataDir);
+  #getBinaries(): ReturnType<typeof prepareBinaries> {
+    return prepareBinaries(findInstalledBinaries(), this.#runAs, this.#options.dataDir);
   }
 }
 
@@ -309,22 +309,22 @@ export class EmbeddedPostgres {
  * Returns the connection parameters for a data directory's embedded PostgreSQL if it is running, either under a server
  * or as an orphan. Used by operator tools. Does not stop PostgreSQL.
  */
-export function runningPostgres(dataDir: string): PostgresConnection | undefined {
+export function findRunningPostgres(dataDir: string): PostgresConnection | undefined {
   const clusterDir = join(resolve(dataDir), 'postgres');
   const found = readPostmaster(clusterDir);
   if (found === undefined || !isPostgresOn(found.pid, clusterDir)) return undefined;
-  return connectionTo(clusterDir, readPassword(dataDir));
+  return findConnection(clusterDir, readPassword(dataDir));
 }
 
-function connectionTo(clusterDir: string, password: Secret): PostgresConnection | undefined {
+function findConnection(clusterDir: string, password: Secret): PostgresConnection | undefined {
   const found = readPostmaster(clusterDir);
   if (found?.isReady !== true) return undefined;
   const listen: Listen =
     found.address === '' ? { kind: 'socket' } : { kind: 'tcp', port: found.port };
-  return connectionVia(listen, clusterDir, password);
+  return buildConnection(listen, clusterDir, password);
 }
 
-function connectionVia(listen: Listen, clusterDir: string, password: Secret): PostgresConnection {
+function buildConnection(listen: Listen, clusterDir: string, password: Secret): PostgresConnection {
   const place =
     listen.kind === 'socket'
       ? { host: clusterDir, port: SOCKET_PORT }
@@ -348,7 +348,7 @@ async function chooseListen(clusterDir: string): Promise<Listen> {
 }
 
 async function ensureDatabase(connection: PostgresConnection): Promise<void> {
-  const client = clientOf(connection, 'postgres');
+  const client = createClient(connection, 'postgres');
   try {
     await client.connect();
     const found = await client.query('select 1 from pg_database where datname = $1', [
@@ -356,7 +356,7 @@ async function ensureDatabase(connection: PostgresConnection): Promise<void> {
     ]);
     if (found.rowCount === 0) await client.query(`create database ${POSTGRES_DATABASE}`);
   } catch (cause) {
-    throw explain(
+    throw toStartupError(
       `error: ${cause instanceof Error ? cause.message : ''}`,
       'PostgreSQL is running but cannot be used',
     );
@@ -365,9 +365,9 @@ async function ensureDatabase(connection: PostgresConnection): Promise<void> {
   }
 }
 
-function clientOf(connection: PostgresConnection, database: string): pg.Client {
+function createClient(connection: PostgresConnection, database: string): pg.Client {
   const client = new pg.Client({
-    ...clientConfig({ ...connection, password: connection.password.reveal(), database }),
+    ...buildClientConfig({ ...connection, password: connection.password.reveal(), database }),
     connectionTimeoutMillis: CONNECT_DEADLINE_MS,
     query_timeout: READY_DEADLINE_MS,
   });
@@ -376,9 +376,9 @@ function clientOf(connection: PostgresConnection, database: string): pg.Client {
 }
 
 /** Wraps an error from creating, chowning or reading files. The file system error code is used as the reason. */
-function refusalOf(clusterDir: string, cause: unknown): ParleyError {
+function toFileError(clusterDir: string, cause: unknown): ParleyError {
   if (cause instanceof ParleyError) return cause;
-  const code = codeOf(cause) ?? 'error';
+  const code = getErrorCode(cause) ?? 'error';
   const advice =
     code === 'ENOSPC' || code === 'EDQUOT'
       ? 'the disk is full: free some space and start again'
@@ -392,7 +392,7 @@ function refusalOf(clusterDir: string, cause: unknown): ParleyError {
 }
 
 /** The password file is written before the cluster is created, and is reused if a crash occurs between the two steps. */
-function newPassword(dataDir: string): Secret {
+function createPassword(dataDir: string): Secret {
   mkdirSync(dataDir, { recursive: true, mode: 0o700 });
   const path = passwordPath(dataDir);
   if (!existsSync(path)) {

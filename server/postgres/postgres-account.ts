@@ -19,7 +19,7 @@ const PREFERRED = ['postgres', 'parley', 'nobody'];
  * Returns undefined unless the process is root. An existing cluster keeps its owner, because that account owns its
  * files. `owner` is that cluster's uid, if there is one.
  */
-export function accountFor(owner: number | undefined): RunAs | undefined {
+export function resolveAccount(owner: number | undefined): RunAs | undefined {
   const self = process.getuid?.();
   if (self !== 0) {
     if (owner !== undefined && self !== undefined && owner !== self)
@@ -74,10 +74,10 @@ export function parseAccounts(passwd: string): RunAs[] {
  * Restores ownership of a cluster that root copied without preserving owners, such as a backup restored with `cp -r`.
  * The directory itself is changed last, so the next startup can detect an incomplete run.
  */
-export function giveTo(path: string, runAs: RunAs): void {
+export function chownRecursive(path: string, runAs: RunAs): void {
   for (const entry of readdirSync(path, { withFileTypes: true })) {
     const inside = join(path, entry.name);
-    if (entry.isDirectory()) giveTo(inside, runAs);
+    if (entry.isDirectory()) chownRecursive(inside, runAs);
     else lchownSync(inside, runAs.uid, runAs.gid);
   }
   lchownSync(path, runAs.uid, runAs.gid);
@@ -90,9 +90,9 @@ export function giveTo(path: string, runAs: RunAs): void {
 export function canReach(path: string, runAs: RunAs | undefined): boolean {
   if (runAs === undefined) return true;
   try {
-    if (!mayEnter(path, runAs)) return false;
+    if (!canEnter(path, runAs)) return false;
     for (let at = dirname(path); ; at = dirname(at)) {
-      if (!mayEnter(at, runAs)) return false;
+      if (!canEnter(at, runAs)) return false;
       if (at === dirname(at)) return true;
     }
   } catch {
@@ -100,7 +100,7 @@ export function canReach(path: string, runAs: RunAs | undefined): boolean {
   }
 }
 
-function mayEnter(path: string, runAs: RunAs): boolean {
+function canEnter(path: string, runAs: RunAs): boolean {
   const { mode, uid, gid } = statSync(path);
   if (uid === runAs.uid) return (mode & 0o100) !== 0;
   if (gid === runAs.gid) return (mode & 0o010) !== 0;

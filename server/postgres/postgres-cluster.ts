@@ -74,7 +74,7 @@ const SETTINGS: Readonly<Record<string, string>> = {
  */
 export type Listen = { readonly kind: 'socket' } | { readonly kind: 'tcp'; readonly port: number };
 
-interface ClusterMaking {
+interface CreateClusterOptions {
   readonly initdb: string;
   /** The cluster's final directory once it is complete. */
   readonly clusterDir: string;
@@ -83,29 +83,29 @@ interface ClusterMaking {
 }
 
 /** The options for running a program in the cluster's directory under its account. */
-interface ClusterSpawn {
+interface SpawnSettings {
   readonly cwd: string;
   readonly env: Record<string, string>;
   readonly uid?: number;
   readonly gid?: number;
 }
 
-export function clusterSpawn(cwd: string, runAs: RunAs | undefined): ClusterSpawn {
+export function getSpawnSettings(cwd: string, runAs: RunAs | undefined): SpawnSettings {
   const env = { PATH: process.env['PATH'] ?? '/usr/bin:/bin', LC_ALL: 'C', TZ: 'UTC' };
   return runAs === undefined ? { cwd, env } : { cwd, env, uid: runAs.uid, gid: runAs.gid };
 }
 
 /** The path that PostgreSQL uses for its working directory. */
-function ownDirectory(cwd: string): string {
+function getCwdPath(cwd: string): string {
   return process.platform === 'linux' ? '/proc/self/cwd' : cwd;
 }
 
 /** On macOS, a plain fsync leaves data in the disk's cache, where a power failure can lose it (PostgreSQL, wal_sync_method). */
-function syncMethod(platform: NodeJS.Platform): Readonly<Record<string, string>> {
+function getSyncSettings(platform: NodeJS.Platform): Readonly<Record<string, string>> {
   return platform === 'darwin' ? { wal_sync_method: 'fsync_writethrough' } : {};
 }
 
-export function serverArguments(
+export function buildServerArguments(
   clusterDir: string,
   listen: Listen,
   platform: NodeJS.Platform = process.platform,
@@ -114,9 +114,9 @@ export function serverArguments(
     listen.kind === 'socket'
       ? { listen_addresses: '', port: String(SOCKET_PORT) }
       : { listen_addresses: '127.0.0.1', port: String(listen.port) };
-  const fixed = { ...SETTINGS, ...syncMethod(platform) };
+  const fixed = { ...SETTINGS, ...getSyncSettings(platform) };
   const settings = Object.entries({ ...fixed, unix_socket_directories: '.', ...place });
-  return ['-D', ownDirectory(clusterDir), ...settings.flatMap(([k, v]) => ['-c', `${k}=${v}`])];
+  return ['-D', getCwdPath(clusterDir), ...settings.flatMap(([k, v]) => ['-c', `${k}=${v}`])];
 }
 
 const UNFINISHED = '.new-';
@@ -125,7 +125,7 @@ const UNFINISHED = '.new-';
  * Creates the cluster if it does not exist. The cluster is built under a temporary name and renamed once it is complete
  * and synced, so a crash cannot leave behind a partial directory that would later be mistaken for a cluster.
  */
-export async function makeCluster(making: ClusterMaking): Promise<void> {
+export async function createCluster(making: CreateClusterOptions): Promise<void> {
   const { clusterDir } = making;
   if (existsSync(join(clusterDir, 'PG_VERSION'))) return checkVersion(clusterDir);
   if (existsSync(clusterDir))
@@ -157,16 +157,16 @@ function removeUnfinished(clusterDir: string): void {
     }
 }
 
-async function runInitdb(making: ClusterMaking, filling: string): Promise<void> {
-  const where = ['-D', ownDirectory(filling), '-U', POSTGRES_USER, '--wal-segsize=4'];
+async function runInitdb(making: CreateClusterOptions, filling: string): Promise<void> {
+  const where = ['-D', getCwdPath(filling), '-U', POSTGRES_USER, '--wal-segsize=4'];
   const language = ['--encoding=UTF8', '--locale=C', '--locale-provider=builtin'];
   const access = ['--auth=scram-sha-256', '--pwfile=/dev/stdin', '--no-instructions'];
   const args = [...where, ...language, '--builtin-locale=C.UTF-8', ...access];
-  const password = passwordInput(making);
+  const password = openPasswordFile(making);
   const { status, output } = await new Promise<{ status: number | null; output: string }>(
     (resolve, reject) => {
       const child = spawn(making.initdb, args, {
-        ...clusterSpawn(filling, making.runAs),
+        ...getSpawnSettings(filling, making.runAs),
         stdio: [password, 'pipe', 'pipe'],
       });
       let output = '';
@@ -175,20 +175,20 @@ async function runInitdb(making: ClusterMaking, filling: string): Promise<void> 
       };
       child.stdout?.on('data', keep);
       child.stderr?.on('data', keep);
-      child.on('error', (cause) => reject(cannotRun(making.initdb, cause)));
+      child.on('error', (cause) => reject(spawnError(making.initdb, cause)));
       child.on('close', (status) => resolve({ status, output }));
     },
   ).finally(() => closeSync(password));
   if (status === 0) return;
   rmSync(filling, { recursive: true, force: true });
-  throw explain(output, 'PostgreSQL could not initialize its cluster');
+  throw toStartupError(output, 'PostgreSQL could not initialize its cluster');
 }
 
 /**
  * Returns an open, already unlinked file that contains the password, so that the password never appears in an argument
  * or a persistent file. initdb reopens the file through /dev/stdin, so it must be owned by PostgreSQL's account.
  */
-function passwordInput(making: ClusterMaking): number {
+function openPasswordFile(making: CreateClusterOptions): number {
   const path = `${making.clusterDir}.pw-${randomBytes(8).toString('hex')}`;
   const writing = openSync(path, 'wx', 0o600);
   writeSync(writing, `${making.password}\n`);
@@ -209,7 +209,7 @@ function checkVersion(clusterDir: string): void {
 }
 
 /** Builds the error for a program that could not be started. */
-export function cannotRun(program: string, cause: Error): ParleyError {
+export function spawnError(program: string, cause: Error): ParleyError {
   const code = 'code' in cause ? String(cause.code) : '';
   let why = cause.message;
   if (code === 'ENOENT' && existsSync(program))
@@ -262,14 +262,17 @@ const MEANINGS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Converts the output of a failed PostgreSQL process into a single error for the operator. */
-export function explain(output: string, what: string): ParleyError {
+export function toStartupError(output: string, what: string): ParleyError {
   const meaning = MEANINGS.find(([pattern]) => pattern.test(output))?.[1];
   const lines = output
     .split('\n')
     .filter((line) => /\b(FATAL|PANIC|ERROR|HINT)\b|error:/.test(line));
-  const said = (lines.length > 0 ? lines : output.trim().split('\n')).slice(-3).join(' | ').trim();
+  const detail = (lines.length > 0 ? lines : output.trim().split('\n'))
+    .slice(-3)
+    .join(' | ')
+    .trim();
   return new ParleyError(
     'BACKEND_UNAVAILABLE',
-    `${what}${meaning === undefined ? '' : `: ${meaning}`}${said === '' ? '' : ` (PostgreSQL reported: ${said})`}`,
+    `${what}${meaning === undefined ? '' : `: ${meaning}`}${detail === '' ? '' : ` (PostgreSQL reported: ${detail})`}`,
   );
 }

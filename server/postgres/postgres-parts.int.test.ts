@@ -6,10 +6,10 @@ import { dirname, join } from 'node:path';
 import { afterEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { canReach, chooseAccount, parseAccounts } from './postgres-account.ts';
-import { installedBinaries, runnableBinaries } from './postgres-binaries.ts';
-import { cannotRun, explain, serverArguments } from './postgres-cluster.ts';
+import { findInstalledBinaries, prepareBinaries } from './postgres-binaries.ts';
+import { spawnError, toStartupError, buildServerArguments } from './postgres-cluster.ts';
 import { isPostgresOn, readPostmaster } from './postmaster.ts';
-import { packageWithoutLinks } from '../testing/postgres-package.ts';
+import { copyWithoutSymlinks } from '../testing/postgres-package.ts';
 
 const places: string[] = [];
 
@@ -34,8 +34,8 @@ describe('PostgreSQL’s binaries and account', () => {
   });
 
   it('creates the symlinks that an install without scripts omitted', () => {
-    const native = packageWithoutLinks(newPlace());
-    const { initdb } = runnableBinaries(native, undefined, newPlace());
+    const native = copyWithoutSymlinks(newPlace());
+    const { initdb } = prepareBinaries(native, undefined, newPlace());
     assert.equal(dirname(dirname(initdb)), native);
     assert.match(execFileSync(initdb, ['--version'], { encoding: 'utf8' }), /PostgreSQL/);
   });
@@ -45,7 +45,7 @@ describe('PostgreSQL’s binaries and account', () => {
   });
 
   it('advises using an external server on a platform without binaries', () => {
-    const { reason, message } = reasonOf(() => installedBinaries('sunos-sparc'));
+    const { reason, message } = reasonOf(() => findInstalledBinaries('sunos-sparc'));
     assert.equal(reason, 'BACKEND_UNAVAILABLE');
     assert.match(message, /no embedded PostgreSQL binaries for sunos-sparc.*PARLEY_POSTGRES_URL/);
   });
@@ -91,15 +91,16 @@ describe('PostgreSQL’s binaries and account', () => {
       ['initdb: error: could not look up effective user ID 7', /passwd/],
       ['FATAL:  data directory "/x" has invalid permissions', /PostgreSQL reported: FATAL/],
     ];
-    for (const [said, meaning] of cases) assert.match(explain(said, 'It failed').message, meaning);
+    for (const [said, meaning] of cases)
+      assert.match(toStartupError(said, 'It failed').message, meaning);
     const musl = Object.assign(new Error('spawn'), { code: 'ENOENT' });
-    assert.match(cannotRun(process.execPath, musl).message, /musl.*PARLEY_POSTGRES_URL/);
+    assert.match(spawnError(process.execPath, musl).message, /musl.*PARLEY_POSTGRES_URL/);
   });
 
   it('listens only in its own directory or on loopback', () => {
-    const socket = serverArguments('/d', { kind: 'socket' }).join(' ');
+    const socket = buildServerArguments('/d', { kind: 'socket' }).join(' ');
     assert.match(socket, /listen_addresses= -c port=5432$/);
-    const tcp = serverArguments('/d', { kind: 'tcp', port: 7 }).join(' ');
+    const tcp = buildServerArguments('/d', { kind: 'tcp', port: 7 }).join(' ');
     for (const each of [socket, tcp]) assert.match(each, /unix_socket_directories=\. /);
     assert.match(tcp, /listen_addresses=127\.0\.0\.1 .*port=7/);
     assert.match(tcp, /fsync=on/);
@@ -107,8 +108,8 @@ describe('PostgreSQL’s binaries and account', () => {
 
   it('writes commits through the disk cache on macOS', () => {
     const method = /wal_sync_method=fsync_writethrough/;
-    assert.match(serverArguments('/d', { kind: 'socket' }, 'darwin').join(' '), method);
-    assert.doesNotMatch(serverArguments('/d', { kind: 'socket' }, 'linux').join(' '), method);
+    assert.match(buildServerArguments('/d', { kind: 'socket' }, 'darwin').join(' '), method);
+    assert.doesNotMatch(buildServerArguments('/d', { kind: 'socket' }, 'linux').join(' '), method);
   });
 
   it('treats a missing or half-written pid file as no postmaster', () => {

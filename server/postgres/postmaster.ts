@@ -16,8 +16,8 @@ import { execFileSync } from 'node:child_process';
 import { connect } from 'node:net';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { codeOf } from '../../core/errors.ts';
-import { processState } from '../storage/process-state.ts';
+import { getErrorCode } from '../../core/errors.ts';
+import { readProcessState } from '../storage/process-state.ts';
 
 interface Postmaster {
   readonly pid: number;
@@ -33,7 +33,7 @@ interface Postmaster {
 const POLL_MS = 5;
 /** A postmaster creates its socket about 20 ms after its pid file. */
 const BIND_MS = 1_000;
-const LOOK_PERIOD_MS = 50;
+const POLL_PERIOD_MS = 50;
 const PID_FILE = 'postmaster.pid';
 const SOCKET = '.s.PGSQL.';
 /** Errors that mean no process is listening. A path can only be too long on non-Linux systems, where all processes are visible. */
@@ -67,7 +67,8 @@ export async function isListening(clusterDir: string): Promise<boolean> {
   // A socket path is limited to about a hundred bytes, so use a short alias for the directory.
   const place = process.platform === 'linux' ? `/proc/self/fd/${directory}` : clusterDir;
   try {
-    for (const name of socketFiles(clusterDir)) if (await connects(join(place, name))) return true;
+    for (const name of listSocketFiles(clusterDir))
+      if (await canConnect(join(place, name))) return true;
     return false;
   } finally {
     closeSync(directory);
@@ -78,20 +79,20 @@ export async function isListening(clusterDir: string): Promise<boolean> {
  * Waits until PostgreSQL is neither listening in the directory nor about to listen. Returns false if it is still
  * listening after the timeout.
  */
-export async function untilNobodyListens(clusterDir: string, waitMs: number): Promise<boolean> {
+export async function waitUntilNotListening(clusterDir: string, waitMs: number): Promise<boolean> {
   const isBound = (): boolean => readPostmaster(clusterDir)?.isBound !== false;
   await waitUntil(isBound, performance.now() + BIND_MS);
   const untilMs = performance.now() + waitMs;
   while (await isListening(clusterDir)) {
     if (performance.now() >= untilMs) return false;
-    await sleep(LOOK_PERIOD_MS);
+    await sleep(POLL_PERIOD_MS);
   }
   return true;
 }
 
 /** Removes the pid file and sockets of a killed postmaster. */
-export function removeTraces(clusterDir: string): void {
-  for (const name of [PID_FILE, ...socketFiles(clusterDir)])
+export function removeStaleFiles(clusterDir: string): void {
+  for (const name of [PID_FILE, ...listSocketFiles(clusterDir)])
     rmSync(join(clusterDir, name), { force: true });
 }
 
@@ -106,7 +107,7 @@ export function isPostgresOn(pid: number, clusterDir: string): boolean {
     return (
       program === 'postgres' &&
       readlinkSync(`/proc/${pid}/cwd`) === realpathSync(clusterDir) &&
-      processState(pid)?.isDead !== true
+      readProcessState(pid)?.isDead !== true
     );
   } catch {
     return false;
@@ -118,7 +119,7 @@ export function isPostgresOn(pid: number, clusterDir: string): boolean {
  * PostgreSQL while such a process is running would corrupt the cluster, and PostgreSQL's own check no longer works once
  * its pid file is removed.
  */
-export function postgresProcessesOn(clusterDir: string): number[] {
+export function findPostgresProcesses(clusterDir: string): number[] {
   if (process.platform !== 'linux') return [];
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
@@ -130,9 +131,9 @@ export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
   } catch (thrown) {
-    return codeOf(thrown) === 'EPERM';
+    return getErrorCode(thrown) === 'EPERM';
   }
-  return processState(pid)?.isDead !== true;
+  return readProcessState(pid)?.isDead !== true;
 }
 
 /**
@@ -147,7 +148,7 @@ export async function stopPostmaster(pid: number, deadlineMs: number): Promise<b
     ['SIGQUIT', 1],
   ];
   for (const [signal, until] of steps) {
-    if (!send(pid, signal)) return true;
+    if (!sendSignal(pid, signal)) return true;
     if (await waitUntil(() => !isAlive(pid), started + deadlineMs * until)) return true;
   }
   return false;
@@ -163,11 +164,11 @@ export async function waitUntil(holds: () => boolean, untilMs: number): Promise<
 }
 
 /** Returns the socket and the accompanying files that identify its owner. */
-function socketFiles(clusterDir: string): string[] {
+function listSocketFiles(clusterDir: string): string[] {
   return readdirSync(clusterDir).filter((name) => name.startsWith(SOCKET));
 }
 
-function connects(path: string): Promise<boolean> {
+function canConnect(path: string): Promise<boolean> {
   return new Promise((done) => {
     const socket = connect(path);
     socket.once('connect', () => {
@@ -180,7 +181,7 @@ function connects(path: string): Promise<boolean> {
   });
 }
 
-function send(pid: number, signal: NodeJS.Signals): boolean {
+function sendSignal(pid: number, signal: NodeJS.Signals): boolean {
   try {
     process.kill(pid, signal);
     return true;

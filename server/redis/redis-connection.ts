@@ -18,7 +18,7 @@ interface Connectable extends RedisConnection {
   connect(): Promise<unknown>;
 }
 
-type Client = ReturnType<typeof clientOf>;
+type Client = ReturnType<typeof buildClient>;
 
 interface FirstHop {
   readonly client: Client;
@@ -52,9 +52,9 @@ export async function openRedis(
   const { client: first, mode } = await connectFirst(target, connectMs);
   let next: Connectable | undefined;
   try {
-    if (mode === 'cluster') next = await connected(clusterOf(target), connectMs);
+    if (mode === 'cluster') next = await connectWithTimeout(buildClusterClient(target), connectMs);
     else if (mode === 'sentinel')
-      next = await connected(clientOf(await masterOf(first, target)), connectMs);
+      next = await connectWithTimeout(buildClient(await resolveMaster(first, target)), connectMs);
     else {
       const database = Number(target.pathname.slice(1));
       if (database !== 0) await first.select(database);
@@ -71,15 +71,15 @@ export async function openRedis(
 async function connectFirst(target: URL, connectMs: number): Promise<FirstHop> {
   const connectAs = async (username: string, password: string): Promise<FirstHop> => {
     const url = Object.assign(new URL(target), { username, password, pathname: '' });
-    const client = await connected(clientOf(url), connectMs);
+    const client = await connectWithTimeout(buildClient(url), connectMs);
     try {
-      return { client, mode: await modeOf(client) };
+      return { client, mode: await detectMode(client) };
     } catch (error) {
       client.destroy();
       throw error;
     }
   };
-  const option = (name: string): string => encodeURIComponent(optionOf(target, name) ?? '');
+  const option = (name: string): string => encodeURIComponent(getUrlOption(target, name) ?? '');
   if (option('sentinelPassword') !== '')
     return connectAs(option('sentinelUsername'), option('sentinelPassword'));
   try {
@@ -95,7 +95,7 @@ async function connectFirst(target: URL, connectMs: number): Promise<FirstHop> {
 }
 
 /** A user with `-@dangerous` may not run INFO, and Redis before version 6 has no HELLO. */
-async function modeOf(client: Client): Promise<string | undefined> {
+async function detectMode(client: Client): Promise<string | undefined> {
   const reply = await client
     .info('server')
     .catch((error: unknown) => ignoreDenied(error) ?? client.sendCommand(['HELLO', '2']))
@@ -110,7 +110,10 @@ function ignoreDenied(error: unknown): undefined {
   throw error;
 }
 
-async function connected<T extends Connectable>(connection: T, connectMs: number): Promise<T> {
+async function connectWithTimeout<T extends Connectable>(
+  connection: T,
+  connectMs: number,
+): Promise<T> {
   // The pending call rejects with the same error.
   connection.on('error', () => undefined);
   let isLate = false;
@@ -132,26 +135,26 @@ async function connected<T extends Connectable>(connection: T, connectMs: number
 }
 
 // oxlint-disable-next-line typescript/explicit-function-return-type
-function clientOf(url: URL) {
-  return createClient({ ...COMMON, url: url.href, socket: socketOf(url) });
+function buildClient(url: URL) {
+  return createClient({ ...COMMON, url: url.href, socket: buildSocketOptions(url) });
 }
 
 /** Returns a new object, because the library writes the host and port into it. Some providers route by SNI. */
-function socketOf({ protocol, hostname }: URL): typeof SOCKET & { servername?: string } {
+function buildSocketOptions({ protocol, hostname }: URL): typeof SOCKET & { servername?: string } {
   const isName = isIP(hostname) === 0 && !hostname.startsWith('[');
   return { ...SOCKET, ...(protocol === 'rediss:' && isName && { servername: hostname }) };
 }
 
 /** Connections to the other cluster nodes use the user, password and TLS setting from this URL. */
 // oxlint-disable-next-line typescript/explicit-function-return-type
-function clusterOf(url: URL) {
+function buildClusterClient(url: URL) {
   const { protocol, username, password } = url;
   const socket = protocol === 'rediss:' ? ({ ...SOCKET, tls: true } as const) : SOCKET;
   return createCluster({
     RESP: 2,
     // Otherwise the cluster client's default would override the options of the per-node clients.
     commandOptions: COMMON.commandOptions,
-    rootNodes: [{ url: url.href, socket: socketOf(url) }],
+    rootNodes: [{ url: url.href, socket: buildSocketOptions(url) }],
     defaults: {
       ...COMMON,
       socket,
@@ -162,11 +165,11 @@ function clusterOf(url: URL) {
 }
 
 /** Returns the URL with the address of the master that the Sentinel monitors. */
-async function masterOf(sentinel: Client, url: URL): Promise<URL> {
+async function resolveMaster(sentinel: Client, url: URL): Promise<URL> {
   const all: readonly (readonly string[])[] = await sentinel.sendCommand(['SENTINEL', 'MASTERS']);
   const field = (fields: readonly string[], name: string): string =>
     fields[fields.indexOf(name) + 1] ?? '';
-  const wanted = optionOf(url, 'sentinelMaster');
+  const wanted = getUrlOption(url, 'sentinelMaster');
   const [fields, other] = all.filter((one) => wanted === null || field(one, 'name') === wanted);
   if (fields === undefined || other !== undefined) {
     const names = all.map((one) => field(one, 'name')).join(', ') || 'no master';
@@ -178,6 +181,6 @@ async function masterOf(sentinel: Client, url: URL): Promise<URL> {
 }
 
 /** `+` is treated as a literal plus sign, as it is in the URL's password. */
-function optionOf({ search }: URL, name: string): string | null {
+function getUrlOption({ search }: URL, name: string): string | null {
   return new URLSearchParams(search.replaceAll('+', '%2B')).get(name);
 }

@@ -47,9 +47,9 @@ export class RedisCounts implements SharedCounts, Metered {
   #open: typeof openRedis | undefined;
   #connection: RedisConnection | undefined;
   #retry: Timer | undefined;
-  #tries = 0;
+  #attempts = 0;
   #isStopped = false;
-  #wasAway = false;
+  #wasUnavailable = false;
 
   constructor(options: RedisCountsOptions) {
     this.#options = options;
@@ -64,26 +64,26 @@ export class RedisCounts implements SharedCounts, Metered {
 
   #connect(): void {
     const { urls } = this.#options;
-    const url = urls[this.#tries++ % urls.length] ?? '';
+    const url = urls[this.#attempts++ % urls.length] ?? '';
     let failure: unknown;
     const broken = (error: unknown): void => {
       failure = error;
-      if (this.#connection !== undefined) this.#lost(error);
+      if (this.#connection !== undefined) this.#onDisconnect(error);
     };
-    const opened = this.#open?.(url, broken).then(triedOut);
+    const opened = this.#open?.(url, broken).then(testWrite);
     opened?.then(
       (connection) => {
         if (this.#isStopped) return connection.destroy();
         if (failure !== undefined) {
           connection.destroy();
-          return this.#lost(failure);
+          return this.#onDisconnect(failure);
         }
         this.#connection = connection;
-        if (this.#wasAway)
+        if (this.#wasUnavailable)
           this.#options.log.info('Redis is available again: rate limits are cluster-wide');
-        this.#wasAway = false;
+        this.#wasUnavailable = false;
       },
-      (error: unknown) => this.#lost(error),
+      (error: unknown) => this.#onDisconnect(error),
     );
   }
 
@@ -110,7 +110,7 @@ export class RedisCounts implements SharedCounts, Metered {
 
   add(counts: Counts, done: (totals: readonly SharedTotal[] | undefined) => void): void {
     this.#add(counts).then(done, (error: unknown) => {
-      this.#lost(error);
+      this.#onDisconnect(error);
       done(undefined);
     });
   }
@@ -131,25 +131,25 @@ export class RedisCounts implements SharedCounts, Metered {
     if (connection === undefined) throw new TypeError('not connected');
     await Promise.all(
       [...groups.values()].map(async ({ places, ...given }) => {
-        const told = (await connection.eval(ADD, given)) as readonly number[];
+        const reply = (await connection.eval(ADD, given)) as readonly number[];
         for (const [i, place] of places.entries())
-          totals[place] = { count: told[2 * i] ?? 0, restMs: told[2 * i + 1] ?? 0 };
+          totals[place] = { count: reply[2 * i] ?? 0, restMs: reply[2 * i + 1] ?? 0 };
       }),
     );
     return totals;
   }
 
   /** Replaces the connection after any error. */
-  #lost(error: unknown): void {
+  #onDisconnect(error: unknown): void {
     if (this.#isStopped) return;
     const connection = this.#connection;
     this.#connection = undefined;
     connection?.destroy();
-    if (!this.#wasAway)
+    if (!this.#wasUnavailable)
       this.#options.log.warn('Redis is unavailable: rate limits apply per node', {
         ...diagnoseRedisError(error),
       });
-    this.#wasAway = true;
+    this.#wasUnavailable = true;
     this.#retry?.cancel();
     this.#retry = this.#options.timers.after(RETRY_MS, () => this.#connect());
   }
@@ -159,7 +159,7 @@ export class RedisCounts implements SharedCounts, Metered {
 export async function checkRedis(url: string): Promise<Diagnosis | undefined> {
   const redis = await import('./redis-connection.ts');
   try {
-    (await redis.openRedis(url, () => undefined).then(triedOut)).destroy();
+    (await redis.openRedis(url, () => undefined).then(testWrite)).destroy();
     return undefined;
   } catch (error) {
     return diagnoseRedisError(error);
@@ -170,7 +170,7 @@ export async function checkRedis(url: string): Promise<Diagnosis | undefined> {
  * Adds zero to a counter in each group. Redis can respond but still reject writes if it is full, is a replica, or is a
  * cluster with a missing node.
  */
-async function triedOut(connection: RedisConnection): Promise<RedisConnection> {
+async function testWrite(connection: RedisConnection): Promise<RedisConnection> {
   const tries = TAGS.map((tag) =>
     connection.eval(ADD, { keys: [`parley:rate:{${tag}}:try`], arguments: ['0', '1'] }),
   );

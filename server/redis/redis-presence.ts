@@ -13,7 +13,7 @@ import { diagnoseRedisError } from './redis-errors.ts';
 const TTL_MS = 60_000;
 
 /** A node removes only its own record, because the user may have moved to another node. */
-const TELL = `
+const PUBLISH_SCRIPT = `
 local user, server, status, now, ttl = unpack(ARGV)
 local text = redis.call('GET', KEYS[1])
 local old = text and cjson.decode(text) or {}
@@ -43,7 +43,7 @@ export class RedisPresence implements SharedPresence {
   }
 
   /** Reports that cannot be published now are published with the next heartbeat. */
-  tell(server: string, reports: readonly Fields<PresenceReport>[], nowMs: number): void {
+  publish(server: string, reports: readonly Fields<PresenceReport>[], nowMs: number): void {
     if (!this.#redis.isUp) return;
     for (const { user, status, here } of reports) {
       if (!(user instanceof Uint8Array)) continue;
@@ -51,13 +51,13 @@ export class RedisPresence implements SharedPresence {
       const shown = here === true && SHOWN.has(status) ? String(status) : '';
       const given = [userId, server, shown, String(nowMs), String(TTL_MS)];
       this.#redis
-        .run(TELL, { keys: [`presence:${userId}`], arguments: given })
-        .catch((error: unknown) => this.#failed(diagnoseRedisError(error).cause));
+        .run(PUBLISH_SCRIPT, { keys: [`presence:${userId}`], arguments: given })
+        .catch((error: unknown) => this.#logFailure(diagnoseRedisError(error).cause));
     }
   }
 
   /** Logs only once, because the Redis user may only have permission to access the counters. */
-  #failed(cause: string): void {
+  #logFailure(cause: string): void {
     if (!this.#hasFailed) this.#log.warn('cannot publish presence to Redis', { cause });
     this.#hasFailed = true;
   }

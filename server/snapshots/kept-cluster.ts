@@ -9,22 +9,22 @@ import { text, utf8 } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { CLUSTER_FILE } from '../storage/cluster.ts';
 
-interface KeptClusterParts extends Pick<SnapshotOptions, 'files' | 'seal'> {
+interface StoredClusterOptions extends Pick<SnapshotOptions, 'files' | 'seal'> {
   readonly dataDir: string;
 }
 
 const NAME = 'cluster';
 
-export class KeptCluster {
-  readonly #parts: KeptClusterParts;
+export class StoredCluster {
+  readonly #options: StoredClusterOptions;
 
-  constructor(parts: KeptClusterParts) {
-    this.#parts = parts;
+  constructor(options: StoredClusterOptions) {
+    this.#options = options;
   }
 
   /** Returns the contents of the cluster file, or undefined if this location does not contain any cluster's snapshots. */
   async read(): Promise<string | undefined> {
-    const { files, seal } = this.#parts;
+    const { files, seal } = this.#options;
     const sealed = await files.read(NAME);
     try {
       return sealed && text(seal.unwrap(sealed));
@@ -38,29 +38,29 @@ export class KeptCluster {
     }
   }
 
-  async isOurs(): Promise<boolean> {
+  async matchesLocal(): Promise<boolean> {
     const kept = await this.read();
-    return kept !== undefined && identityIn(kept) === identityIn(await this.#own());
+    return kept !== undefined && parseIdentity(kept) === parseIdentity(await this.#readLocal());
   }
 
-  async makeOurs(): Promise<void> {
-    const { files, seal } = this.#parts;
-    const [kept, own] = [await this.read(), await this.#own()];
+  async claim(): Promise<void> {
+    const { files, seal } = this.#options;
+    const [kept, own] = [await this.read(), await this.#readLocal()];
     if (kept === undefined) {
       await files.write(NAME, seal.wrap(utf8(own)));
       await files.settle();
-    } else if (identityIn(kept) !== identityIn(own))
+    } else if (parseIdentity(kept) !== parseIdentity(own))
       throw new ParleyError(
         'BAD_FIELD',
         `${files.label} contains the snapshots of another cluster, or of this cluster before it was restored or recovered: use separate media storage, or remove that folder if the other cluster is permanently gone`,
       );
   }
 
-  #own(): Promise<string> {
-    return readFile(join(this.#parts.dataDir, CLUSTER_FILE), 'utf8');
+  #readLocal(): Promise<string> {
+    return readFile(join(this.#options.dataDir, CLUSTER_FILE), 'utf8');
   }
 }
 
-function identityIn(file: string): string {
+function parseIdentity(file: string): string {
   return String([/"clusterId":"(\w+)"/, /"epoch":(\d+)/].map((part) => part.exec(file)?.[1]));
 }

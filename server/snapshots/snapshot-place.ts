@@ -6,10 +6,10 @@ import {
   type SnapshotOptions,
 } from '../../broker/runtime/snapshots/contract.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { placeOf } from '../../services/backup/place-of.ts';
+import { parseBackupLocation } from '../../services/backup/place-of.ts';
 import type { Config } from '../config/config-table.ts';
-import { secretWrap } from '../storage/key-wrap.ts';
-import { KeptCluster } from './kept-cluster.ts';
+import { createSecretWrap } from '../storage/key-wrap.ts';
+import { StoredCluster } from './kept-cluster.ts';
 import { SNAPSHOT_FOLDER } from '../../services/backup/contract.ts';
 
 /** Plain data, so that it can be posted to a thread. */
@@ -32,67 +32,72 @@ export function snapshotSlice(config: Config): SnapshotSlice {
   };
 }
 
-export function mustHaveSnapshotPlace(config: Config): void {
-  if (snapshotSlice(config).mediaStorage === '') throw noPlace();
+export function requireSnapshotStorage(config: Config): void {
+  if (snapshotSlice(config).mediaStorage === '') throw noStorageError();
 }
 
 /** If true, the snapshots are lost if this node's disk fails, even though the log engine has been trimmed up to those snapshots. */
-export function areSnapshotsOnOwnDisk({ mediaDir, mediaS3Url }: Config): boolean {
+export function areSnapshotsLocal({ mediaDir, mediaS3Url }: Config): boolean {
   return mediaDir === '' && mediaS3Url.isEmpty();
 }
 
 /** Nothing is loaded, read or written until first use. */
-export function snapshotOptions(
+export function createSnapshotOptions(
   { mediaStorage, dataDir, bytesMin, keptMs }: SnapshotSlice,
   secret: Uint8Array,
-): SnapshotOptions & { readonly kept: KeptCluster } {
-  const files = new LateFiles(mediaStorage);
-  const seal = secretWrap(secret, 'snapshots');
-  const kept = new KeptCluster({ files, seal, dataDir });
-  const ours = { areOurs: () => kept.isOurs(), makeOurs: () => kept.makeOurs() };
+): SnapshotOptions & { readonly kept: StoredCluster } {
+  const files = new LazySnapshotFiles(mediaStorage);
+  const seal = createSecretWrap(secret, 'snapshots');
+  const kept = new StoredCluster({ files, seal, dataDir });
+  const ours = { isOwned: () => kept.matchesLocal(), claimOwnership: () => kept.claim() };
   return { ...SNAPSHOT_LIMITS, bytesMin, keptMs, files, seal, ...ours, kept };
 }
 
 /** Loads lazily, because the bucket client is large and few servers use a log engine. */
-class LateFiles implements SnapshotFiles {
+class LazySnapshotFiles implements SnapshotFiles {
   /** Set by the first call. */
   label = '';
   readonly #storage: string;
-  #place: Promise<SnapshotFiles> | undefined;
+  #files: Promise<SnapshotFiles> | undefined;
 
   constructor(storage: string) {
     this.#storage = storage;
   }
 
   async read(name: string): Promise<Uint8Array | undefined> {
-    return (await this.#opened()).read(name);
+    return (await this.#open()).read(name);
   }
 
   async write(name: string, bytes: Uint8Array): Promise<void> {
-    return (await this.#opened()).write(name, bytes);
+    return (await this.#open()).write(name, bytes);
   }
 
   async settle(): Promise<void> {
-    return (await this.#opened()).settle();
+    return (await this.#open()).settle();
   }
 
   async remove(name: string): Promise<void> {
-    return (await this.#opened()).remove(name);
+    return (await this.#open()).remove(name);
   }
 
   async *list(folder: string): AsyncGenerator<{ readonly name: string }> {
-    yield* (await this.#opened()).list(folder);
+    yield* (await this.#open()).list(folder);
   }
 
-  async #opened(): Promise<SnapshotFiles> {
-    if (this.#storage === '') throw noPlace();
-    const place = await (this.#place ??= placeOf(this.#storage, {}, SNAPSHOT_FOLDER, 'snapshots'));
+  async #open(): Promise<SnapshotFiles> {
+    if (this.#storage === '') throw noStorageError();
+    const place = await (this.#files ??= parseBackupLocation(
+      this.#storage,
+      {},
+      SNAPSHOT_FOLDER,
+      'snapshots',
+    ));
     this.label = place.label;
     return place;
   }
 }
 
-function noPlace(): ParleyError {
+function noStorageError(): ParleyError {
   return new ParleyError(
     'BAD_FIELD',
     'a log engine requires snapshot storage that all nodes can access: set PARLEY_MEDIA_S3_URL, or set PARLEY_MEDIA_DIR to a shared directory',

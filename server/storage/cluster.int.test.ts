@@ -37,10 +37,10 @@ describe('concurrent first starts', () => {
   function starter(): ReturnType<typeof spawn> {
     const script = `
       import { hex } from '${moduleAt('../../core/bytes.ts')}';
-      import { fingerprintOf, openKeyFile } from '${moduleAt('../../storage-engine/key-file.ts')}';
+      import { computeFingerprint, openKeyFile } from '${moduleAt('../../storage-engine/key-file.ts')}';
       import { openCluster } from '${moduleAt('./cluster.ts')}';
-      import { takeDataDirectory } from '${moduleAt('./data-directory.ts')}';
-      import { secretWrap } from '${moduleAt('./key-wrap.ts')}';
+      import { lockDataDirectory } from '${moduleAt('./data-directory.ts')}';
+      import { createSecretWrap } from '${moduleAt('./key-wrap.ts')}';
       import { REAL_CLOCK as clock, REAL_RANDOM as random } from '${moduleAt('../../services/system/real-time.ts')}';
       process.once('message', (beginMs) => {
         const found = [];
@@ -53,11 +53,11 @@ describe('concurrent first starts', () => {
       process.send('up');
       function start(place) {
         try {
-          const { path: dataDir, isNew } = takeDataDirectory(place + '/data', { unseenOwner: 'left' });
+          const { path: dataDir, isNew } = lockDataDirectory(place + '/data', { unseenOwner: 'left' });
           const { secret } = openKeyFile(place + '/data.key', { isDataDirectoryNew: isNew, random });
-          const wrap = secretWrap(secret);
+          const wrap = createSecretWrap(secret);
           const cluster = openCluster({ dataDir, isNew, shards: 1, wrap, clock, random });
-          return [fingerprintOf(secret), cluster.clusterId, cluster.hashKey].map(hex).join(' ');
+          return [computeFingerprint(secret), cluster.clusterId, cluster.hashKey].map(hex).join(' ');
         } catch (error) {
           return 'failed ' + place + ': ' + error.message;
         }

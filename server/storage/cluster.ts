@@ -19,9 +19,9 @@ import type { Clock, Random } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { hex } from '../../core/bytes.ts';
 import { newRawId, SLOT_COUNT } from '../../core/ids.ts';
-import { createFirst } from '../../storage-engine/first-file.ts';
+import { createExclusive } from '../../storage-engine/first-file.ts';
 import type { SecretWrap } from './key-wrap.ts';
-import { writeWhole } from '../../services/system/whole-file.ts';
+import { writeFileAtomic } from '../../services/system/whole-file.ts';
 
 export const CLUSTER_FILE = 'cluster.json';
 export const RECOVERING_FILE = 'recovering';
@@ -48,7 +48,7 @@ export interface Cluster {
   readonly level: number;
 }
 
-interface ClusterParts {
+interface ClusterOptions {
   readonly dataDir: string;
   readonly isNew: boolean;
   /** The number of shards for a new data directory. */
@@ -61,57 +61,59 @@ interface ClusterParts {
 }
 
 /** Reads the cluster identity, or creates it in a new data directory. */
-export function openCluster(parts: ClusterParts): Cluster {
-  const path = join(parts.dataDir, CLUSTER_FILE);
-  if (existsSync(join(parts.dataDir, RECOVERING_FILE)))
+export function openCluster(options: ClusterOptions): Cluster {
+  const path = join(options.dataDir, CLUSTER_FILE);
+  if (existsSync(join(options.dataDir, RECOVERING_FILE)))
     throw new ParleyError(
       'CORRUPT_ENTRY',
-      `a recovery of ${parts.dataDir} was interrupted; run "parley recover" again with the same options`,
+      `a recovery of ${options.dataDir} was interrupted; run "parley recover" again with the same options`,
     );
-  if (existsSync(path)) return read(path, parts.wrap);
-  if (!parts.isNew)
+  if (existsSync(path)) return readClusterFile(path, options.wrap);
+  if (!options.isNew)
     throw new ParleyError(
       'CORRUPT_ENTRY',
       `${path} is missing from an initialized data directory; restore it from a backup`,
     );
   // Not validated with the other settings, because the value is ignored if data already exists.
-  if (SLOT_COUNT % parts.shards !== 0)
+  if (SLOT_COUNT % options.shards !== 0)
     throw new ParleyError(
       'BAD_FIELD',
-      `PARLEY_SHARDS must be a power of two, such as 16, but is ${parts.shards}`,
+      `PARLEY_SHARDS must be a power of two, such as 16, but is ${options.shards}`,
     );
-  const now = parts.clock.nowMs();
+  const now = options.clock.nowMs();
   const cluster = {
-    clusterId: newRawId(now, (count) => parts.random.bytes(count)),
+    clusterId: newRawId(now, (count) => options.random.bytes(count)),
     epoch: Math.floor(now / 1000),
-    hashKey: parts.random.bytes(HASH_KEY_BYTES),
-    shards: parts.shards,
+    hashKey: options.random.bytes(HASH_KEY_BYTES),
+    shards: options.shards,
     isRecovered: false,
-    beginsOnEngine: parts.beginsOnEngine === true,
+    beginsOnEngine: options.beginsOnEngine === true,
     encryptionDefault: 'optional' as const,
     level: FEATURE_LEVEL_MAX,
   };
   // Several containers may start on a new directory at once. All of them use the cluster file that was written first.
-  return create(path, cluster, parts.wrap) ? cluster : read(path, parts.wrap);
+  return createClusterFile(path, cluster, options.wrap)
+    ? cluster
+    : readClusterFile(path, options.wrap);
 }
 
 /**
  * Persists the feature level, so that servers that do not support it reject this data directory. The change is durable
  * on return.
  */
-export function keepLevel(dataDir: string, cluster: Cluster, wrap: SecretWrap): void {
+export function saveFeatureLevel(dataDir: string, cluster: Cluster, wrap: SecretWrap): void {
   if (readCluster(dataDir, wrap).level < cluster.level)
-    writeWhole(join(dataDir, CLUSTER_FILE), textOf(cluster, wrap));
+    writeFileAtomic(join(dataDir, CLUSTER_FILE), serializeCluster(cluster, wrap));
 }
 
 /** Returns the identity that nodes compare before they communicate. */
-export function identityOf({ clusterId, epoch, isRecovered }: Cluster): string {
+export function formatIdentity({ clusterId, epoch, isRecovered }: Cluster): string {
   return isRecovered ? `${hex(clusterId)}.${epoch}` : hex(clusterId);
 }
 
 /** Reads the cluster identity from an existing data directory. */
 export function readCluster(dataDir: string, wrap: SecretWrap): Cluster {
-  return read(join(dataDir, CLUSTER_FILE), wrap);
+  return readClusterFile(join(dataDir, CLUSTER_FILE), wrap);
 }
 
 /**
@@ -119,20 +121,20 @@ export function readCluster(dataDir: string, wrap: SecretWrap): Cluster {
  * between those two steps, a server refuses to start on the data. `work` calls `begins` before it changes anything, so
  * a failure before that call has no effect.
  */
-export async function renewCluster<T>(
+export async function startNewEpoch<T>(
   parts: { readonly dataDir: string; readonly cluster: Cluster; readonly wrap: SecretWrap },
   work: (begins: () => void) => Promise<T>,
 ): Promise<T> {
   const { dataDir, cluster, wrap } = parts;
   const mark = join(dataDir, RECOVERING_FILE);
-  const done = await work(() => writeWhole(mark, ''));
+  const done = await work(() => writeFileAtomic(mark, ''));
   const renewed = { ...cluster, isRecovered: true, beginsOnEngine: false };
-  writeWhole(join(dataDir, CLUSTER_FILE), textOf(renewed, wrap));
+  writeFileAtomic(join(dataDir, CLUSTER_FILE), serializeCluster(renewed, wrap));
   rmSync(mark);
   return done;
 }
 
-function read(path: string, wrap: SecretWrap): Cluster {
+function readClusterFile(path: string, wrap: SecretWrap): Cluster {
   const damaged = (cause?: unknown): ParleyError =>
     new ParleyError('CORRUPT_ENTRY', `${path} is damaged; restore it from a backup`, {}, { cause });
   let file: unknown;
@@ -162,7 +164,7 @@ function read(path: string, wrap: SecretWrap): Cluster {
   return {
     clusterId: Uint8Array.from(Buffer.from(clusterId, 'hex')),
     epoch,
-    hashKey: unwrapped(path, sealed, wrap),
+    hashKey: unwrapKey(path, sealed, wrap),
     shards,
     isRecovered: fields['recovered'] === true,
     beginsOnEngine: fields['engine'] === true,
@@ -171,7 +173,7 @@ function read(path: string, wrap: SecretWrap): Cluster {
   };
 }
 
-function unwrapped(path: string, sealed: string, wrap: SecretWrap): Uint8Array {
+function unwrapKey(path: string, sealed: string, wrap: SecretWrap): Uint8Array {
   try {
     return wrap.unwrap(Buffer.from(sealed, 'base64'));
   } catch (cause) {
@@ -184,11 +186,11 @@ function unwrapped(path: string, sealed: string, wrap: SecretWrap): Uint8Array {
   }
 }
 
-function create(path: string, cluster: Cluster, wrap: SecretWrap): boolean {
-  return createFirst(path, textOf(cluster, wrap));
+function createClusterFile(path: string, cluster: Cluster, wrap: SecretWrap): boolean {
+  return createExclusive(path, serializeCluster(cluster, wrap));
 }
 
-function textOf(cluster: Cluster, wrap: SecretWrap): string {
+function serializeCluster(cluster: Cluster, wrap: SecretWrap): string {
   const sealed = Buffer.from(wrap.wrap(cluster.hashKey)).toString('base64');
   const { epoch, shards, isRecovered, beginsOnEngine, level } = cluster;
   const clusterId = hex(cluster.clusterId);

@@ -15,8 +15,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { takeDataDirectory } from './data-directory.ts';
-import { processState } from './process-state.ts';
+import { lockDataDirectory } from './data-directory.ts';
+import { readProcessState } from './process-state.ts';
 
 describe('the data directory', () => {
   const root = mkdtempSync(join(tmpdir(), 'parley-data-'));
@@ -24,21 +24,21 @@ describe('the data directory', () => {
 
   it('is created, reported as new only once, and released', () => {
     const path = join(root, 'a', 'b');
-    const first = takeDataDirectory(path);
+    const first = lockDataDirectory(path);
     assert.equal(first.isNew, true);
     writeFileSync(join(path, 'something'), '');
     first.release();
     first.release();
-    const second = takeDataDirectory(path);
+    const second = lockDataDirectory(path);
     assert.equal(second.isNew, false);
     second.release();
     assert.equal(existsSync(join(path, 'lock')), false);
   });
   it('is refused while another process uses it, with the process ID and advice', () => {
     const path = join(root, 'used');
-    const owner = takeDataDirectory(path);
+    const owner = lockDataDirectory(path);
     assert.throws(
-      () => takeDataDirectory(path),
+      () => lockDataDirectory(path),
       (error: Error) => {
         assert.match(
           error.message,
@@ -51,7 +51,7 @@ describe('the data directory', () => {
   });
   it('is taken over from a killed process, even if its pid was reused', async () => {
     const path = join(root, 'stale');
-    takeDataDirectory(path).release();
+    lockDataDirectory(path).release();
     const child = spawn(process.execPath, ['-e', '']);
     await new Promise((done) => child.once('exit', done));
     for (const lock of [
@@ -60,12 +60,12 @@ describe('the data directory', () => {
       'torn{',
     ]) {
       writeFileSync(join(path, 'lock'), lock);
-      takeDataDirectory(path).release();
+      lockDataDirectory(path).release();
     }
   });
   it('is taken over from a process that exits while its state is being read', async () => {
     const path = join(root, 'ending');
-    takeDataDirectory(path).release();
+    lockDataDirectory(path).release();
     const child = spawn(process.execPath, ['-e', '']);
     await once(child, 'exit');
     writeFileSync(join(path, 'lock'), `{"pid":${child.pid},"startedAt":"1"}`);
@@ -79,7 +79,7 @@ describe('the data directory', () => {
     }) as typeof fs.readFileSync;
     syncBuiltinESMExports();
     try {
-      takeDataDirectory(path).release();
+      lockDataDirectory(path).release();
     } finally {
       process.kill = kill;
       fs.readFileSync = read;
@@ -87,23 +87,23 @@ describe('the data directory', () => {
     }
   });
   it('is taken over from a killed server that is still a zombie', async () => {
-    assert.ok(processState(process.pid) !== undefined, 'this test needs the /proc of Linux');
+    assert.ok(readProcessState(process.pid) !== undefined, 'this test needs the /proc of Linux');
     const path = join(root, 'zombie');
-    takeDataDirectory(path).release();
+    lockDataDirectory(path).release();
     // The shell execs a program that never reaps its children.
     const parent = spawn('sh', ['-c', 'sleep 60 & echo $!; exec sleep 60']);
     const [said] = (await once(parent.stdout, 'data')) as [Buffer];
     const pid = Number(said.toString());
-    const startedAt = processState(pid)?.startedAt ?? assert.fail('it does not run');
+    const startedAt = readProcessState(pid)?.startedAt ?? assert.fail('it does not run');
     const lock = JSON.stringify({ pid, startedAt });
     writeFileSync(join(path, 'lock'), lock);
-    assert.throws(() => takeDataDirectory(path), new RegExp(`in use by process ${pid}`));
+    assert.throws(() => lockDataDirectory(path), new RegExp(`in use by process ${pid}`));
     // Until the exec, the parent is a shell, which does reap an exited child.
     await waitFor(() => readFileSync(`/proc/${parent.pid}/comm`, 'utf8') === 'sleep\n');
     process.kill(pid, 'SIGKILL');
-    await waitFor(() => processState(pid)?.isDead !== false);
-    const taken = takeDataDirectory(path);
-    assert.equal(processState(pid)?.startedAt, startedAt, 'it still has its number');
+    await waitFor(() => readProcessState(pid)?.isDead !== false);
+    const taken = lockDataDirectory(path);
+    assert.equal(readProcessState(pid)?.startedAt, startedAt, 'it still has its number');
     taken.release();
     parent.kill('SIGKILL');
   });
@@ -115,13 +115,13 @@ describe('the data directory', () => {
     };
     syncBuiltinESMExports();
     try {
-      const owner = takeDataDirectory(path);
-      assert.throws(() => takeDataDirectory(path), /in use by process/);
+      const owner = lockDataDirectory(path);
+      assert.throws(() => lockDataDirectory(path), /in use by process/);
       assert.deepEqual(readdirSync(path), ['lock']);
       owner.release();
       for (const left of ['', '{"pid":1,"startedAt":"0"}']) {
         writeFileSync(join(path, 'lock'), left);
-        takeDataDirectory(path).release();
+        lockDataDirectory(path).release();
       }
       assert.deepEqual(readdirSync(path), []);
     } finally {
@@ -131,22 +131,22 @@ describe('the data directory', () => {
   });
   it('is not taken from an owner in another container, except by a process that holds the kernel lock', () => {
     const path = join(root, 'elsewhere');
-    takeDataDirectory(path).release();
+    lockDataDirectory(path).release();
     const lock = join(path, 'lock');
     const other = '{"pid":1,"startedAt":"1","pidNamespace":"pid:[1]"}';
     writeFileSync(lock, other);
-    assert.throws(() => takeDataDirectory(path), /process 1 in another container.*remove .*lock/);
+    assert.throws(() => lockDataDirectory(path), /process 1 in another container.*remove .*lock/);
     assert.equal(readFileSync(lock, 'utf8'), other);
     // Simulate a rejection by the stronger lock: nothing was replaced, so there is nothing to restore.
-    const refused = takeDataDirectory(path, { unseenOwner: 'left' });
+    const refused = lockDataDirectory(path, { unseenOwner: 'left' });
     assert.equal(readFileSync(lock, 'utf8'), other);
     refused.release();
     assert.equal(readFileSync(lock, 'utf8'), other);
-    const taken = takeDataDirectory(path, { unseenOwner: 'left' });
+    const taken = lockDataDirectory(path, { unseenOwner: 'left' });
     taken.claim();
     taken.claim();
     assert.match(readFileSync(lock, 'utf8'), new RegExp(`"pid":${process.pid},`));
-    assert.throws(() => takeDataDirectory(path), /in use by process/);
+    assert.throws(() => lockDataDirectory(path), /in use by process/);
     // The other process may do the same. A lock that this process no longer owns is not removed.
     writeFileSync(lock, `{"pid":${process.pid},"startedAt":"1","pidNamespace":"pid:[1]"}`);
     taken.release();
@@ -155,7 +155,7 @@ describe('the data directory', () => {
   });
   it('restores a lock that another process creates during release', () => {
     const path = join(root, 'given-up');
-    const taken = takeDataDirectory(path);
+    const taken = lockDataDirectory(path);
     const lock = join(path, 'lock');
     const other = '{"pid":1,"startedAt":"1","pidNamespace":"pid:[1]"}';
     const rename = fs.renameSync;
@@ -171,7 +171,7 @@ describe('the data directory', () => {
   });
   it('restores a lock that a concurrent start has just put in place of a stale one', () => {
     const path = join(root, 'raced');
-    takeDataDirectory(path).release();
+    lockDataDirectory(path).release();
     const lock = join(path, 'lock');
     writeFileSync(lock, '{"pid":1,"startedAt":"0"}');
     const winner = `{"pid":${process.ppid},"startedAt":""}`;
@@ -183,14 +183,14 @@ describe('the data directory', () => {
       rename(from, to);
     };
     syncBuiltinESMExports();
-    assert.throws(() => takeDataDirectory(path), new RegExp(`in use by process ${process.ppid}`));
+    assert.throws(() => lockDataDirectory(path), new RegExp(`in use by process ${process.ppid}`));
     assert.equal(readFileSync(lock, 'utf8'), winner);
   });
   it('fails with advice if it cannot be created', () => {
     const file = join(root, 'file');
     writeFileSync(file, '');
     assert.throws(
-      () => takeDataDirectory(join(file, 'data')),
+      () => lockDataDirectory(join(file, 'data')),
       /cannot be created \(ENOTDIR\).*PARLEY_DATA_DIR/,
     );
   });
@@ -201,11 +201,11 @@ describe('the data directory', () => {
     const waiting = ['node-number', 'founding'];
     for (const name of ['cluster.json.tmp', 'cluster.json.0a1b2c.tmp', 'lock.stale.1', ...waiting])
       writeFileSync(join(path, name), '');
-    const taken = takeDataDirectory(path);
+    const taken = lockDataDirectory(path);
     assert.equal(taken.isNew, true);
     taken.release();
     writeFileSync(join(path, 'cluster.json'), '');
-    const again = takeDataDirectory(path);
+    const again = lockDataDirectory(path);
     assert.equal(again.isNew, false);
     again.release();
   });

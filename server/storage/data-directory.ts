@@ -18,9 +18,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { codeOf, ParleyError } from '../../core/errors.ts';
-import { isWithoutHardLinks } from '../../storage-engine/first-file.ts';
-import { processState } from './process-state.ts';
+import { getErrorCode, ParleyError } from '../../core/errors.ts';
+import { isLinkUnsupported } from '../../storage-engine/first-file.ts';
+import { readProcessState } from './process-state.ts';
 
 const LOCK = 'lock';
 /** Files that may exist in a directory that has never stored data, such as after a killed first start or on a fresh volume. */
@@ -28,8 +28,8 @@ const NOT_DATA =
   /^(lock.*|node-number|founding|joining|(run|nodes|addresses)\.json(\.tmp)?|cluster\.json\.(\w+\.)?tmp|lost\+found)$/;
 const ATTEMPTS_MAX = 3;
 /** How long to wait for a killed process to exit. A process that uses a few hundred MB takes a tenth of a second. */
-const DYING_LOOKS_MAX = 40;
-const LOOK_PERIOD_MS = 50;
+const EXIT_POLLS_MAX = 40;
+const POLL_INTERVAL_MS = 50;
 
 export interface DataDirectory {
   readonly path: string;
@@ -41,7 +41,7 @@ export interface DataDirectory {
   release(): void;
 }
 
-interface TakeOptions {
+interface LockOptions {
   /**
    * How to treat a lock file from another pid namespace (another container). `left`: continue, because the caller takes
    * the kernel's lock on the store before touching anything and then claims the directory. `running`: fail.
@@ -63,34 +63,34 @@ interface Claim {
 }
 
 /** Creates the directory if necessary and locks it. Throws BACKEND_UNAVAILABLE with an explanation on failure. */
-export function takeDataDirectory(
+export function lockDataDirectory(
   path: string,
-  options: TakeOptions = { unseenOwner: 'running' },
+  options: LockOptions = { unseenOwner: 'running' },
 ): DataDirectory {
   try {
     mkdirSync(path, { recursive: true, mode: 0o700 });
   } catch (error) {
     const why =
-      codeOf(error) === 'EEXIST'
+      getErrorCode(error) === 'EEXIST'
         ? 'a file with that name exists'
-        : (codeOf(error) ?? String(error));
-    throw refused(
+        : (getErrorCode(error) ?? String(error));
+    throw unavailableError(
       `the data directory ${path} cannot be created (${why}); choose another with PARLEY_DATA_DIR`,
       error,
     );
   }
   const me: Owner = {
     pid: process.pid,
-    startedAt: processState(process.pid)?.startedAt ?? '',
-    pidNamespace: pidNamespace(),
+    startedAt: readProcessState(process.pid)?.startedAt ?? '',
+    pidNamespace: readPidNamespace(),
   };
-  lockFor({ path, me, ...options });
+  acquireLock({ path, me, ...options });
   const isNew = isUnused(readdirSync(path));
   return {
     path,
     isNew,
     claim: () => {
-      if (!isMine(path, me)) lockFor({ path, me, unseenOwner: 'gone' });
+      if (!ownsLock(path, me)) acquireLock({ path, me, unseenOwner: 'gone' });
     },
     release: () => release(path, me),
   };
@@ -102,54 +102,57 @@ export function isUnused(names: readonly string[]): boolean {
 }
 
 /** Returns the pid of the running process that owns the directory. A process in another container is not detected. */
-export function processUsing(path: string): number | undefined {
-  const owner = ownerIn(textOf(join(path, LOCK)));
-  if (owner === undefined || (owner.pidNamespace !== '' && owner.pidNamespace !== pidNamespace()))
+export function findOwnerPid(path: string): number | undefined {
+  const owner = parseOwner(tryReadText(join(path, LOCK)));
+  if (
+    owner === undefined ||
+    (owner.pidNamespace !== '' && owner.pidNamespace !== readPidNamespace())
+  )
     return undefined;
   return isRunning(owner) ? owner.pid : undefined;
 }
 
-function lockFor(claim: Claim): void {
+function acquireLock(claim: Claim): void {
   const { path, me } = claim;
-  const mine = ownName(path, LOCK, me);
+  const mine = getUniquePath(path, LOCK, me);
   try {
     writeFileSync(mine, JSON.stringify(me));
   } catch (error) {
-    throw refused(
-      `the data directory ${path} is not writable (${codeOf(error) ?? String(error)}); check its owner and the free disk space`,
+    throw unavailableError(
+      `the data directory ${path} is not writable (${getErrorCode(error) ?? String(error)}); check its owner and the free disk space`,
       error,
     );
   }
   try {
-    link(mine, claim);
+    linkWithRetry(mine, claim);
   } finally {
     rmSync(mine, { force: true });
   }
 }
 
-function link(mine: string, claim: Claim): void {
+function linkWithRetry(mine: string, claim: Claim): void {
   const { path, me } = claim;
   const lock = join(path, LOCK);
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     try {
-      place(mine, lock);
+      linkLockFile(mine, lock);
       return;
     } catch (error) {
-      if (codeOf(error) !== 'EEXIST')
-        throw refused(
-          `the data directory ${path} cannot be locked (${codeOf(error) ?? String(error)})`,
+      if (getErrorCode(error) !== 'EEXIST')
+        throw unavailableError(
+          `the data directory ${path} cannot be locked (${getErrorCode(error) ?? String(error)})`,
           error,
         );
     }
-    const judged = writtenTextOf(lock);
-    const owner = ownerIn(judged);
-    if (owner !== undefined && isUnseen(owner, me)) {
+    const inspected = readLockFile(lock);
+    const owner = parseOwner(inspected);
+    if (owner !== undefined && isInOtherNamespace(owner, me)) {
       if (claim.unseenOwner === 'left') return;
-      if (claim.unseenOwner === 'running') throw elsewhere(path, owner);
-    } else if (owner !== undefined && isRunning(owner)) throw inUse(path, owner);
-    if (judged !== undefined) remove(path, judged, me);
+      if (claim.unseenOwner === 'running') throw otherContainerError(path, owner);
+    } else if (owner !== undefined && isRunning(owner)) throw inUseError(path, owner);
+    if (inspected !== undefined) removeLockFile(path, inspected, me);
   }
-  throw refused(
+  throw unavailableError(
     `the data directory ${path} is being locked by another process; start one server at a time`,
   );
 }
@@ -158,33 +161,33 @@ function link(mine: string, claim: Claim): void {
  * Hard-links a file to the lock path, or throws EEXIST. Creating a hard link is atomic. On file systems without hard
  * links, the lock file is created in place and is briefly empty.
  */
-function place(file: string, lock: string): void {
+function linkLockFile(file: string, lock: string): void {
   try {
     linkSync(file, lock);
   } catch (error) {
-    if (!isWithoutHardLinks(error)) throw error;
+    if (!isLinkUnsupported(error)) throw error;
     writeFileSync(lock, readFileSync(file), { flag: 'wx' });
   }
 }
 
 /** Reads the lock file. If the file is incomplete, it is read a second time, because another process may still be writing it. */
-function writtenTextOf(lock: string): string | undefined {
-  const text = textOf(lock);
-  if (text === undefined || ownerIn(text) !== undefined) return text;
-  pause(LOOK_PERIOD_MS);
-  return textOf(lock);
+function readLockFile(lock: string): string | undefined {
+  const text = tryReadText(lock);
+  if (text === undefined || parseOwner(text) !== undefined) return text;
+  sleepSync(POLL_INTERVAL_MS);
+  return tryReadText(lock);
 }
 
 /**
  * Renames a stale lock file instead of deleting it, so that only one of two competing processes succeeds. If the
  * renamed file turns out to be a faster process's new lock, it is restored.
  */
-function remove(path: string, judged: string, me: Owner): void {
+function removeLockFile(path: string, inspected: string, me: Owner): void {
   const lock = join(path, LOCK);
-  const stale = ownName(path, `${LOCK}.stale`, me);
+  const stale = getUniquePath(path, `${LOCK}.stale`, me);
   try {
     renameSync(lock, stale);
-    if (textOf(stale) !== judged) place(stale, lock);
+    if (tryReadText(stale) !== inspected) linkLockFile(stale, lock);
   } catch {
     // Another process won the race. The next attempt will see its lock.
   } finally {
@@ -193,27 +196,27 @@ function remove(path: string, judged: string, me: Owner): void {
 }
 
 /** Returns a name unique to this process. A process in another container may have the same pid. */
-function ownName(path: string, name: string, me: Owner): string {
+function getUniquePath(path: string, name: string, me: Owner): string {
   return join(path, `${name}.${me.pid}.${me.pidNamespace.replaceAll(/\D/g, '')}`);
 }
 
-function isUnseen(owner: Owner, me: Owner): boolean {
+function isInOtherNamespace(owner: Owner, me: Owner): boolean {
   return owner.pidNamespace !== me.pidNamespace && owner.pidNamespace !== '';
 }
 
-function elsewhere(path: string, owner: Owner): ParleyError {
-  return refused(
+function otherContainerError(path: string, owner: Owner): ParleyError {
+  return unavailableError(
     `the data directory ${path} is locked by process ${owner.pid} in another container, which is not visible from here; run this command in that container or, if you are sure that it has stopped, start a server here or remove ${join(path, LOCK)}`,
   );
 }
 
-function inUse(path: string, owner: Owner): ParleyError {
-  return refused(
+function inUseError(path: string, owner: Owner): ParleyError {
+  return unavailableError(
     `the data directory ${path} is in use by process ${owner.pid}; stop that server, or use a different PARLEY_DATA_DIR`,
   );
 }
 
-function textOf(path: string): string | undefined {
+function tryReadText(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');
   } catch {
@@ -222,7 +225,7 @@ function textOf(path: string): string | undefined {
 }
 
 /** Returns undefined if the lock file is missing or incomplete. A live owner never leaves an incomplete file. */
-function ownerIn(text: string | undefined): Owner | undefined {
+function parseOwner(text: string | undefined): Owner | undefined {
   try {
     const owner: unknown = JSON.parse(text ?? '');
     if (typeof owner !== 'object' || owner === null || !('pid' in owner) || !('startedAt' in owner))
@@ -245,33 +248,33 @@ function ownerIn(text: string | undefined): Owner | undefined {
  * holds its files, so this waits for it to exit.
  */
 function isRunning(owner: Owner): boolean {
-  for (let look = 0; look < DYING_LOOKS_MAX; look++) {
-    const state = processState(owner.pid);
+  for (let attempt = 0; attempt < EXIT_POLLS_MAX; attempt++) {
+    const state = readProcessState(owner.pid);
     // Check this last, because a process that has just exited also has no state.
-    if (state === undefined) return exists(owner.pid);
+    if (state === undefined) return processExists(owner.pid);
     if (state.isDead || (owner.startedAt !== '' && state.startedAt !== owner.startedAt))
       return false;
     if (!state.isDying) return true;
-    pause(LOOK_PERIOD_MS);
+    sleepSync(POLL_INTERVAL_MS);
   }
   return true;
 }
 
-function exists(pid: number): boolean {
+function processExists(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    return codeOf(error) !== 'ESRCH';
+    return getErrorCode(error) !== 'ESRCH';
   }
 }
 
 /** Blocks the thread, which has nothing else to do during startup. */
-function pause(ms: number): void {
+function sleepSync(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
-function pidNamespace(): string {
+function readPidNamespace(): string {
   try {
     return readlinkSync('/proc/self/ns/pid');
   } catch {
@@ -281,13 +284,13 @@ function pidNamespace(): string {
 
 /** Removes the lock file only if it belongs to this process, because the holder of the kernel's lock may have replaced it. */
 function release(path: string, me: Owner): void {
-  if (isMine(path, me)) remove(path, JSON.stringify(me), me);
+  if (ownsLock(path, me)) removeLockFile(path, JSON.stringify(me), me);
 }
 
-function isMine(path: string, me: Owner): boolean {
-  return textOf(join(path, LOCK)) === JSON.stringify(me);
+function ownsLock(path: string, me: Owner): boolean {
+  return tryReadText(join(path, LOCK)) === JSON.stringify(me);
 }
 
-function refused(message: string, cause?: unknown): ParleyError {
+function unavailableError(message: string, cause?: unknown): ParleyError {
   return new ParleyError('BACKEND_UNAVAILABLE', message, {}, { cause });
 }

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { secretWrap } from './key-wrap.ts';
+import { createSecretWrap } from './key-wrap.ts';
 
 const SECRET = Uint8Array.from({ length: 32 }, (_, i) => i);
 
 describe('wrapping small secrets', () => {
   it('decrypts what it encrypted, using a new nonce each time', () => {
-    const { wrap, unwrap } = secretWrap(SECRET);
+    const { wrap, unwrap } = createSecretWrap(SECRET);
     const bytes = Buffer.from('a private key');
     const sealed = wrap(bytes);
     assert.deepEqual(unwrap(sealed), bytes);
@@ -19,13 +19,13 @@ describe('wrapping small secrets', () => {
   it('still decrypts the golden bytes', () => {
     const golden = '01000000000000000000000000be95beebdf8fa48082a1ff6bf8acb149c563adc159';
     assert.equal(
-      Buffer.from(secretWrap(SECRET).unwrap(Buffer.from(golden, 'hex'))).toString(),
+      Buffer.from(createSecretWrap(SECRET).unwrap(Buffer.from(golden, 'hex'))).toString(),
       'hello',
     );
   });
 
   it('rejects a flipped bit, a different key, a different version or truncated input', () => {
-    const { wrap, unwrap } = secretWrap(SECRET);
+    const { wrap, unwrap } = createSecretWrap(SECRET);
     const sealed = wrap(Buffer.from('x'));
     for (let i = 0; i < sealed.length; i++) {
       const damaged = Uint8Array.from(sealed);
@@ -34,6 +34,6 @@ describe('wrapping small secrets', () => {
     }
     assert.throws(() => unwrap(sealed.subarray(0, 20)), ParleyError);
     assert.throws(() => unwrap(new Uint8Array(0)), ParleyError);
-    assert.throws(() => secretWrap(new Uint8Array(32)).unwrap(sealed), ParleyError);
+    assert.throws(() => createSecretWrap(new Uint8Array(32)).unwrap(sealed), ParleyError);
   });
 });

@@ -22,7 +22,7 @@ const HEAD_BYTES = 1 + NONCE_BYTES;
  * `secret` is 32 bytes from the key file. Each `use` gets its own key. Random nonces are safe for 2^32 messages per key
  * (NIST SP 800-38D, 8.3). A cluster encrypts only a handful of keys, and encrypts snapshots in megabyte-sized parts.
  */
-export function secretWrap(
+export function createSecretWrap(
   secret: Uint8Array,
   use: 'identity' | 'snapshots' = 'identity',
 ): SecretWrap {
@@ -36,19 +36,19 @@ export function secretWrap(
     },
     unwrap: (bytes) => {
       const end = bytes.length - TAG_BYTES;
-      if (bytes[0] !== VERSION || end < HEAD_BYTES) throw notOurs();
+      if (bytes[0] !== VERSION || end < HEAD_BYTES) throw unwrapError();
       try {
         const decipher = createDecipheriv('aes-256-gcm', key, bytes.subarray(1, HEAD_BYTES));
         decipher.setAuthTag(bytes.subarray(end));
         return Buffer.concat([decipher.update(bytes.subarray(HEAD_BYTES, end)), decipher.final()]);
       } catch (cause) {
-        throw notOurs(cause);
+        throw unwrapError(cause);
       }
     },
   };
 }
 
-function notOurs(cause?: unknown): ParleyError {
+function unwrapError(cause?: unknown): ParleyError {
   return new ParleyError(
     'CORRUPT_ENTRY',
     'a wrapped key is damaged or belongs to a different key file',

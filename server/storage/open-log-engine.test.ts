@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { inspect } from 'node:util';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { isLogUrl, openLogEngine, shownLogUrl } from './open-log-engine.ts';
+import { isLogUrl, openLogEngine, toDisplayUrl } from './open-log-engine.ts';
 
 describe('a log engine URL', () => {
   it('is displayed without the user, password and options', () => {
@@ -13,7 +13,7 @@ describe('a log engine URL', () => {
       'postgres:///chat?host=/run/postgresql&password=hun@ter2': 'postgres:///chat',
       'kafkas://ana:hunter2@one,two:9093/chat?sasl=plain': 'kafkas://one,two:9093/chat',
     };
-    assert.deepEqual(Object.keys(shown).map(shownLogUrl), Object.values(shown));
+    assert.deepEqual(Object.keys(shown).map(toDisplayUrl), Object.values(shown));
   });
 
   it('is rejected with the valid formats, and without its password, if it cannot be parsed', async () => {
@@ -36,7 +36,7 @@ describe('a log engine URL', () => {
       const thrown: unknown = await openLogEngine(url).catch((error: unknown) => error);
       assert.ok(thrown instanceof ParleyError && thrown.reason === 'BAD_FIELD', url);
       assert.match(thrown.message, /must be postgres:/);
-      assert.doesNotMatch(inspect(thrown) + shownLogUrl(url), /hunter2/);
+      assert.doesNotMatch(inspect(thrown) + toDisplayUrl(url), /hunter2/);
     }
   });
 

@@ -1,11 +1,11 @@
 /** Opens the engine at PARLEY_LOG_URL. A driver and its library are loaded only when they are used. */
 import { ParleyError } from '../../core/errors.ts';
-import { isKafkaUrl, kafkaTargetIn, securityOf } from '../../services/kafka/kafka-url.ts';
+import { isKafkaUrl, parseKafkaUrl, getSecurityOptions } from '../../services/kafka/kafka-url.ts';
 import type { LogEngine } from '../../storage-engine/log-engines/contract.ts';
-import { misconfigured } from '../../storage-engine/log-engines/engine-errors.ts';
+import { configError } from '../../storage-engine/log-engines/engine-errors.ts';
 import type { LogDriver } from '../../storage-engine/log-engines/log-driver.ts';
 import { RemoteLogEngine } from '../../storage-engine/log-engines/remote-log-engine.ts';
-import { errnoOf } from '../../storage-engine/storage-error.ts';
+import { getErrno } from '../../storage-engine/storage-error.ts';
 
 /** The platform's URL parser does not accept multiple hosts. */
 const POSTGRES =
@@ -15,50 +15,52 @@ const SCHEMA = /^[a-z_][a-z0-9_]{0,62}$/;
 const DEFAULT_SCHEMA = 'parley_log';
 
 export function isLogUrl(url: string): boolean {
-  return isKafkaUrl(url) || postgresIn(url) !== undefined;
+  return isKafkaUrl(url) || parsePostgresUrl(url) !== undefined;
 }
 
 /** Returns the URL without the user, password and options, for logs and display. */
-export function shownLogUrl(url: string): string {
+export function toDisplayUrl(url: string): string {
   if (!isLogUrl(url)) return 'an invalid URL';
   return url.replace(/\?.*/s, '').replace(/\/\/.*@/s, '//');
 }
 
 /** Does not connect until `open` is called. Rejects with BAD_FIELD without revealing the URL's contents. */
 export async function openLogEngine(url: string): Promise<LogEngine> {
-  return new RemoteLogEngine(await (isKafkaUrl(url) ? kafkaDriver(url) : postgresDriver(url)));
+  return new RemoteLogEngine(
+    await (isKafkaUrl(url) ? loadKafkaDriver(url) : loadPostgresDriver(url)),
+  );
 }
 
-async function kafkaDriver(url: string): Promise<LogDriver> {
-  const target = kafkaTargetIn(url);
+async function loadKafkaDriver(url: string): Promise<LogDriver> {
+  const target = parseKafkaUrl(url);
   const { KafkaDriver } = await import('../../storage-engine/log-engines/kafka-driver.ts');
   try {
-    return new KafkaDriver({ ...target, security: securityOf(target) });
+    return new KafkaDriver({ ...target, security: getSecurityOptions(target) });
   } catch (cause) {
-    throw misconfigured(
-      `cannot read ${target.caFile}, the ca file in the log engine URL (${errnoOf(cause)})`,
+    throw configError(
+      `cannot read ${target.caFile}, the ca file in the log engine URL (${getErrno(cause)})`,
     );
   }
 }
 
-async function postgresDriver(url: string): Promise<LogDriver> {
-  const target = postgresIn(url);
+async function loadPostgresDriver(url: string): Promise<LogDriver> {
+  const target = parsePostgresUrl(url);
   if (target === undefined)
-    throw misconfigured(
+    throw configError(
       'PARLEY_LOG_URL must be postgres://user:password@host,other/database?schema=name or kafka://user:password@host,other/prefix; in a password, encode / ? # @ % as %2F %3F %23 %40 %25',
     );
-  const { clientConfig } = await import('../../services/database/database-target.ts');
+  const { buildClientConfig } = await import('../../services/database/database-target.ts');
   const { PostgresDriver } = await import('../../storage-engine/log-engines/postgres-driver.ts');
   try {
-    const hosts = target.urls.map((one) => clientConfig({ url: one }, 'the log engine URL'));
+    const hosts = target.urls.map((one) => buildClientConfig({ url: one }, 'the log engine URL'));
     return new PostgresDriver({ hosts, schema: target.schema });
   } catch (cause) {
-    throw cause instanceof ParleyError ? misconfigured(cause.message) : cause;
+    throw cause instanceof ParleyError ? configError(cause.message) : cause;
   }
 }
 
 /** Returns one URL per host. If there is no host, `?host=` specifies the directory of a socket. */
-export function postgresIn(url: string): { urls: string[]; schema: string } | undefined {
+export function parsePostgresUrl(url: string): { urls: string[]; schema: string } | undefined {
   const [whole, head = '', named = '', path = '/', query = ''] = POSTGRES.exec(url) ?? [];
   const options = new URLSearchParams(query);
   const schema = options.get('schema') ?? DEFAULT_SCHEMA;

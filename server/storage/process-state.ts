@@ -14,7 +14,7 @@ interface ProcessState {
 }
 
 /** Returns undefined if the process does not exist or the system does not provide this information (only Linux does). */
-export function processState(pid: number): ProcessState | undefined {
+export function readProcessState(pid: number): ProcessState | undefined {
   let stat: string;
   try {
     stat = readFileSync(`/proc/${pid}/stat`, 'utf8');

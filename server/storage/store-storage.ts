@@ -15,10 +15,10 @@ import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
 interface StoreFiles extends Pick<StoreStorage, 'recover' | 'openLog'> {
   readonly state: RocksStateStore;
   /** Creates a new log key for this process. Removes keys that are no longer used by any data. */
-  readonly newLogKey: (recovery: WalRecovery) => DataKey;
+  readonly createLogKey: (recovery: WalRecovery) => DataKey;
 }
 
-interface StorePlace {
+interface StoreFilesOptions {
   readonly directory: string;
   readonly keyFile: KeyEncryptionKey;
   readonly stateCacheBytes: number;
@@ -27,8 +27,8 @@ interface StorePlace {
 }
 
 /** Does not open any files yet. */
-export function storeFiles(place: StorePlace): StoreFiles {
-  const { directory, keyFile, stateCacheBytes, upgrade, log } = place;
+export function createStoreFiles(options: StoreFilesOptions): StoreFiles {
+  const { directory, keyFile, stateCacheBytes, upgrade, log } = options;
   const disk = new NodeDisk(directory);
   const keys = new KeyRing(disk, keyFile, REAL_RANDOM);
   const state = new RocksStateStore({
@@ -37,12 +37,12 @@ export function storeFiles(place: StorePlace): StoreFiles {
     keys,
     // The key is created under the kernel's file lock, because another process that is starting creates keys in the
     // same directory.
-    newDataKey: () => {
+    createDataKey: () => {
       keys.open();
       return keys.create('state', REAL_CLOCK.nowMs());
     },
     cacheBytes: stateCacheBytes,
-    onTakeOver: () => {
+    onMigrate: () => {
       if (upgrade === 'hold')
         throw new ParleyError(
           'BAD_FIELD',
@@ -58,7 +58,7 @@ export function storeFiles(place: StorePlace): StoreFiles {
     state,
     recover: (applied, replaced) => recoverWal({ disk, keys, applied, replaced }),
     openLog: (after) => DiskLog.open({ disk, keys }, after),
-    newLogKey: (recovery) => {
+    createLogKey: (recovery) => {
       const key = keys.create('wal', REAL_CLOCK.nowMs());
       keys.retain('wal', new Set([...recovery.keyNumbers, key.number]));
       return key;

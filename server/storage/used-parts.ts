@@ -7,8 +7,8 @@
  */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { codeOf, ParleyError } from '../../core/errors.ts';
-import { writeWhole } from '../../services/system/whole-file.ts';
+import { getErrorCode, ParleyError } from '../../core/errors.ts';
+import { writeFileAtomic } from '../../services/system/whole-file.ts';
 
 const FILE = 'used.json';
 const VERSION = 1;
@@ -24,7 +24,7 @@ type Part = keyof typeof PARTS;
 /** Throws CORRUPT_ENTRY if a previously used part is missing, before anything is created in its place. */
 export function checkUsedParts(dataDir: string): void {
   for (const part of readUsed(dataDir))
-    if (!isThere(dataDir, part))
+    if (!partExists(dataDir, part))
       throw new ParleyError(
         'CORRUPT_ENTRY',
         `${join(dataDir, part)} is missing or incomplete, but this data directory depends on it; mount it or put it back, or restore the whole directory from a backup`,
@@ -34,9 +34,11 @@ export function checkUsedParts(dataDir: string): void {
 /** Adds the parts that currently exist. The record is durable on return. */
 export function recordUsedParts(dataDir: string): void {
   const before = readUsed(dataDir);
-  const parts = partNames().filter((part) => before.includes(part) || isThere(dataDir, part));
+  const parts = listPartNames().filter(
+    (part) => before.includes(part) || partExists(dataDir, part),
+  );
   if (parts.length === before.length) return;
-  writeWhole(join(dataDir, FILE), `${JSON.stringify({ version: VERSION, parts })}\n`);
+  writeFileAtomic(join(dataDir, FILE), `${JSON.stringify({ version: VERSION, parts })}\n`);
 }
 
 function readUsed(dataDir: string): readonly Part[] {
@@ -46,29 +48,29 @@ function readUsed(dataDir: string): readonly Part[] {
     const file: unknown = JSON.parse(readFileSync(path, 'utf8'));
     if (typeof file === 'object' && file !== null && 'parts' in file && Array.isArray(file.parts)) {
       const named: readonly unknown[] = file.parts;
-      return partNames().filter((part) => named.includes(part));
+      return listPartNames().filter((part) => named.includes(part));
     }
   } catch (cause) {
-    throw damaged(path, cause);
+    throw corruptFileError(path, cause);
   }
-  throw damaged(path);
+  throw corruptFileError(path);
 }
 
-function partNames(): Part[] {
+function listPartNames(): Part[] {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   return Object.keys(PARTS) as Part[];
 }
 
-function isThere(dataDir: string, part: Part): boolean {
+function partExists(dataDir: string, part: Part): boolean {
   try {
     return readdirSync(join(dataDir, part)).some((name) => PARTS[part].test(name));
   } catch (error) {
     // An unreadable part counts as existing. The code that uses it reports the problem.
-    return codeOf(error) !== 'ENOENT';
+    return getErrorCode(error) !== 'ENOENT';
   }
 }
 
-function damaged(path: string, cause?: unknown): ParleyError {
+function corruptFileError(path: string, cause?: unknown): ParleyError {
   return new ParleyError(
     'CORRUPT_ENTRY',
     `${path} is damaged; restore it from a backup`,

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { installedBinaries } from '../postgres/postgres-binaries.ts';
+import { findInstalledBinaries } from '../postgres/postgres-binaries.ts';
 
 /** Copies the package in the state that `npm ci --ignore-scripts` leaves it in, without its symlinks. */
-export function packageWithoutLinks(place: string): string {
+export function copyWithoutSymlinks(place: string): string {
   const native = join(place, 'native');
-  cpSync(installedBinaries(), native, { recursive: true, verbatimSymlinks: true });
+  cpSync(findInstalledBinaries(), native, { recursive: true, verbatimSymlinks: true });
   const list = readFileSync(join(native, 'pg-symlinks.json'), 'utf8');
   const links = [...list.matchAll(/"target":"([^"]+)"/g)].map(([, target = '']) => target);
   assert.ok(links.length > 10);

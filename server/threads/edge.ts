@@ -15,7 +15,7 @@ import { EdgePort, type PortTls } from '../../gateways/http/edge-port.ts';
 import type { HttpService } from '../../gateways/http/exchange.ts';
 import { HttpEdge, type HttpPages } from '../../gateways/http/http-edge.ts';
 import { TlsCertificate } from '../../gateways/http/tls-certificate.ts';
-import { ToTls } from '../../gateways/http/to-tls.ts';
+import { HttpsRedirect } from '../../gateways/http/to-tls.ts';
 import { LongPoll } from '../../gateways/long-poll/long-poll.ts';
 import type { Origins } from '../../gateways/origins.ts';
 import type {
@@ -25,25 +25,25 @@ import type {
   TokenVerifier,
 } from '../../gateways/ports.ts';
 import type { ConnectionLimits } from '../../gateways/api/limits.ts';
-import { Calls } from '../../gateways/rest/calls.ts';
+import { JsonCalls } from '../../gateways/rest/calls.ts';
 import { IncomingHooks } from '../../gateways/rest/hooks/incoming-hooks.ts';
-import { LostUpgrades } from '../../gateways/rest/lost-upgrades.ts';
-import { loadOf, type GatewayAddress } from '../../gateways/rest/gateway-list.ts';
-import { Rest } from '../../gateways/rest/rest.ts';
+import { FailedUpgradeHandler } from '../../gateways/rest/lost-upgrades.ts';
+import { computeLoad, type GatewayAddress } from '../../gateways/rest/gateway-list.ts';
+import { RestService } from '../../gateways/rest/rest.ts';
 import { StaticFiles } from '../../gateways/rest/static-files.ts';
-import { Guests } from '../../gateways/sessions/guests.ts';
+import { ForwardedHandler } from '../../gateways/sessions/guests.ts';
 import { Sessions } from '../../gateways/sessions/sessions.ts';
-import type { SessionsElsewhere } from '../../gateways/sessions/sessions-elsewhere.ts';
+import type { SessionForwarder } from '../../gateways/sessions/sessions-elsewhere.ts';
 import { loadUws } from '../../gateways/websocket/uws-library.ts';
-import { WsCarrier } from '../../gateways/websocket/ws-socket.ts';
+import { WsTransport } from '../../gateways/websocket/ws-socket.ts';
 import type { ExportCalls } from '../../services/history/export-calls.ts';
 import { ExportPages } from '../../services/history/export-pages.ts';
 import { FilePages } from '../../services/media/file-pages.ts';
-import { directoryStore, type DirectorySlice } from '../../services/media/file-directory.ts';
-import { PictureLinks } from '../../services/media/picture-links.ts';
+import { openDirectoryStore, type DirectorySlice } from '../../services/media/file-directory.ts';
+import { ImageLinks } from '../../services/media/picture-links.ts';
 import { OpsPages } from '../monitoring/ops-page.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
-import { httpUrlFor, webSocketUrlFor } from './web-socket-url.ts';
+import { getHttpUrl, getWebSocketUrl } from './web-socket-url.ts';
 import { openFastPort, type FastPort } from './fast-port.ts';
 
 export interface EdgeSettings {
@@ -75,7 +75,7 @@ export interface GatewayPorts {
   readonly wsPort: number;
 }
 
-interface EdgeParts {
+interface EdgeOptions {
   readonly settings: EdgeSettings;
   readonly gateway: Gateway;
   readonly identity: IdentityPort;
@@ -86,14 +86,14 @@ interface EdgeParts {
   /** Returns the reasons why the gateway is not ready, or an empty list if it is serving requests. */
   readonly notReady: () => readonly string[];
   /** Returns problems that do not prevent the gateway from serving requests. */
-  readonly amiss: () => readonly string[];
-  readonly metricsPage: () => Promise<string>;
+  readonly getWarnings: () => readonly string[];
+  readonly renderMetrics: () => Promise<string>;
   readonly exports: ExportCalls;
   readonly operators: OperatorPort;
   /** Returns the gateways on other nodes. */
-  readonly others: () => readonly GatewayAddress[];
+  readonly getRemoteGateways: () => readonly GatewayAddress[];
   /** Sessions on other gateways. */
-  readonly elsewhere: SessionsElsewhere;
+  readonly elsewhere: SessionForwarder;
 }
 
 export const HTTP_LISTENER = {
@@ -103,9 +103,9 @@ export const HTTP_LISTENER = {
 } as const;
 
 export class Edge {
-  readonly #parts: EdgeParts;
+  readonly #options: EdgeOptions;
   readonly #addresses: ClientAddresses;
-  readonly #webSockets: WsCarrier;
+  readonly #webSockets: WsTransport;
   readonly #sessions: Sessions;
   readonly #http: HttpEdge;
   #certificate: TlsCertificate | undefined;
@@ -113,13 +113,13 @@ export class Edge {
   #fastPort: FastPort | undefined;
   #ports: GatewayPorts = { httpPort: 0, wsPort: 0 };
 
-  constructor(parts: EdgeParts) {
-    this.#parts = parts;
-    this.#addresses = new ClientAddresses(parts.settings.trustedProxies);
-    this.#webSockets = new WsCarrier(parts.gateway, this.#addresses);
-    const { gateway, verifier, elsewhere } = parts;
+  constructor(options: EdgeOptions) {
+    this.#options = options;
+    this.#addresses = new ClientAddresses(options.settings.trustedProxies);
+    this.#webSockets = new WsTransport(options.gateway, this.#addresses);
+    const { gateway, verifier, elsewhere } = options;
     this.#sessions = new Sessions({ gateway, verifier, timers: REAL_TIMERS, elsewhere });
-    this.#http = this.#httpEdge(this.#services(), this.#pages());
+    this.#http = this.#createHttpEdge(this.#createServices(), this.#createStaticFiles());
   }
 
   /** All ports are 0 before startup. */
@@ -129,12 +129,12 @@ export class Edge {
 
   /** Rejects with BACKEND_UNAVAILABLE if a port or a certificate cannot be used. */
   async start(): Promise<GatewayPorts> {
-    const { settings, gateway, log } = this.#parts;
+    const { settings, gateway, log } = this.#options;
     const { host, httpIdleTimeoutMs: idleTimeoutMs } = settings;
     const webSockets = this.#webSockets;
-    const tls = this.#tls();
+    const tls = this.#loadTls();
     this.#port = new EdgePort({
-      answer: (request) => this.#http.answer(request),
+      handle: (request) => this.#http.handle(request),
       webSockets,
       idleTimeoutMs,
       tls,
@@ -165,8 +165,8 @@ export class Edge {
   }
 
   /** Serves requests that this gateway's clients sent to another gateway. */
-  serveGuests(link: Link): void {
-    new Guests({ link, sessions: this.#sessions, timers: REAL_TIMERS }).serve();
+  serveForwarded(link: Link): void {
+    new ForwardedHandler({ link, sessions: this.#sessions, timers: REAL_TIMERS }).serve();
   }
 
   metrics(): readonly MetricSample[] {
@@ -174,84 +174,85 @@ export class Edge {
   }
 
   /** Returns the HTTP-based protocols and the operator pages. */
-  #services(): readonly HttpService[] {
-    const { settings, gateway, identity, verifier, others, operators, log } = this.#parts;
+  #createServices(): readonly HttpService[] {
+    const { settings, gateway, identity, verifier, getRemoteGateways, operators, log } =
+      this.#options;
     const admission = new Admission({
       verifier,
-      verifyServiceToken: this.#parts.verifyServiceToken,
+      verifyServiceToken: this.#options.verifyServiceToken,
       tokens: gateway.rates.tokens,
       clock: REAL_CLOCK,
       rate: gateway.rates.requests,
-      seen: (caller) => gateway.seen.saw(caller),
+      onCaller: (caller) => gateway.seen.touch(caller),
     });
-    const rest = new Rest({
+    const rest = new RestService({
       runner: gateway.runner,
       surroundings: gateway.surroundings,
       admission,
       identity,
       media: gateway.media,
-      webSocketUrl: (host) => webSocketUrlFor(host, { ...settings, ...this.#ports }),
-      url: (host) => this.#urlFor(host),
-      gateways: (host) => [
+      webSocketUrl: (host) => getWebSocketUrl(host, { ...settings, ...this.#ports }),
+      getUrl: (host) => this.#getUrl(host),
+      listGateways: (host) => [
         {
-          url: settings.gatewayUrl || this.#urlFor(host),
+          url: settings.gatewayUrl || this.#getUrl(host),
           region: settings.region,
-          load: loadOf(gateway.connectionCount, settings.limits.connectionsMax),
+          load: computeLoad(gateway.connectionCount, settings.limits.connectionsMax),
           draining: gateway.isDraining,
         },
-        ...others(),
+        ...getRemoteGateways(),
       ],
     });
     const { runner, surroundings } = gateway;
     const sessions = this.#sessions;
-    const refused = (reason: Reason): void => gateway.quality.refused(reason);
+    const onRejected = (reason: Reason): void => gateway.quality.recordRejection(reason);
     const connect = new ConnectService({
-      ...{ runner, surroundings, admission, sessions, operators, log, refused },
+      ...{ runner, surroundings, admission, sessions, operators, log, onRejected },
     });
     const longPoll = new LongPoll(sessions);
-    const lostUpgrades = new LostUpgrades(REAL_CLOCK, log);
-    const exports = new ExportPages(admission, this.#parts.exports);
+    const lostUpgrades = new FailedUpgradeHandler(REAL_CLOCK, log);
+    const exports = new ExportPages(admission, this.#options.exports);
     const hooks = new IncomingHooks({
-      calls: new Calls(runner, surroundings),
+      calls: new JsonCalls(runner, surroundings),
       verifier,
       tokens: gateway.rates.tokens,
       admission,
-      isOffered: () => surroundings.features.includes('bots'),
+      isEnabled: () => surroundings.features.includes('bots'),
     });
-    const pages = [this.#opsPages(), ...this.#filePages(admission)];
+    const pages = [this.#createOpsPages(), ...this.#createFilePages(admission)];
     return [...pages, lostUpgrades, longPoll, hooks, exports, rest, connect];
   }
 
-  #filePages(admission: Admission): readonly HttpService[] {
-    const { files } = this.#parts.settings;
-    const { media } = this.#parts.gateway;
+  #createFilePages(admission: Admission): readonly HttpService[] {
+    const { files } = this.#options.settings;
+    const { media } = this.#options.gateway;
     return [
       ...(files === undefined
         ? []
-        : [new FilePages({ ...directoryStore(files), admission, clock: REAL_CLOCK })]),
-      ...(media === undefined ? [] : [new PictureLinks(media)]),
+        : [new FilePages({ ...openDirectoryStore(files), admission, clock: REAL_CLOCK })]),
+      ...(media === undefined ? [] : [new ImageLinks(media)]),
     ];
   }
 
-  #opsPages(): OpsPages {
-    const { notReady, amiss, metricsPage } = this.#parts;
-    return new OpsPages({ notReady, amiss, metrics: metricsPage });
+  #createOpsPages(): OpsPages {
+    const { notReady, getWarnings, renderMetrics } = this.#options;
+    return new OpsPages({ notReady, warnings: getWarnings, metrics: renderMetrics });
   }
 
-  #pages(): HttpPages | undefined {
-    const dir = this.#parts.settings.webDir;
+  #createStaticFiles(): HttpPages | undefined {
+    const dir = this.#options.settings.webDir;
     if (!existsSync(join(dir, 'index.html'))) return undefined;
     return new StaticFiles({
       dir,
-      connectSources: () => this.#connectSources(),
-      fileSources: this.#parts.settings.fileOrigins,
+      connectSources: () => this.#getConnectSources(),
+      fileSources: this.#options.settings.fileOrigins,
     });
   }
 
-  #httpEdge(services: readonly HttpService[], pages?: HttpPages): HttpEdge {
-    const { origins, gateway, log } = this.#parts;
+  #createHttpEdge(services: readonly HttpService[], pages?: HttpPages): HttpEdge {
+    const { origins, gateway, log } = this.#options;
     return new HttpEdge({
-      refused: (reason) => gateway.quality.refused(reason),
+      onRejected: (reason) => gateway.quality.recordRejection(reason),
       services,
       pages,
       origins,
@@ -262,35 +263,38 @@ export class Edge {
   }
 
   /** Returns undefined if the ports do not use TLS. */
-  #tls(): PortTls | undefined {
-    const { tlsCertFile: certFile, tlsKeyFile: keyFile } = this.#parts.settings;
+  #loadTls(): PortTls | undefined {
+    const { tlsCertFile: certFile, tlsKeyFile: keyFile } = this.#options.settings;
     if (certFile === '') return undefined;
     const files = { settings: 'PARLEY_TLS', certFile, keyFile };
-    this.#certificate = new TlsCertificate(files, this.#parts.log);
+    this.#certificate = new TlsCertificate(files, this.#options.log);
     this.#certificate.start();
     // Health checks from the same machine do not use TLS.
-    const inClear = this.#httpEdge([this.#opsPages(), new ToTls((host) => this.#urlFor(host))]);
+    const inClear = this.#createHttpEdge([
+      this.#createOpsPages(),
+      new HttpsRedirect((host) => this.#getUrl(host)),
+    ]);
     return {
       certificate: this.#certificate,
-      answerInClear: (request) => inClear.answer(request),
+      handlePlaintext: (request) => inClear.handle(request),
     };
   }
 
-  #urlFor(host: string): string {
-    return httpUrlFor(host, { ...this.#parts.settings, ...this.#ports });
+  #getUrl(host: string): string {
+    return getHttpUrl(host, { ...this.#options.settings, ...this.#ports });
   }
 
   /** Returns the sources that the page's CSP allows in addition to its own origin: the fast port, under each of its hostnames. */
-  #connectSources(): readonly string[] {
-    const { webSocketUrl, tlsCertFile } = this.#parts.settings;
-    if (webSocketUrl !== '') return originsOf(webSocketUrl);
+  #getConnectSources(): readonly string[] {
+    const { webSocketUrl, tlsCertFile } = this.#options.settings;
+    if (webSocketUrl !== '') return parseOrigins(webSocketUrl);
     const scheme = tlsCertFile === '' ? 'ws' : 'wss';
     return this.#ports.wsPort === 0 ? [] : [`${scheme}://*:${this.#ports.wsPort}`];
   }
 }
 
 /** Returns the origin (scheme, host and port) of a configured URL, or an empty list if the URL is empty. */
-export function originsOf(url: string): readonly string[] {
+export function parseOrigins(url: string): readonly string[] {
   if (!URL.canParse(url)) return [];
   const { protocol, host } = new URL(url);
   return [`${protocol}//${host}`];

@@ -8,15 +8,15 @@ import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
 import { describe, it } from 'mocha';
 import { WebSocket } from 'ws';
-import { SILENT } from '../../core/observe.ts';
-import { freePort } from '../../core/testing/free-port.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
 import { runGateway } from '../../gateways/testing/running-gateway.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { TlsCertificate } from '../../gateways/http/tls-certificate.ts';
 import type { LoadedUws } from '../../gateways/websocket/uws-library.ts';
-import { WsCarrier } from '../../gateways/websocket/ws-socket.ts';
-import { nodeCertificates } from '../links/node-certificates.ts';
+import { WsTransport } from '../../gateways/websocket/ws-socket.ts';
+import { createNodeCertificates } from '../links/node-certificates.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { openFastPort } from './fast-port.ts';
 
@@ -26,26 +26,26 @@ export function fastPortTlsSuite(uws: LoadedUws): void {
       const dir = mkdtempSync(join(tmpdir(), 'parley-fast-tls-'));
       const files = { certFile: join(dir, 'cert.pem'), keyFile: join(dir, 'key.pem') };
       const renew = async (): Promise<void> => {
-        const made = await nodeCertificates(randomBytes(32), REAL_CLOCK);
+        const made = await createNodeCertificates(randomBytes(32), REAL_CLOCK);
         writeFileSync(files.certFile, made.cert);
         writeFileSync(files.keyFile, made.key);
       };
       await renew();
-      const certificate = new TlsCertificate({ settings: 'PARLEY_TLS', ...files }, SILENT);
+      const certificate = new TlsCertificate({ settings: 'PARLEY_TLS', ...files }, NOOP_LOGGER);
       const { gateway, addresses, identity } = runGateway();
-      const webSockets = new WsCarrier(gateway, addresses);
+      const webSockets = new WsTransport(gateway, addresses);
       const { port, stop } = await openFastPort({
         uws,
         acceptor: gateway,
         webSockets,
         host: '127.0.0.1',
-        port: await freePort(),
+        port: await findFreePort(),
         addresses,
         limits: DEFAULT_LIMITS,
-        tls: { certificate, answerInClear: () => Promise.resolve({ status: 308 }) },
+        tls: { certificate, handlePlaintext: () => Promise.resolve({ status: 308 }) },
         idleTimeoutMs: 65_000,
         webSocketUrl: '',
-        log: SILENT,
+        log: NOOP_LOGGER,
       });
       const dial = async (): Promise<{ client: TestClient; shown: string }> => {
         const url = `wss://127.0.0.1:${port}/v1/ws`;
@@ -56,7 +56,7 @@ export function fastPortTlsSuite(uws: LoadedUws): void {
       };
       const before = await dial();
       await renew();
-      certificate.look();
+      certificate.reload();
       const after = await dial();
       assert.notEqual(after.shown, before.shown);
       for (const { client } of [before, after]) {

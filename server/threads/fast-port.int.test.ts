@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
-import { SILENT } from '../../core/observe.ts';
-import { freePort } from '../../core/testing/free-port.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
 import { runGateway, type RunningGateway } from '../../gateways/testing/running-gateway.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import type { LoadedUws } from '../../gateways/websocket/uws-library.ts';
-import { WsCarrier } from '../../gateways/websocket/ws-socket.ts';
+import { WsTransport } from '../../gateways/websocket/ws-socket.ts';
 import { fastPortTlsSuite } from './fast-port-contract.ts';
 import { openFastPort, type FastPort } from './fast-port.ts';
 
@@ -19,14 +19,14 @@ const NOT_INSTALLED: LoadedUws = {
 describe('the WebSocket port when uWebSockets.js does not load', () => {
   const said: string[] = [];
   const record = (level: string) => (message: string) => void said.push(`${level}: ${message}`);
-  const log = { ...SILENT, warn: record('warn'), info: record('info') };
+  const log = { ...NOOP_LOGGER, warn: record('warn'), info: record('info') };
   const ends: (() => unknown)[] = [];
   let running: RunningGateway;
 
   async function open(port: number, uws = NOT_INSTALLED): Promise<FastPort> {
     running = runGateway();
     const { gateway, addresses } = running;
-    const webSockets = new WsCarrier(gateway, addresses);
+    const webSockets = new WsTransport(gateway, addresses);
     ends.push(
       () => gateway.stop(),
       () => webSockets.stop(),
@@ -56,7 +56,7 @@ describe('the WebSocket port when uWebSockets.js does not load', () => {
     const free = await open(0);
     assert.equal(free.port, 0, 'else there is none');
     assert.match(said.join(), /info: WebSockets are served by ws, on the HTTP port only/);
-    const port = await freePort();
+    const port = await findFreePort();
     assert.equal((await open(port)).port, port);
     assert.match(said.join(), /info: WebSockets are served by ws, on PARLEY_WS_PORT/);
     const client = new TestClient({ url: `ws://127.0.0.1:${port}/v1/ws`, format: 'json' });

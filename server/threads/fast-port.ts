@@ -8,11 +8,11 @@ import type { HttpHandler } from '../../gateways/http/exchange.ts';
 import type { SocketAcceptor } from '../../gateways/websocket/socket.ts';
 import type { LoadedUws } from '../../gateways/websocket/uws-library.ts';
 import {
-  UwsCarrier,
+  UwsTransport,
   WEBSOCKET_LISTENER,
   type UwsOptions,
 } from '../../gateways/websocket/uws-socket.ts';
-import type { WsCarrier } from '../../gateways/websocket/ws-socket.ts';
+import type { WsTransport } from '../../gateways/websocket/ws-socket.ts';
 
 export interface FastPort {
   /** 0 if there is no dedicated port and WebSockets use only the HTTP port. */
@@ -23,7 +23,7 @@ export interface FastPort {
 interface FastPortOptions extends Omit<UwsOptions, 'tls'> {
   readonly uws: LoadedUws;
   readonly acceptor: SocketAcceptor;
-  readonly webSockets: WsCarrier;
+  readonly webSockets: WsTransport;
   readonly idleTimeoutMs: number;
   /** With TLS, the port is served only if it has a fixed number, because firewalls need to know it. */
   readonly tls: PortTls | undefined;
@@ -36,22 +36,22 @@ export async function openFastPort(options: FastPortOptions): Promise<FastPort> 
   const { host, port, log, webSockets, idleTimeoutMs, tls, uws } = options;
   if (uws.library !== undefined && (tls === undefined || port !== 0)) {
     const certificate = tls?.certificate;
-    const carrier = new UwsCarrier(uws.library, options.acceptor, {
+    const transport = new UwsTransport(uws.library, options.acceptor, {
       ...options,
       tls: certificate?.files,
     });
     certificate?.onChange(() => {
-      carrier.renew().catch((error: unknown) => {
+      transport.reloadCertificate().catch((error: unknown) => {
         log.error('the WebSocket port is still using its old certificate: restart the server', {
           cause: String(error),
         });
       });
     });
-    const bound = await carrier.start();
+    const bound = await transport.start();
     log.info('WebSockets are served by uWebSockets.js, and by ws on the HTTP port', {
       port: bound,
     });
-    return { port: bound, stop: () => carrier.stop() };
+    return { port: bound, stop: () => transport.stop() };
   }
   const whyNot =
     uws.library === undefined
@@ -65,7 +65,7 @@ export async function openFastPort(options: FastPortOptions): Promise<FastPort> 
     else log.warn(`${words}: PARLEY_WEB_SOCKET_URL must point to that port`, { whyNot });
     return { port: 0, stop: () => undefined };
   }
-  const edge = new EdgePort({ answer: notFound, webSockets, idleTimeoutMs, tls });
+  const edge = new EdgePort({ handle: notFound, webSockets, idleTimeoutMs, tls });
   const bound = await edge.listen({ ...WEBSOCKET_LISTENER, host, port });
   log[level]('WebSockets are served by ws, on PARLEY_WS_PORT and the HTTP port', {
     port: bound,

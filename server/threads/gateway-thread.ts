@@ -7,28 +7,28 @@ import { workerData, type MessagePort } from 'node:worker_threads';
 import type { Timer } from '../../core/clock.ts';
 import { parseId } from '../../core/ids.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
-import type { SlowMoment } from '../../core/slow-moments.ts';
-import { watchCutOff } from '../../gateways/cut-off.ts';
+import type { SlowOperation } from '../../core/slow-moments.ts';
+import { watchIsolation } from '../../gateways/cut-off.ts';
 import { Gateway } from '../../gateways/gateway.ts';
-import type { GatewayPlace } from '../../gateways/gateway-place.ts';
-import type { MessageJudge, OperatorPort, SearchPort } from '../../gateways/ports.ts';
+import type { GatewayLocation } from '../../gateways/gateway-place.ts';
+import type { MessageModerator, OperatorPort, SearchPort } from '../../gateways/ports.ts';
 import { Origins } from '../../gateways/origins.ts';
 import type { ConnectionLimits } from '../../gateways/api/limits.ts';
 import type { Hop } from '../../gateways/quality/recent-hops.ts';
 import type { GatewayAddress } from '../../gateways/rest/gateway-list.ts';
-import { SessionsElsewhere } from '../../gateways/sessions/sessions-elsewhere.ts';
+import { SessionForwarder } from '../../gateways/sessions/sessions-elsewhere.ts';
 import { AccessTokenVerifier } from '../../services/identity/access-token-verifier.ts';
 import type {
   IdentityService,
   Revocation,
   VerificationKeys,
-  PeopleNews,
+  UserEvents,
 } from '../../services/identity/contract.ts';
 import type { SignInService } from '../../services/identity/sign-in/contract.ts';
 import type { MediaService } from '../../services/media/contract.ts';
 import type { ExportCalls } from '../../services/history/export-calls.ts';
 import { IdentityGateway } from '../accounts/identity-port.ts';
-import { linkSource } from '../links/link-source.ts';
+import { createLinkSource } from '../links/link-source.ts';
 import { MessagePortLink } from '../links/message-port-link.ts';
 import type { LiveConnection } from '../../services/push/live-people.ts';
 import { createLogger, type LogLevel } from '../monitoring/log.ts';
@@ -38,11 +38,11 @@ import { RedisCounts } from '../redis/redis-counts.ts';
 import { RedisPresence } from '../redis/redis-presence.ts';
 import type { TopicCalls } from '../../services/events/contract.ts';
 import type { PushCalls } from '../../services/push/contract.ts';
-import { callsTo, serveCalls, transferred } from '../links/rpc.ts';
-import { threadTime } from '../monitoring/thread-time.ts';
+import { createRpcClient, serveCalls, markTransferable } from '../links/rpc.ts';
+import { sampleThreadTime } from '../monitoring/thread-time.ts';
 import { startTelemetry } from '../monitoring/telemetry.ts';
 import { LocalVerifier } from '../accounts/token-verifier.ts';
-import { Edge, originsOf, type EdgeSettings, type GatewayPorts } from './edge.ts';
+import { Edge, parseOrigins, type EdgeSettings, type GatewayPorts } from './edge.ts';
 import { THREAD_LOOP } from './thread-loop.ts';
 
 export interface GatewayThreadOptions extends EdgeSettings {
@@ -54,7 +54,7 @@ export interface GatewayThreadOptions extends EdgeSettings {
   readonly link: MessagePort;
   /** The numbers of all nodes that have a store. The node that `link` connects to comes first. */
   readonly nodes: readonly number[];
-  readonly place: GatewayPlace;
+  readonly place: GatewayLocation;
   readonly allowedOrigins: readonly string[];
   readonly epoch: number;
   readonly shardCount: number;
@@ -78,15 +78,15 @@ export interface MainCalls
     MediaService,
     PushCalls,
     SearchPort,
-    MessageJudge,
+    MessageModerator,
     TopicCalls,
     ExportCalls,
     OperatorPort {
-  metricsPage(): Promise<string>;
+  renderMetrics(): Promise<string>;
   /** Connects a new Link to the store. */
   connectStore(port: MessagePort, node: number): Promise<void>;
   /** Connects a new Link to another gateway. Rejects if that gateway does not exist. */
-  connectGateway(port: MessagePort, place: GatewayPlace): Promise<void>;
+  connectGateway(port: MessagePort, location: GatewayLocation): Promise<void>;
 }
 
 /** The gateway state that `parley status` shows. */
@@ -110,40 +110,40 @@ interface TracedMessage {
   readonly throughMs: number;
 }
 
-interface KnownHops {
+interface RecordedHops {
   /** Records from before this time have been discarded. */
   readonly sinceMs: number;
   readonly hops: readonly Hop[];
-  readonly slow: readonly SlowMoment[];
+  readonly slow: readonly SlowOperation[];
 }
 
 /** Calls from the main thread to a gateway. */
 export interface GatewayCalls {
   start(): Promise<GatewayPorts>;
-  revoked(revocations: readonly Revocation[]): Promise<void>;
+  onRevoked(revocations: readonly Revocation[]): Promise<void>;
   /** Reports contact and profile changes made on this or another node. */
-  news(news: PeopleNews): Promise<void>;
+  onUserEvents(events: UserEvents): Promise<void>;
   metrics(): Promise<readonly MetricSample[]>;
   /** Applies settings that an operator changed. */
   configure(changed: GatewaySettings): Promise<void>;
-  state(): Promise<GatewayState>;
-  liveDevices(users: readonly Uint8Array[]): Promise<readonly LiveConnection[]>;
+  getState(): Promise<GatewayState>;
+  listLiveDevices(users: readonly Uint8Array[]): Promise<readonly LiveConnection[]>;
   /** Returns a message's hops on this gateway and the slow events recorded at that time. */
-  hops(message: TracedMessage): Promise<KnownHops>;
+  findHops(message: TracedMessage): Promise<RecordedHops>;
   /** Accepts a Link from another gateway, which forwards requests from clients whose sessions are on this gateway. */
   connectGateway(port: MessagePort): Promise<void>;
   /** Sets the gateways on other nodes, which are advertised to clients along with this one. */
-  others(gateways: readonly GatewayAddress[]): Promise<void>;
+  setRemoteGateways(gateways: readonly GatewayAddress[]): Promise<void>;
   /** Marks the gateway as not ready and starts asking clients to reconnect elsewhere. */
   drain(): Promise<void>;
   /** Drains before shutdown. Resolves when all clients have left or the deadline passes. */
-  empty(deadlineMs: number): Promise<void>;
+  drainAndWait(deadlineMs: number): Promise<void>;
   /** Accepts clients again after a drain. */
   undrain(): Promise<void>;
   stop(): Promise<void>;
 }
 
-const DRAIN_LOOK_MS = 50;
+const DRAIN_POLL_MS = 50;
 /** The time that a client needs to reconnect to another gateway during a drain. */
 const LEAVE_MS = 2000;
 const SOCKETS_FREED_MS = 50;
@@ -155,35 +155,35 @@ class GatewayThread implements GatewayCalls {
   readonly #verifier: LocalVerifier;
   readonly #identity: IdentityGateway;
   readonly #gateway: Gateway;
-  readonly #elsewhere: SessionsElsewhere;
+  readonly #remoteSessions: SessionForwarder;
   readonly #edge: Edge;
   readonly #counts: RedisCounts | undefined;
   /** The features currently available to users. */
   readonly #features: string[];
   readonly #startTimeMs = REAL_CLOCK.nowMs();
-  #sendSpans: (() => Promise<void>) | undefined;
+  #flushSpans: (() => Promise<void>) | undefined;
   #cutOffWatch: Timer | undefined;
   #isDraining = false;
-  #others: readonly GatewayAddress[] = [];
+  #remoteGateways: readonly GatewayAddress[] = [];
 
   constructor(options: GatewayThreadOptions) {
     this.#options = options;
     this.#features = [...options.features];
     this.#log = createLogger(options.logLevel, options.name);
-    this.#main = callsTo<MainCalls>(options.main);
-    this.#verifier = this.#newVerifier();
+    this.#main = createRpcClient<MainCalls>(options.main);
+    this.#verifier = this.#createVerifier();
     const origins = new Origins({
-      allowed: [...options.allowedOrigins, ...originsOf(options.publicUrl)],
+      allowed: [...options.allowedOrigins, ...parseOrigins(options.publicUrl)],
       httpPort: () => this.#edge.ports.httpPort,
       log: this.#log,
     });
-    this.#counts = this.#redisCounts();
+    this.#counts = this.#createRedisCounts();
     const identity = new IdentityGateway(this.#main, REAL_CLOCK, this.#main);
     this.#identity = identity;
     this.#gateway = new Gateway({
       connectStores: options.nodes.map((node, i) =>
-        linkSource(i === 0 ? options.link : undefined, (port) =>
-          this.#main.connectStore(transferred(port), node),
+        createLinkSource(i === 0 ? options.link : undefined, (port) =>
+          this.#main.connectStore(markTransferable(port), node),
         ),
       ),
       storeNodes: options.nodes,
@@ -208,10 +208,12 @@ class GatewayThread implements GatewayCalls {
       sharedPresence: this.#counts && new RedisPresence(this.#counts, this.#log),
       loop: THREAD_LOOP,
     });
-    this.#elsewhere = new SessionsElsewhere({
+    this.#remoteSessions = new SessionForwarder({
       place: options.place,
       connect: (place) =>
-        linkSource(undefined, (port) => this.#main.connectGateway(transferred(port), place))(),
+        createLinkSource(undefined, (port) =>
+          this.#main.connectGateway(markTransferable(port), place),
+        )(),
       timers: REAL_TIMERS,
     });
     this.#edge = new Edge({
@@ -222,13 +224,13 @@ class GatewayThread implements GatewayCalls {
       verifyServiceToken: (token) => this.#main.verifyServiceToken(token),
       origins,
       log: this.#log,
-      notReady: () => this.#notReady(),
-      amiss: () => this.#amiss(),
-      metricsPage: () => this.#main.metricsPage(),
+      notReady: () => this.#getNotReadyReasons(),
+      getWarnings: () => this.#getWarnings(),
+      renderMetrics: () => this.#main.renderMetrics(),
       exports: this.#main,
       operators: this.#main,
-      elsewhere: this.#elsewhere,
-      others: () => this.#others,
+      elsewhere: this.#remoteSessions,
+      getRemoteGateways: () => this.#remoteGateways,
     });
   }
 
@@ -237,15 +239,15 @@ class GatewayThread implements GatewayCalls {
   }
 
   async start(): Promise<GatewayPorts> {
-    await this.revoked(this.#options.revoked);
+    await this.onRevoked(this.#options.revoked);
     await this.#counts?.start();
-    this.#sendSpans = await startTelemetry('gateway', this.#log);
+    this.#flushSpans = await startTelemetry('gateway', this.#log);
     this.#gateway.start();
     if (this.#options.nodes.length > 1) this.#cutOffWatch = this.#watchCutOff();
     return this.#edge.start();
   }
 
-  revoked(revocations: readonly Revocation[]): Promise<void> {
+  onRevoked(revocations: readonly Revocation[]): Promise<void> {
     for (const revocation of revocations) {
       this.#verifier.revoke(revocation);
       const { userId, sessionId, reason } = revocation;
@@ -258,9 +260,9 @@ class GatewayThread implements GatewayCalls {
     return Promise.resolve();
   }
 
-  news(news: PeopleNews): Promise<void> {
-    this.#identity.learn(news);
-    this.#gateway.learn(news);
+  onUserEvents(events: UserEvents): Promise<void> {
+    this.#identity.invalidate(events);
+    this.#gateway.applyUserChanges(events);
     return Promise.resolve();
   }
 
@@ -268,10 +270,13 @@ class GatewayThread implements GatewayCalls {
     const parts = [
       this.#gateway,
       this.#edge,
-      this.#elsewhere,
+      this.#remoteSessions,
       ...(this.#counts ? [this.#counts] : []),
     ];
-    return Promise.resolve([...parts.flatMap((part) => part.metrics()), ...threadTime('gateway')]);
+    return Promise.resolve([
+      ...parts.flatMap((part) => part.metrics()),
+      ...sampleThreadTime('gateway'),
+    ]);
   }
 
   /** Updates the features and limits in place, because the gateway reads them on each use. */
@@ -281,31 +286,31 @@ class GatewayThread implements GatewayCalls {
     return Promise.resolve();
   }
 
-  state(): Promise<GatewayState> {
+  getState(): Promise<GatewayState> {
     const connections = this.#gateway.connectionCount;
-    return Promise.resolve({ notReady: this.#notReady(), connections });
+    return Promise.resolve({ notReady: this.#getNotReadyReasons(), connections });
   }
 
-  liveDevices(users: readonly Uint8Array[]): Promise<readonly LiveConnection[]> {
-    return Promise.resolve(this.#gateway.liveDevices(users));
+  listLiveDevices(users: readonly Uint8Array[]): Promise<readonly LiveConnection[]> {
+    return Promise.resolve(this.#gateway.getLiveDevices(users));
   }
 
-  hops({ conversation, sequence, fromMs, throughMs }: TracedMessage): Promise<KnownHops> {
+  findHops({ conversation, sequence, fromMs, throughMs }: TracedMessage): Promise<RecordedHops> {
     const { hops, slow } = this.#gateway.quality;
     return Promise.resolve({
-      sinceMs: hops.wholeSinceMs(this.#startTimeMs),
-      hops: hops.of(conversation, sequence),
-      slow: slow.between(fromMs, throughMs),
+      sinceMs: hops.completeSinceMs(this.#startTimeMs),
+      hops: hops.find(conversation, sequence),
+      slow: slow.findBetween(fromMs, throughMs),
     });
   }
 
   connectGateway(port: MessagePort): Promise<void> {
-    this.#edge.serveGuests(new MessagePortLink(port));
+    this.#edge.serveForwarded(new MessagePortLink(port));
     return Promise.resolve();
   }
 
-  others(gateways: readonly GatewayAddress[]): Promise<void> {
-    this.#others = gateways;
+  setRemoteGateways(gateways: readonly GatewayAddress[]): Promise<void> {
+    this.#remoteGateways = gateways;
     return Promise.resolve();
   }
 
@@ -315,13 +320,13 @@ class GatewayThread implements GatewayCalls {
     return Promise.resolve();
   }
 
-  async empty(deadlineMs: number): Promise<void> {
+  async drainAndWait(deadlineMs: number): Promise<void> {
     this.#isDraining = true;
     const beganMs = REAL_CLOCK.monotonicMs();
-    const toldMs = this.#gateway.drain(Math.max(0, deadlineMs - LEAVE_MS));
-    const until = beganMs + Math.min(deadlineMs, toldMs + LEAVE_MS);
+    const notifyMs = this.#gateway.drain(Math.max(0, deadlineMs - LEAVE_MS));
+    const until = beganMs + Math.min(deadlineMs, notifyMs + LEAVE_MS);
     while (this.#gateway.connectionCount > 0 && REAL_CLOCK.monotonicMs() < until)
-      await new Promise((done) => setTimeout(done, DRAIN_LOOK_MS));
+      await new Promise((done) => setTimeout(done, DRAIN_POLL_MS));
   }
 
   undrain(): Promise<void> {
@@ -332,17 +337,17 @@ class GatewayThread implements GatewayCalls {
 
   async stop(): Promise<void> {
     this.#cutOffWatch?.cancel();
-    this.#elsewhere.stop();
+    this.#remoteSessions.stop();
     this.#counts?.stop();
-    const told = this.#gateway.stop();
+    const notified = this.#gateway.stop();
     await this.#edge.stop();
-    await Promise.all([told, this.#sendSpans?.()]);
+    await Promise.all([notified, this.#flushSpans?.()]);
     // uWebSockets.js frees closed sockets in later event loop iterations. The process aborts if it exits before then.
     await new Promise((done) => setTimeout(done, SOCKETS_FREED_MS));
   }
 
   /** Returns problems that do not justify redirecting users, because other nodes would have them too. */
-  #amiss(): readonly string[] {
+  #getWarnings(): readonly string[] {
     const amiss = [];
     if (this.#counts?.isUp === false)
       amiss.push('Redis is unavailable: rate limits apply per node');
@@ -351,7 +356,7 @@ class GatewayThread implements GatewayCalls {
     return amiss;
   }
 
-  #notReady(): readonly string[] {
+  #getNotReadyReasons(): readonly string[] {
     if (this.#isDraining) return ['draining'];
     const { stores, isReady } = this.#gateway;
     if (stores.isUp && stores.isCutOff) return [CUT_OFF];
@@ -359,9 +364,9 @@ class GatewayThread implements GatewayCalls {
   }
 
   #watchCutOff(): Timer {
-    return watchCutOff({
+    return watchIsolation({
       timers: REAL_TIMERS,
-      isCutOff: () => this.#gateway.stores.isCutOff,
+      isIsolated: () => this.#gateway.stores.isCutOff,
       drain: (withinMs) => {
         if (!this.#isDraining) this.#gateway.drain(withinMs);
       },
@@ -371,18 +376,18 @@ class GatewayThread implements GatewayCalls {
     });
   }
 
-  #redisCounts(): RedisCounts | undefined {
+  #createRedisCounts(): RedisCounts | undefined {
     const { redisUrls: urls, hashKey } = this.#options;
     if (urls.length === 0) return undefined;
     return new RedisCounts({ urls, hashKey, timers: REAL_TIMERS, log: this.#log });
   }
 
-  #newVerifier(): LocalVerifier {
+  #createVerifier(): LocalVerifier {
     const { keys, accessTokenTtlMs } = this.#options;
     const verifier = new AccessTokenVerifier({
       keys,
       onUnknownKey: () => {
-        this.#main.verificationKeys().then(
+        this.#main.getVerificationKeys().then(
           (fresh) => verifier.setKeys(fresh),
           (error: unknown) =>
             this.#log.warn('verification keys could not be read', { cause: String(error) }),
@@ -394,7 +399,7 @@ class GatewayThread implements GatewayCalls {
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,
       accessTokenTtlMs,
-      botSession: (token) => this.#main.botSession(token),
+      getBotSession: (token) => this.#main.getBotSession(token),
     });
   }
 }

@@ -4,8 +4,8 @@ import type { ParleyError } from '../../core/errors.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { Admission } from '../../gateways/http/admission.ts';
 import type { HttpExchange, HttpService } from '../../gateways/http/exchange.ts';
-import { refusalResponse } from '../../gateways/http/refusal.ts';
-import { RequestRate } from '../../gateways/request-rate.ts';
+import { errorResponse } from '../../gateways/http/refusal.ts';
+import { RateLimiter } from '../../gateways/request-rate.ts';
 import { TokenAttempts } from '../../gateways/token-attempts.ts';
 import { DirectoryStore, FILES_PATH } from '../../services/media/adapters/directory-store.ts';
 import { SignedLinks } from '../../services/media/signed-links.ts';
@@ -21,7 +21,7 @@ describe('invalid signed links', () => {
   const links = new SignedLinks(KEY);
   const files = new DirectoryStore({ directory: 'unused', secret: KEY, links });
   const openExport = async (query: string): Promise<string> => {
-    links.check('GET', EXPORT_PATH, new URLSearchParams(query), clock.nowMs());
+    links.verify('GET', EXPORT_PATH, new URLSearchParams(query), clock.nowMs());
     return 'id';
   };
   const kinds = [
@@ -32,16 +32,20 @@ describe('invalid signed links', () => {
     {
       ...{ path: EXPORT_PATH, valid: 200, invalid: 401 },
       pages: (admission: Admission) =>
-        new ExportPages(admission, { openExport, exportLink: unused, nextOfExport: unused }),
+        new ExportPages(admission, {
+          openExport,
+          createExportLink: unused,
+          readExportChunk: unused,
+        }),
     },
   ];
 
   for (const { path, valid, invalid, pages } of kinds)
     it(`to ${path} count against the client address, while valid links keep working`, async () => {
-      const rate = new RequestRate({ name: 'tokens', perMinute: () => 2 });
+      const rate = new RateLimiter({ name: 'tokens', perMinute: () => 2 });
       const service = pages(
         new Admission({
-          ...{ tokens: new TokenAttempts(rate, clock), rate, clock, seen: unused },
+          ...{ tokens: new TokenAttempts(rate, clock), rate, clock, onCaller: unused },
           ...{ verifier: { verify: unused }, verifyServiceToken: unused },
         }),
       );
@@ -62,8 +66,8 @@ async function statusOf(service: HttpService, url: string, address: string): Pro
   const request = { method: 'GET', path, query: new URLSearchParams(query), headers };
   try {
     const exchange = { verb: 'GET', request, address } as unknown as HttpExchange;
-    return (await service.answer(exchange)).status;
+    return (await service.handle(exchange)).status;
   } catch (error) {
-    return refusalResponse(error as ParleyError, '').status;
+    return errorResponse(error as ParleyError, '').status;
   }
 }

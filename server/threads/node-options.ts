@@ -1,27 +1,27 @@
 /** Builds the startup options of a node's threads from the configuration and the cluster. */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { KEPT_LOG_BYTES, LAN_TICKS } from '../../broker/runtime/store-options.ts';
+import { RETAINED_LOG_BYTES, LAN_TICKS } from '../../broker/runtime/store-options.ts';
 import type { Revocation, VerificationKeys } from '../../services/identity/contract.ts';
 import type { KeyEncryptionKey } from '../../storage-engine/key-file.ts';
 import { WAL_OPTIONS } from '../../storage-engine/wal/wal-writer.ts';
-import { identityOf, type Cluster } from '../storage/cluster.ts';
-import { brokerNodes } from '../config/config.ts';
-import { connectionSlice, edgeSlice, offeredFeatures } from '../config/config-slices.ts';
+import { formatIdentity, type Cluster } from '../storage/cluster.ts';
+import { getBrokerNodes } from '../config/config.ts';
+import { connectionSlice, edgeSlice, getEnabledFeatures } from '../config/config-slices.ts';
 import type { Config } from '../config/config-table.ts';
 import { snapshotSlice } from '../snapshots/snapshot-place.ts';
 import type { GatewayThreadOptions } from './gateway-thread.ts';
 import type { StoreThreadOptions } from './store-thread.ts';
-import { fileOrigins, directorySlice } from '../config/media-settings.ts';
+import { getFileOrigins, getDirectorySlice } from '../config/media-settings.ts';
 
-interface StoreParts {
+interface StoreInputs {
   readonly config: Config;
   readonly cluster: Cluster;
   readonly keyFile: KeyEncryptionKey;
   readonly isJoining: boolean;
 }
 
-interface GatewayParts {
+interface GatewayInputs {
   readonly config: Config;
   readonly cluster: Cluster;
   /** The secret from the key file. */
@@ -36,18 +36,18 @@ const ALONE_TICK_MS = 100;
 const HOT_TAIL_BYTES = 64 * 1024 * 1024;
 const BLOCK_CACHE_BYTES = 128 * 1024 * 1024;
 
-export function storeOptions({
+export function buildStoreOptions({
   config,
   cluster,
   keyFile,
   isJoining,
-}: StoreParts): Omit<StoreThreadOptions, 'control' | 'main'> {
+}: StoreInputs): Omit<StoreThreadOptions, 'control' | 'main'> {
   return {
     name: 'store-0',
     node: config.nodeId,
-    nodes: brokerNodes(config).toSorted((a, b) => a - b),
+    nodes: getBrokerNodes(config).toSorted((a, b) => a - b),
     isJoining,
-    clusterName: identityOf(cluster),
+    clusterName: formatIdentity(cluster),
     logUrl: config.logUrl.reveal(),
     snapshots: snapshotSlice(config),
     directory: join(config.dataDir, 'store-0'),
@@ -74,7 +74,7 @@ export function storeOptions({
       blockCacheBytesMax: BLOCK_CACHE_BYTES,
       uncommittedShardBytesMax: config.uncommittedShardBytesMax,
       uncommittedStoreBytesMax: config.uncommittedStoreBytesMax,
-      keptLogBytes: KEPT_LOG_BYTES,
+      keptLogBytes: RETAINED_LOG_BYTES,
       groupHeadsMembersMin: config.groupHeadsMembersMin,
       historyMs: config.historyMs,
       undeliveredMs: config.undeliveredMs,
@@ -94,16 +94,16 @@ export function storeOptions({
   };
 }
 
-export function gatewayOptions({
+export function buildGatewayOptions({
   config,
   cluster,
   secret,
   keys,
   revoked,
-}: GatewayParts): Omit<GatewayThreadOptions, 'control' | 'main' | 'link'> {
+}: GatewayInputs): Omit<GatewayThreadOptions, 'control' | 'main' | 'link'> {
   return {
     name: 'gateway',
-    nodes: storesFor(config),
+    nodes: getStoreNodes(config),
     place: { node: config.nodeId, gateway: 0 },
     ...edgeSlice(config),
     limits: connectionSlice(config),
@@ -111,10 +111,10 @@ export function gatewayOptions({
     shardCount: cluster.shards,
     hashKey: cluster.hashKey,
     featureLevel: cluster.level,
-    features: offeredFeatures(config, cluster),
+    features: getEnabledFeatures(config, cluster),
     judgesMessages: config.sendHookUrl !== '',
-    files: secret === undefined ? undefined : directorySlice(config, secret),
-    fileOrigins: fileOrigins(config),
+    files: secret === undefined ? undefined : getDirectorySlice(config, secret),
+    fileOrigins: getFileOrigins(config),
     keys,
     revoked,
     accessTokenTtlMs: config.accessTokenTtlMs,
@@ -125,7 +125,7 @@ export function gatewayOptions({
 }
 
 /** Returns the nodes whose stores a local gateway queries, with this node first if it has a store. */
-export function storesFor(config: Config): readonly number[] {
+export function getStoreNodes(config: Config): readonly number[] {
   const { nodeId } = config;
-  return brokerNodes(config).toSorted((a, b) => Number(b === nodeId) - Number(a === nodeId));
+  return getBrokerNodes(config).toSorted((a, b) => Number(b === nodeId) - Number(a === nodeId));
 }

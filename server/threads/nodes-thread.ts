@@ -7,25 +7,25 @@ import { flushCompileCache } from 'node:module';
 import { MessageChannel, workerData, type MessagePort } from 'node:worker_threads';
 import { ParleyError } from '../../core/errors.ts';
 import { counter, type Logger, type MetricSample } from '../../core/observe.ts';
-import { TlsCertificate, type Pems } from '../../gateways/http/tls-certificate.ts';
-import { nodeMethod } from '../links/node-methods.ts';
+import { TlsCertificate, type PemBundle } from '../../gateways/http/tls-certificate.ts';
+import { findNodeMethod } from '../links/node-methods.ts';
 import { MessagePortLink } from '../links/message-port-link.ts';
-import { nodeCertificates } from '../links/node-certificates.ts';
+import { createNodeCertificates } from '../links/node-certificates.ts';
 import type { Run } from '../links/known-runs.ts';
-import { hostIn } from '../links/node-address.ts';
+import { parseHost } from '../links/node-address.ts';
 import { NodeLinks, type Introduction, type NodeLane } from '../links/node-links.ts';
-import { ownFault } from '../links/node-trust.ts';
+import { checkOwnCertificate } from '../links/node-trust.ts';
 import { pipe } from '../links/pipe.ts';
 import { createLogger, type LogLevel } from '../monitoring/log.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
-import { callsTo, serveCalls, transferred } from '../links/rpc.ts';
-import { threadTime } from '../monitoring/thread-time.ts';
+import { createRpcClient, serveCalls, markTransferable } from '../links/rpc.ts';
+import { sampleThreadTime } from '../monitoring/thread-time.ts';
 
 export interface NodesThreadOptions {
   readonly name: string;
   /** Calls from the main thread: NodesCalls. */
   readonly control: MessagePort;
-  /** Calls to the main thread: NodeArrivals. */
+  /** Calls to the main thread: InboundHandlers. */
   readonly main: MessagePort;
   readonly node: number;
   readonly addresses: ReadonlyMap<number, string>;
@@ -41,36 +41,36 @@ export interface NodesThreadOptions {
 export interface NodesCalls {
   /** Starts listening and responds to identity queries from other nodes. */
   start(introduction: Introduction): Promise<void>;
-  introduce(introduction: Introduction): Promise<void>;
-  introductionOf(node: number): Promise<Introduction | undefined>;
+  setIntroduction(introduction: Introduction): Promise<void>;
+  fetchIntroduction(node: number): Promise<Introduction | undefined>;
   /** Returns the nodes that have a Link to this node. */
-  linked(): Promise<readonly number[]>;
+  getLinkedNodes(): Promise<readonly number[]>;
   /** Enables Links between the nodes of this cluster. */
-  belong(clusterId: string): Promise<void>;
+  setCluster(clusterId: string): Promise<void>;
   /** Connects the port to a new Link to the given node. */
   dial(node: number, lane: NodeLane, port: MessagePort): Promise<void>;
   /** Calls another node on behalf of an operator. `method` is one of NODE_METHODS. */
-  ask(node: number, method: string, request: Uint8Array): Promise<Uint8Array>;
+  callNode(node: number, method: string, request: Uint8Array): Promise<Uint8Array>;
   /** Returns the fingerprint of the CA that nodes use to authenticate each other. */
-  authority(): Promise<Uint8Array>;
+  getCaFingerprint(): Promise<Uint8Array>;
   /** Returns the nodes whose Links this node rejects, with the reasons. */
-  refusals(): Promise<ReadonlyMap<number, string>>;
+  getRejections(): Promise<ReadonlyMap<number, string>>;
   metrics(): Promise<readonly MetricSample[]>;
   stop(): Promise<void>;
 }
 
-export interface NodeArrivals {
+export interface InboundHandlers {
   /** Called when another node opens a Link. `port` is the local end. */
-  arrived(lane: NodeLane, port: MessagePort): Promise<void>;
+  onLink(lane: NodeLane, port: MessagePort): Promise<void>;
   /** Handles a call that another node makes on behalf of an operator. */
-  asked(method: string, request: Uint8Array): Promise<Uint8Array>;
+  onRequest(method: string, request: Uint8Array): Promise<Uint8Array>;
   /** Handles a join request from a new machine that presents proof of its join code. */
   redeem(proof: string): Promise<Uint8Array>;
 }
 
 class NodesThread implements NodesCalls {
   readonly #options: NodesThreadOptions;
-  readonly #main: NodeArrivals;
+  readonly #main: InboundHandlers;
   readonly log: Logger;
   #links: NodeLinks | undefined;
   #certificate: TlsCertificate | undefined;
@@ -78,7 +78,7 @@ class NodesThread implements NodesCalls {
 
   constructor(options: NodesThreadOptions) {
     this.#options = options;
-    this.#main = callsTo<NodeArrivals>(options.main);
+    this.#main = createRpcClient<InboundHandlers>(options.main);
     this.log = createLogger(options.logLevel, options.name);
   }
 
@@ -86,48 +86,49 @@ class NodesThread implements NodesCalls {
     this.#introduction = introduction;
     this.#links = new NodeLinks({
       ...this.#options,
-      introduction: () => this.#introduction,
-      certificates: await this.#certificates(),
+      getIntroduction: () => this.#introduction,
+      certificates: await this.#loadCertificates(),
       log: this.log,
-      answer: (method, request) => this.#main.asked(method.name, request),
+      handleCall: (method, request) => this.#main.onRequest(method.name, request),
       redeem: (proof) => this.#main.redeem(proof),
       accept: (link, lane) => {
         const { port1, port2 } = new MessageChannel();
         pipe(link, new MessagePortLink(port1, { isRelay: true }));
-        this.#main.arrived(lane, transferred(port2)).catch(() => port1.close());
+        this.#main.onLink(lane, markTransferable(port2)).catch(() => port1.close());
       },
     });
     await this.#links.start();
   }
 
   /** Rejects with BACKEND_UNAVAILABLE if the files cannot be used or other nodes would reject their contents. */
-  async #certificates(): Promise<Pems> {
+  async #loadCertificates(): Promise<PemBundle> {
     const { secret, tls, addresses, node } = this.#options;
-    if (tls.certFile === '') return nodeCertificates(secret, REAL_CLOCK);
-    const host = hostIn(addresses.get(node) ?? '');
-    const faultOf = (found: Pems): string | undefined => ownFault(found, host, REAL_CLOCK.nowMs());
-    const files = { settings: 'PARLEY_NODE_TLS', ...tls, faultOf };
+    if (tls.certFile === '') return createNodeCertificates(secret, REAL_CLOCK);
+    const host = parseHost(addresses.get(node) ?? '');
+    const validate = (found: PemBundle): string | undefined =>
+      checkOwnCertificate(found, host, REAL_CLOCK.nowMs());
+    const files = { settings: 'PARLEY_NODE_TLS', ...tls, validate };
     this.#certificate = new TlsCertificate(files, this.log);
-    this.#certificate.onChange((changed) => this.#links?.use(changed));
+    this.#certificate.onChange((changed) => this.#links?.setCertificates(changed));
     this.#certificate.start();
     return this.#certificate.current;
   }
 
-  introduce(introduction: Introduction): Promise<void> {
+  setIntroduction(introduction: Introduction): Promise<void> {
     this.#introduction = introduction;
     return Promise.resolve();
   }
 
-  introductionOf(node: number): Promise<Introduction | undefined> {
-    return this.#links?.introductionOf(node) ?? Promise.resolve(undefined);
+  fetchIntroduction(node: number): Promise<Introduction | undefined> {
+    return this.#links?.fetchIntroduction(node) ?? Promise.resolve(undefined);
   }
 
-  linked(): Promise<readonly number[]> {
+  getLinkedNodes(): Promise<readonly number[]> {
     return Promise.resolve(this.#links?.linked ?? []);
   }
 
-  belong(clusterId: string): Promise<void> {
-    this.#links?.belong(clusterId);
+  setCluster(clusterId: string): Promise<void> {
+    this.#links?.setCluster(clusterId);
     return Promise.resolve();
   }
 
@@ -139,20 +140,20 @@ class NodesThread implements NodesCalls {
     return Promise.resolve();
   }
 
-  ask(node: number, name: string, request: Uint8Array): Promise<Uint8Array> {
-    const method = nodeMethod(name);
+  callNode(node: number, name: string, request: Uint8Array): Promise<Uint8Array> {
+    const method = findNodeMethod(name);
     if (this.#links === undefined || method === undefined)
       return Promise.reject(new ParleyError('PROTOCOL_UNSUPPORTED', `unknown method ${name}`));
-    return this.#links.ask(node, method, request);
+    return this.#links.call(node, method, request);
   }
 
-  authority(): Promise<Uint8Array> {
+  getCaFingerprint(): Promise<Uint8Array> {
     return this.#links === undefined
       ? Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'the node is starting'))
       : Promise.resolve(this.#links.authority);
   }
 
-  refusals(): Promise<ReadonlyMap<number, string>> {
+  getRejections(): Promise<ReadonlyMap<number, string>> {
     return Promise.resolve(this.#links?.refusals ?? new Map());
   }
 
@@ -170,7 +171,7 @@ class NodesThread implements NodesCalls {
         distrusted,
       ),
       ...(this.#certificate?.metrics() ?? []),
-      ...threadTime('nodes'),
+      ...sampleThreadTime('nodes'),
     ]);
   }
 

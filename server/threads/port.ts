@@ -2,7 +2,7 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { SyncPort } from '../../storage-engine/wal/sync-loop.ts';
 
-export function portOf<Out, In>(port: MessagePort): SyncPort<Out, In> {
+export function toSyncPort<Out, In>(port: MessagePort): SyncPort<Out, In> {
   return {
     post: (message, transfer) => port.postMessage(message, [...transfer]),
     onMessage: (listen) => {

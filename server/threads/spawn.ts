@@ -2,25 +2,25 @@
 import { setFlagsFromString } from 'node:v8';
 import { Worker, type Transferable } from 'node:worker_threads';
 import type { Logger } from '../../core/observe.ts';
-import { threadFile } from '../../core/thread-file.ts';
+import { resolveThreadFile } from '../../core/thread-file.ts';
 
 const EXIT_THREAD_FAILED = 72;
 /** Objects allocated for a send live for a few milliseconds, so with a larger nursery almost none are ever copied. */
 const YOUNG_GENERATION_MB = 64;
 const OLD_GENERATION_MIN_MB = 128;
 
-interface ThreadStart {
+interface SpawnOptions {
   /** The name of the thread's file in this directory. */
   readonly name: string;
   readonly workerData: object;
   readonly transferList: Transferable[];
 }
 
-interface ThreadWatch {
+interface ThreadHooks {
   readonly log: Logger;
-  readonly fatal: (code: number) => void;
+  readonly onFatal: (code: number) => void;
   /** Called when the thread exits on its own, with the exit code that the process should use. */
-  readonly ended: (code: number) => void;
+  readonly onExit: (code: number) => void;
 }
 
 /** A thread in this process and the proxy for calling it. */
@@ -33,21 +33,21 @@ export interface Thread<Calls> {
  * Applies to threads started after this call. With a small heap, V8 runs a full GC after every few MiB of buffers, and
  * in a cluster each message passes through several buffers (docs/decisions/0014). Worker has no option for this limit.
  */
-export function collectLessOften(): void {
+export function reduceGcFrequency(): void {
   setFlagsFromString(`--initial-old-space-size=${OLD_GENERATION_MIN_MB}`);
 }
 
-export function spawnThread(start: ThreadStart, { log, fatal, ended }: ThreadWatch): Worker {
+export function spawnThread(start: SpawnOptions, { log, onFatal, onExit }: ThreadHooks): Worker {
   const { name, workerData, transferList } = start;
-  const worker = new Worker(threadFile(`./${name}`, import.meta.url), {
+  const worker = new Worker(resolveThreadFile(`./${name}`, import.meta.url), {
     workerData,
     transferList,
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
   });
   worker.on('error', (error) => {
     log.error('a thread failed', { thread: name, cause: String(error) });
-    fatal(EXIT_THREAD_FAILED);
+    onFatal(EXIT_THREAD_FAILED);
   });
-  worker.on('exit', (code) => ended(code === 0 ? EXIT_THREAD_FAILED : code));
+  worker.on('exit', (code) => onExit(code === 0 ? EXIT_THREAD_FAILED : code));
   return worker;
 }

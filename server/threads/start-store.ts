@@ -2,34 +2,34 @@
 import { mkdirSync } from 'node:fs';
 import { MessageChannel, type Transferable, type Worker } from 'node:worker_threads';
 import type { Logger } from '../../core/observe.ts';
-import { callsTo, serveCalls } from '../links/rpc.ts';
+import { createRpcClient, serveCalls } from '../links/rpc.ts';
 import type { Thread } from './spawn.ts';
 import type { PeerDialing, StoreCalls, StoreThreadOptions } from './store-thread.ts';
 
-interface StoreStart {
-  readonly dialPeer: (...asked: Parameters<PeerDialing['dialPeer']>) => Promise<void>;
+interface StartStoreOptions {
+  readonly dialPeer: (...args: Parameters<PeerDialing['dialPeer']>) => Promise<void>;
   /** Absent if there are no other nodes to query. */
-  readonly admitToEngine?: () => Promise<void>;
+  readonly waitForEngineAccess?: () => Promise<void>;
   readonly options: Omit<StoreThreadOptions, 'control' | 'main'>;
   readonly log: Logger;
   readonly spawn: (name: string, workerData: object, transferList: Transferable[]) => Worker;
 }
 
-export function startStore(start: StoreStart): Thread<StoreCalls> {
-  const { options, dialPeer, admitToEngine = () => Promise.resolve(), log, spawn } = start;
+export function startStore(start: StartStoreOptions): Thread<StoreCalls> {
+  const { options, dialPeer, waitForEngineAccess = () => Promise.resolve(), log, spawn } = start;
   mkdirSync(options.directory, { recursive: true, mode: 0o700 });
   const control = new MessageChannel();
   const main = new MessageChannel();
-  serveCalls(main.port1, log, { dialPeer, admitToEngine } satisfies PeerDialing);
+  serveCalls(main.port1, log, { dialPeer, waitForEngineAccess } satisfies PeerDialing);
   const workerData = { ...options, control: control.port2, main: main.port2 };
   const worker = spawn('store-thread', workerData satisfies StoreThreadOptions, [
     control.port2,
     main.port2,
   ]);
-  const calls = callsTo<StoreCalls>(control.port1, {
+  const calls = createRpcClient<StoreCalls>(control.port1, {
     // These calls have no timeout. Recovery can take minutes, and so can copying files that cannot be shared. run.ts
     // limits the shutdown time.
-    unbounded: ['open', 'start', 'led', 'stop', 'hold'],
+    unbounded: ['open', 'start', 'waitForLeaders', 'stop', 'hold'],
   });
   return { worker, calls };
 }

@@ -9,9 +9,9 @@ import { MessageChannel, Worker, workerData, type MessagePort } from 'node:worke
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import { threadFile } from '../../core/thread-file.ts';
+import { resolveThreadFile } from '../../core/thread-file.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
-import type { SlowMoment } from '../../core/slow-moments.ts';
+import type { SlowOperation } from '../../core/slow-moments.ts';
 import { DirectoryMachine } from '../../broker/account/account-machine.ts';
 import { PackedConversationMachine } from '../../broker/conversation/machine.ts';
 import type { ShardSettings } from '../../broker/placement/shard-settings.ts';
@@ -19,31 +19,31 @@ import type { EngineOptions, EngineReport } from '../../broker/runtime/log/engin
 import type { PeerLane } from '../../broker/runtime/peers/peer-links.ts';
 import type { StoreReport } from '../../broker/runtime/peers/store-report.ts';
 import { Store } from '../../broker/runtime/store.ts';
-import { CLOSE_TO_RENEW_MS } from '../../broker/runtime/store-bounds.ts';
+import { REOPEN_CLOSE_MS } from '../../broker/runtime/store-bounds.ts';
 import type { StoreLimits, StoreStorage } from '../../broker/runtime/store-options.ts';
-import { queryHandlerOf } from '../../broker/service/query-service.ts';
+import { createQueryHandler } from '../../broker/service/query-service.ts';
 import { renderConversation } from '../../broker/service/render.ts';
 import type { WalListener, WalRecovery } from '../../storage-engine/contract.ts';
 import type { KeyEncryptionKey } from '../../storage-engine/key-file.ts';
 import { KEY_DIRECTORY, type DataKey } from '../../storage-engine/key-ring.ts';
-import { recordSeal } from '../../storage-engine/log-engines/record-seal.ts';
+import { createRecordCipher } from '../../storage-engine/log-engines/record-seal.ts';
 import type { RocksStateStore } from '../../storage-engine/rocks-state-store.ts';
 import { RemoteWal } from '../../storage-engine/wal/remote-wal.ts';
 import { WAL_DIRECTORY } from '../../storage-engine/wal/segment.ts';
 import type { SyncReply, SyncRequest } from '../../storage-engine/wal/sync-loop.ts';
 import type { WalOptions } from '../../storage-engine/wal/wal-writer.ts';
-import { holdFiles, isSegment } from '../../services/backup/hold-files.ts';
+import { pinFiles, isSegment } from '../../services/backup/hold-files.ts';
 import { MessagePortLink } from '../links/message-port-link.ts';
 import { createLogger, type LogLevel } from '../monitoring/log.ts';
 import { openLogEngine } from '../storage/open-log-engine.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
-import { callsTo, serveCalls, transferred } from '../links/rpc.ts';
-import { snapshotOptions, type SnapshotSlice } from '../snapshots/snapshot-place.ts';
-import { storeFiles } from '../storage/store-storage.ts';
-import { threadTime } from '../monitoring/thread-time.ts';
-import { portOf } from './port.ts';
+import { createRpcClient, serveCalls, markTransferable } from '../links/rpc.ts';
+import { createSnapshotOptions, type SnapshotSlice } from '../snapshots/snapshot-place.ts';
+import { createStoreFiles } from '../storage/store-storage.ts';
+import { sampleThreadTime } from '../monitoring/thread-time.ts';
+import { toSyncPort } from './port.ts';
 import type { SyncThreadOptions } from './sync-thread.ts';
-import { uncountedChunks } from './uncounted-chunks.ts';
+import { createUncountedAllocator } from './uncounted-chunks.ts';
 
 export interface StoreThreadOptions {
   readonly name: string;
@@ -76,7 +76,7 @@ export interface PeerDialing {
   /** Connects the port to a Link to that node's store. */
   dialPeer(node: number, lane: PeerLane, port: MessagePort): Promise<void>;
   /** Resolves once the other nodes have been queried, provided that they do not report a recovery that this node missed. */
-  admitToEngine(): Promise<void>;
+  waitForEngineAccess(): Promise<void>;
 }
 
 /** The calls that the main thread can make to a store. */
@@ -86,19 +86,19 @@ export interface StoreCalls {
   /** Call after `open`. Resolves when the store has recovered and leads its shards. */
   start(): Promise<void>;
   /** Call after `start`. Resolves when every shard has a leader, or with false if the store stops first. */
-  led(): Promise<boolean>;
+  waitForLeaders(): Promise<boolean>;
   /** Accepts a Link from another store. */
   connectPeer(port: MessagePort): Promise<void>;
   /** Accepts a Link from a gateway. */
   connect(port: MessagePort): Promise<void>;
   metrics(): Promise<readonly MetricSample[]>;
   /** Returns the number of rows that the store has appended to conversations since it started. */
-  rows(): Promise<number>;
+  getRowCount(): Promise<number>;
   /** Applies settings that an operator changed. */
   configure(changed: StoreSettings): Promise<void>;
   report(): Promise<StoreReport>;
   /** Returns the slow operations in this wall-clock time range. */
-  slowMoments(fromMs: number, throughMs: number): Promise<readonly SlowMoment[]>;
+  getSlowOperations(fromMs: number, throughMs: number): Promise<readonly SlowOperation[]>;
   /** Stays in effect until it is undone, even if the store restarts. */
   drain(isDrained: boolean): Promise<void>;
   /** Transfers leadership of a shard from this store to another node's store. */
@@ -133,7 +133,7 @@ const EXIT_STORE_FAILED = 71;
 const LEADERS_MS = 10_000;
 /** How long a node that is being backed up may take to catch up with the other nodes. */
 const HOLD_MS = 20_000;
-const HOLD_LOOK_MS = 20;
+const HOLD_POLL_MS = 20;
 
 class StoreThread implements StoreCalls {
   readonly #options: StoreThreadOptions;
@@ -141,18 +141,18 @@ class StoreThread implements StoreCalls {
   #opened: Store | undefined;
   /** Set once the store has recovered. */
   #store: Store | undefined;
-  #sync: Worker | undefined;
+  #syncThread: Worker | undefined;
   #state: RocksStateStore | undefined;
   #isDrained = false;
   readonly #main: PeerDialing;
   #isStopping = false;
   /** Set while this store is being replaced by a new one. */
-  #renewing: Promise<void> | undefined;
+  #restarting: Promise<void> | undefined;
 
   constructor(options: StoreThreadOptions) {
     this.#options = options;
     this.#log = createLogger(options.logLevel, options.name);
-    this.#main = callsTo<PeerDialing>(options.main);
+    this.#main = createRpcClient<PeerDialing>(options.main);
   }
 
   get log(): Logger {
@@ -161,32 +161,32 @@ class StoreThread implements StoreCalls {
 
   async open(): Promise<void> {
     const { limits, settings, node, nodes, isJoining } = this.#options;
-    const newChunk = uncountedChunks();
+    const newChunk = createUncountedAllocator();
     const store = new Store({
       limits,
       settings,
-      storage: this.#storage(),
+      storage: this.#createStorage(),
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,
       random: REAL_RANDOM,
       log: this.#log,
-      replica: replicaOf(node),
-      nodes: nodes.map(replicaOf),
+      replica: toReplicaId(node),
+      nodes: nodes.map(toReplicaId),
       isJoining,
-      engines: this.#engines(),
+      engines: this.#buildEngineOptions(),
       connectPeer: (replica, lane) => {
         const { port1, port2 } = new MessageChannel();
-        this.#main.dialPeer(replica, lane, transferred(port2)).catch(() => port1.close());
+        this.#main.dialPeer(replica, lane, markTransferable(port2)).catch(() => port1.close());
         return new MessagePortLink(port1);
       },
       newChunk,
-      machine: () => new PackedConversationMachine({ newChunk }),
-      accounts: () => new DirectoryMachine(),
+      createMachine: () => new PackedConversationMachine({ newChunk }),
+      createAccounts: () => new DirectoryMachine(),
       render: renderConversation,
-      queries: (reads) => queryHandlerOf(reads, this.#log, REAL_CLOCK),
+      createQueryHandler: (reads) => createQueryHandler(reads, this.#log, REAL_CLOCK),
       // New state may arrive while the store is still restarting. In that case the restarts run one after the other.
-      restart: () => void (this.#renewing = this.#renewAfter(this.#renewing)),
-      fatal: (error) => this.#fatal('the store cannot continue; exiting', error),
+      restart: () => void (this.#restarting = this.#restartAfter(this.#restarting)),
+      onFatal: (error) => this.#fatal('the store cannot continue; exiting', error),
     });
     await store.open();
     this.#opened = store;
@@ -194,16 +194,16 @@ class StoreThread implements StoreCalls {
 
   async start(): Promise<void> {
     const store = await this.#recover();
-    await Promise.race([store.led(), sleep(LEADERS_MS, undefined, { ref: false })]);
+    await Promise.race([store.waitForLeaders(), sleep(LEADERS_MS, undefined, { ref: false })]);
   }
 
-  async led(): Promise<boolean> {
+  async waitForLeaders(): Promise<boolean> {
     for (;;) {
       const store = this.#opened;
-      if ((await store?.led()) === true) return true;
+      if ((await store?.waitForLeaders()) === true) return true;
       if (this.#isStopping) return false;
       // The store restarted with state from other nodes.
-      await this.#renewing;
+      await this.#restarting;
     }
   }
 
@@ -218,7 +218,7 @@ class StoreThread implements StoreCalls {
 
   async connect(port: MessagePort): Promise<void> {
     // A closed port cannot be passed to a thread that is still starting.
-    if (this.#store === undefined) await this.#renewing;
+    if (this.#store === undefined) await this.#restarting;
     if (this.#store === undefined) port.close();
     else this.#store.attach(new MessagePortLink(port));
   }
@@ -230,11 +230,11 @@ class StoreThread implements StoreCalls {
   }
 
   metrics(): Promise<readonly MetricSample[]> {
-    return Promise.resolve([...(this.#store?.metrics() ?? []), ...threadTime('store')]);
+    return Promise.resolve([...(this.#store?.metrics() ?? []), ...sampleThreadTime('store')]);
   }
 
-  async rows(): Promise<number> {
-    return this.#started().units.reduce((sum, { effects }) => sum + effects.rows, 0);
+  async getRowCount(): Promise<number> {
+    return this.#requireStore().units.reduce((sum, { effects }) => sum + effects.rows, 0);
   }
 
   /** The store reads both objects on every use. */
@@ -245,93 +245,93 @@ class StoreThread implements StoreCalls {
   }
 
   async report(): Promise<StoreReport> {
-    return this.#started().report();
+    return this.#requireStore().report();
   }
 
-  async slowMoments(fromMs: number, throughMs: number): Promise<readonly SlowMoment[]> {
-    return this.#started().loop.slow.between(fromMs, throughMs);
+  async getSlowOperations(fromMs: number, throughMs: number): Promise<readonly SlowOperation[]> {
+    return this.#requireStore().loop.slow.findBetween(fromMs, throughMs);
   }
 
   async drain(isDrained: boolean): Promise<void> {
-    this.#started().drain(isDrained);
+    this.#requireStore().drain(isDrained);
     this.#isDrained = isDrained;
   }
 
   async transferShard(shard: number, node: number): Promise<void> {
-    await this.#started().transferShard(shard, replicaOf(node));
+    await this.#requireStore().transferShard(shard, toReplicaId(node));
   }
 
   async engineReport(): Promise<EngineReport | undefined> {
-    return this.#started().engines.report();
+    return this.#requireStore().engines.getReport();
   }
 
   async stepLogMove(url: string | undefined, isCheck: boolean): Promise<void> {
-    const { engines } = this.#started();
+    const { engines } = this.#requireStore();
     if (!isCheck) await engines.move(url);
     else if (url !== undefined) {
       await engines.prepare(url);
-      await this.#engines().snapshots?.makeOurs();
+      await this.#buildEngineOptions().snapshots?.claimOwnership();
     }
   }
 
   async hold(to: string): Promise<void> {
-    this.#started();
+    this.#requireStore();
     const { directory } = this.#options;
-    await holdFiles(join(directory, KEY_DIRECTORY), join(to, KEY_DIRECTORY));
-    await holdFiles(join(directory, WAL_DIRECTORY), join(to, WAL_DIRECTORY), isSegment);
+    await pinFiles(join(directory, KEY_DIRECTORY), join(to, KEY_DIRECTORY));
+    await pinFiles(join(directory, WAL_DIRECTORY), join(to, WAL_DIRECTORY), isSegment);
     // Checkpoint before capturing the rest of the log, because the log must contain everything in the state.
     await this.#state?.checkpoint(join(to, 'state'));
-    await holdFiles(join(directory, WAL_DIRECTORY), join(to, WAL_DIRECTORY), isSegment);
+    await pinFiles(join(directory, WAL_DIRECTORY), join(to, WAL_DIRECTORY), isSegment);
   }
 
   async holdThrough(to: string, indexes: readonly number[]): Promise<void> {
     const untilMs = REAL_CLOCK.monotonicMs() + HOLD_MS;
-    const { shards } = this.#started().report();
+    const { shards } = this.#requireStore().report();
     // Skip shards that do not have a replica on this node, because they would never reach the index.
     for (const [shard, index] of indexes.entries())
       while (
         shards[shard]?.isAbsent !== true &&
-        (this.#started().units[shard]?.shard.applied ?? 0) < index
+        (this.#requireStore().units[shard]?.shard.applied ?? 0) < index
       ) {
         if (REAL_CLOCK.monotonicMs() > untilMs)
           throw new ParleyError(
             'BACKEND_UNAVAILABLE',
             'this node is behind the other nodes: create the backup when it has caught up (parley node list)',
           );
-        await sleep(HOLD_LOOK_MS);
+        await sleep(HOLD_POLL_MS);
       }
     const { directory } = this.#options;
-    await holdFiles(join(directory, WAL_DIRECTORY), join(to, WAL_DIRECTORY), isSegment);
+    await pinFiles(join(directory, WAL_DIRECTORY), join(to, WAL_DIRECTORY), isSegment);
   }
 
-  #started(): Store {
+  #requireStore(): Store {
     if (this.#store !== undefined) return this.#store;
     throw new ParleyError('BACKEND_UNAVAILABLE', 'the store is starting: try again in a moment');
   }
 
   async stop(): Promise<void> {
     this.#isStopping = true;
-    await this.#renewing;
-    await this.#end();
+    await this.#restarting;
+    await this.#closeStore();
   }
 
-  async #end(closeMs?: number): Promise<void> {
+  async #closeStore(closeMs?: number): Promise<void> {
     const store = this.#store;
     // Links that arrive from now on are for the next store, if there is one.
     this.#store = undefined;
     await store?.stop(closeMs);
-    await this.#sync?.terminate();
+    await this.#syncThread?.terminate();
   }
 
-  async #renewAfter(before: Promise<void> | undefined): Promise<void> {
+  async #restartAfter(before: Promise<void> | undefined): Promise<void> {
     await before;
-    await this.#renew();
+    await this.#restart();
   }
 
   /** Restarts the store with state received from other nodes, as if the process had restarted. */
-  async #renew(): Promise<void> {
+  async #restart(): Promise<void> {
     try {
-      await this.#end(CLOSE_TO_RENEW_MS);
+      await this.#closeStore(REOPEN_CLOSE_MS);
       if (this.#isStopping) return;
       await this.open();
       await this.#recover();
@@ -340,23 +340,24 @@ class StoreThread implements StoreCalls {
     }
   }
 
-  #engines(): EngineOptions {
+  #buildEngineOptions(): EngineOptions {
     const { logUrl, keyFile, settings, snapshots } = this.#options;
     return {
       url: logUrl === '' ? undefined : logUrl,
       cluster: this.#options.clusterName,
-      open: (url) => this.#main.admitToEngine().then(() => openLogEngine(url)),
-      seal: recordSeal(keyFile.secret, settings.clusterId),
-      snapshots: snapshotOptions(snapshots, keyFile.secret),
+      open: (url) => this.#main.waitForEngineAccess().then(() => openLogEngine(url)),
+      seal: createRecordCipher(keyFile.secret, settings.clusterId),
+      snapshots: createSnapshotOptions(snapshots, keyFile.secret),
     };
   }
 
-  #storage(): StoreStorage {
-    const files = storeFiles({ ...this.#options, log: this.#log });
+  #createStorage(): StoreStorage {
+    const files = createStoreFiles({ ...this.#options, log: this.#log });
     this.#state = files.state;
     return {
       ...files,
-      openWal: (recovery, listener) => this.#openWal(files.newLogKey(recovery), recovery, listener),
+      openWal: (recovery, listener) =>
+        this.#openWal(files.createLogKey(recovery), recovery, listener),
     };
   }
 
@@ -372,12 +373,12 @@ class StoreThread implements StoreCalls {
       logLevel,
       name: `${name}-sync`,
     };
-    this.#sync = new Worker(threadFile('./sync-thread', import.meta.url), {
+    this.#syncThread = new Worker(resolveThreadFile('./sync-thread', import.meta.url), {
       workerData: options,
       transferList: [port2],
     });
-    this.#sync.on('error', (error) => this.#fatal('the sync thread failed', error));
-    const remote = new RemoteWal(portOf<SyncRequest, SyncReply>(port1), listener);
+    this.#syncThread.on('error', (error) => this.#fatal('the sync thread failed', error));
+    const remote = new RemoteWal(toSyncPort<SyncRequest, SyncReply>(port1), listener);
     await remote.start();
     return remote;
   }
@@ -389,7 +390,7 @@ class StoreThread implements StoreCalls {
   }
 }
 
-function replicaOf(node: number): ReplicaId {
+function toReplicaId(node: number): ReplicaId {
   // Each node holds one replica of a shard, and the replica id is the node number.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   return node as ReplicaId;

@@ -10,7 +10,7 @@ import { SyncLoop, type SyncReply, type SyncRequest } from '../../storage-engine
 import { WalWriter, type WalOptions } from '../../storage-engine/wal/wal-writer.ts';
 import { createLogger, type LogLevel } from '../monitoring/log.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
-import { portOf } from './port.ts';
+import { toSyncPort } from './port.ts';
 
 export interface SyncThreadOptions {
   readonly port: MessagePort;
@@ -36,7 +36,7 @@ function main(options: SyncThreadOptions): void {
     options: options.wal,
   });
   const loop = new SyncLoop({
-    port: portOf<SyncReply, SyncRequest>(options.port),
+    port: toSyncPort<SyncReply, SyncRequest>(options.port),
     writer,
     timers: REAL_TIMERS,
     exit: (error) => {

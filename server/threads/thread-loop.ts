@@ -1,12 +1,12 @@
 /** Lets the gateway measure and pause its own event loop. */
 import { performance } from 'node:perf_hooks';
-import type { Loop } from '../../gateways/pace.ts';
+import type { EventLoop } from '../../gateways/pace.ts';
 
 /** This is never notified, so every wait on it ends by timeout. */
 const NEVER = new Int32Array(new SharedArrayBuffer(4));
 
 /** The event loop of the calling thread. Never pause the main thread. */
-export const THREAD_LOOP: Loop = {
+export const THREAD_LOOP: EventLoop = {
   idleMs: () => performance.eventLoopUtilization().idle,
   pause: (ms) => void Atomics.wait(NEVER, 0, 0, ms),
 };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import v8 from 'node:v8';
 import vm from 'node:vm';
 import { describe, it } from 'mocha';
-import { uncountedChunks, watchCollections } from './uncounted-chunks.ts';
+import { createUncountedAllocator, watchCollections } from './uncounted-chunks.ts';
 
 const MIB: number = 1 << 20;
 const isCounted = (chunk: Uint8Array): boolean => chunk.buffer instanceof ArrayBuffer;
@@ -20,7 +20,7 @@ function collectAll(): void {
 describe('chunks that V8 does not count', () => {
   it('are separate zero-filled buffers, limited to 64 MiB between full collections, after which V8 counts them', () => {
     let collected = (): void => undefined;
-    const newChunk = uncountedChunks((listen) => {
+    const newChunk = createUncountedAllocator((listen) => {
       collected = listen;
     });
     for (let round = 0; round < 3; round++) {
@@ -39,7 +39,7 @@ describe('chunks that V8 does not count', () => {
   });
 
   it('are available again after a full collection in this thread', async () => {
-    const newChunk = uncountedChunks(watchCollections);
+    const newChunk = createUncountedAllocator(watchCollections);
     const chunks: Uint8Array[] = [];
     do chunks.push(newChunk(MIB));
     while (chunks.length < 300 && !isCounted(newChunk(MIB)));

@@ -6,7 +6,7 @@
  * GC, ordinary chunks are used again so that garbage stays bounded.
  */
 import { constants, PerformanceObserver, type PerformanceEntry } from 'node:perf_hooks';
-import { newChunk, sharedChunk, type NewChunk } from '../../core/bytes.ts';
+import { allocateChunk, allocateSharedChunk, type ChunkAllocator } from '../../core/bytes.ts';
 
 /** The maximum amount of garbage that can accumulate without triggering a GC. */
 const UNCOUNTED_BYTES_MAX: number = 64 << 20;
@@ -17,24 +17,26 @@ type WatchCollections = (collected: () => void) => void;
 export const watchCollections: WatchCollections = (collected) => {
   const major = constants.NODE_PERFORMANCE_GC_MAJOR;
   new PerformanceObserver((list) => {
-    for (const entry of list.getEntries()) if (kindOf(entry) === major) collected();
+    for (const entry of list.getEntries()) if (getGcKind(entry) === major) collected();
   }).observe({ entryTypes: ['gc'] });
 };
 
 /** Call once per thread. */
-export function uncountedChunks(watch: WatchCollections = watchCollections): NewChunk {
+export function createUncountedAllocator(
+  watch: WatchCollections = watchCollections,
+): ChunkAllocator {
   let leftBytes = UNCOUNTED_BYTES_MAX;
   watch(() => {
     leftBytes = UNCOUNTED_BYTES_MAX;
   });
   return (bytes) => {
-    if (bytes > leftBytes) return newChunk(bytes);
+    if (bytes > leftBytes) return allocateChunk(bytes);
     leftBytes -= bytes;
-    return sharedChunk(bytes);
+    return allocateSharedChunk(bytes);
   };
 }
 
-function kindOf(entry: PerformanceEntry): unknown {
+function getGcKind(entry: PerformanceEntry): unknown {
   const detail: unknown = 'detail' in entry ? entry.detail : undefined;
   return typeof detail === 'object' && detail !== null && 'kind' in detail
     ? detail.kind

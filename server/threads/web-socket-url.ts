@@ -1,5 +1,5 @@
 /** The URLs advertised to clients, based on the host name that they used to reach this server. */
-import { addressOf } from '../../gateways/listening.ts';
+import { formatAddress } from '../../gateways/listening.ts';
 import { WEBSOCKET_PATH } from '../../gateways/wire.ts';
 
 export interface EdgeAddress {
@@ -16,27 +16,27 @@ export interface EdgeAddress {
 }
 
 /** Returns the configured URL, or else the fast port with the host name from the request's Host header. */
-export function webSocketUrlFor(host: string, edge: EdgeAddress): string {
+export function getWebSocketUrl(host: string, edge: EdgeAddress): string {
   const { publicUrl, webSocketUrl, wsPort } = edge;
   if (webSocketUrl !== '') return webSocketUrl;
   if (publicUrl !== '')
     return `${publicUrl.replace(/^http/, 'ws').replace(/\/$/, '')}${WEBSOCKET_PATH}`;
-  const { host: origin, hostname, protocol } = new URL(httpUrlFor(host, edge));
+  const { host: origin, hostname, protocol } = new URL(getHttpUrl(host, edge));
   const scheme = protocol.replace('http', 'ws');
   return `${scheme}//${wsPort === 0 ? origin : `${hostname}:${wsPort}`}${WEBSOCKET_PATH}`;
 }
 
 /** Returns the configured URL, or else a URL with the host name that the client used. */
-export function httpUrlFor(host: string, edge: Omit<EdgeAddress, 'wsPort'>): string {
+export function getHttpUrl(host: string, edge: Omit<EdgeAddress, 'wsPort'>): string {
   if (edge.publicUrl !== '') return edge.publicUrl;
   const scheme = edge.tlsCertFile === '' ? 'http' : 'https';
   // A Host header can contain arbitrary text.
   if (URL.canParse(`${scheme}://${host}`)) return new URL(`${scheme}://${host}`).origin;
-  return `${scheme}://${addressOf(edge.host, edge.httpPort)}`;
+  return `${scheme}://${formatAddress(edge.host, edge.httpPort)}`;
 }
 
 /** Returns the host name at which a listener can be reached from this machine. */
-export function reachable(host: string): string {
+export function toReachableHost(host: string): string {
   return host === '0.0.0.0' || host === '::' ? 'localhost' : host;
 }
 
@@ -47,16 +47,16 @@ export interface Addresses {
   readonly grpc: string;
 }
 
-export function addressesOf(
+export function getAddresses(
   config: EdgeAddress & { readonly grpcHost: string },
   ports: Pick<EdgeAddress, 'httpPort' | 'wsPort'>,
   grpcPort: number,
 ): Addresses {
-  const host = reachable(config.host);
+  const host = toReachableHost(config.host);
   const edge = { ...config, ...ports, host, publicUrl: '', webSocketUrl: '' };
   return {
-    url: httpUrlFor('', edge),
-    webSocketUrl: webSocketUrlFor('', edge),
-    grpc: addressOf(reachable(config.grpcHost), grpcPort),
+    url: getHttpUrl('', edge),
+    webSocketUrl: getWebSocketUrl('', edge),
+    grpc: formatAddress(toReachableHost(config.grpcHost), grpcPort),
   };
 }

@@ -1,11 +1,11 @@
 /** Resolves an operator's reference to a message. A message id contains only the last part of its conversation's id. */
 import { sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { messageIdRaw, parseId, readMessageId, slotOf } from '../../core/ids.ts';
-import { idsOf } from '../../gateways/api/changes.ts';
+import { messageIdRaw, parseId, readMessageId, getSlot } from '../../core/ids.ts';
+import { splitIds } from '../../gateways/api/changes.ts';
 import type { Journal } from '../../services/consumers/contract.ts';
 
-interface MessagePlace {
+interface MessageLocation {
   readonly conversation: Uint8Array;
   readonly sequence: number;
 }
@@ -14,7 +14,7 @@ interface MessagePlace {
 export async function findMessage(
   message: string,
   { journal, shards }: { readonly journal: Journal; readonly shards: number },
-): Promise<MessagePlace> {
+): Promise<MessageLocation> {
   const [, conversationId = '', number = ''] = /^(cnv_\w+)\/(\d{1,15})$/.exec(message) ?? [];
   if (conversationId !== '')
     return {
@@ -23,7 +23,7 @@ export async function findMessage(
     };
   const raw = parseId('msg', message, 'message');
   const { timeMs, sequence } = readMessageId(raw);
-  for await (const page of conversationsOf(journal, slotOf(raw) % shards)) {
+  for await (const page of listConversations(journal, getSlot(raw) % shards)) {
     const conversation = page.find((one) => sameBytes(messageIdRaw(timeMs, sequence, one), raw));
     if (conversation !== undefined) return { conversation, sequence };
   }
@@ -31,7 +31,7 @@ export async function findMessage(
 }
 
 /** Yields the stored conversations first, then those that are not stored yet. */
-async function* conversationsOf(
+async function* listConversations(
   journal: Journal,
   shard: number,
 ): AsyncGenerator<readonly Uint8Array[]> {
@@ -39,15 +39,15 @@ async function* conversationsOf(
   for (let after = new Uint8Array(0); ; ) {
     const { conversations, through } = await journal.stored(shard, after);
     changedAfter ??= through;
-    const page = idsOf(conversations);
+    const page = splitIds(conversations);
     const last = page.at(-1);
     if (last === undefined) break;
     yield page;
     after = last.slice();
   }
   for (let hasMore = true; hasMore; ) {
-    const changes = await journal.changes(shard, changedAfter);
-    yield idsOf(changes.conversations);
+    const changes = await journal.readChanges(shard, changedAfter);
+    yield splitIds(changes.conversations);
     hasMore = changes.hasMore && changes.through > changedAfter;
     changedAfter = changes.through;
   }

@@ -16,22 +16,27 @@ import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/admin/v1/trace_pb.ts';
 import type { Message, Receipt } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { IdentityService } from '../../services/identity/contract.ts';
-import type { LivePeople } from '../../services/push/contract.ts';
+import type { LiveUsers } from '../../services/push/contract.ts';
 import type { TraceHandlers } from '../admin/admin-service.ts';
 import type { BrokerReader } from '../broker-client/broker-reader.ts';
-import { NOBODY } from '../../services/identity/nobody.ts';
+import { ANONYMOUS_CALLER } from '../../services/identity/nobody.ts';
 import { findMessage } from './message-place.ts';
-import { hopsOf, recipientOf, type NodeAnswer, type PushedTo } from './traced-hops.ts';
+import {
+  buildTraceLines,
+  traceRecipient,
+  type NodeResponse,
+  type PushRecord,
+} from './traced-hops.ts';
 import type { PushHandlers } from '../../services/push/push.ts';
 
-interface MessageTraceParts {
+interface MessageTraceOptions {
   readonly broker: BrokerReader;
   readonly shards: number;
   readonly identity: Pick<IdentityService, 'getUsers'>;
-  readonly live: LivePeople;
+  readonly live: LiveUsers;
   /** All nodes that may have handled the message. */
   readonly nodes: readonly number[];
-  readonly hopsAt: (
+  readonly fetchHops: (
     node: number,
     request: Fields<pb.FindHopsRequest>,
   ) => Promise<Plain<pb.FindHopsResponse>>;
@@ -46,33 +51,33 @@ const RECIPIENTS_MAX = 100;
 const NAMES_AT_ONCE = 200;
 
 export class MessageTrace implements TraceHandlers {
-  readonly #parts: MessageTraceParts;
+  readonly #options: MessageTraceOptions;
 
-  constructor(parts: MessageTraceParts) {
-    this.#parts = parts;
+  constructor(options: MessageTraceOptions) {
+    this.#options = options;
   }
 
   /** `user` is a user id, or empty. */
   readonly traceMessage: TraceHandlers['traceMessage'] = async ({ message, user }) => {
-    const { broker, shards } = this.#parts;
-    const journal = broker.news(shards);
+    const { broker, shards } = this.#options;
+    const journal = broker.createEventSource(shards);
     const { conversation, sequence } = await findMessage(message, { journal, shards });
     const conversationId = encodeId('cnv', conversation);
-    const asked = { conversationId, sequence };
+    const request = { conversationId, sequence };
     const [{ messages }, { counts, receipts }] = await Promise.all([
-      broker.pages.messages(conversation, asked),
-      broker.receipts(conversation, asked),
+      broker.pages.messages(conversation, request),
+      broker.receipts(conversation, request),
     ]);
     const [found] = messages;
     if (found === undefined) throw new ParleyError('MESSAGE_UNKNOWN', 'message not found');
-    const shown = firstOf(receipts, sequence, user);
+    const shown = selectRecipients(receipts, sequence, user);
     const [nodes, pushed, live, names] = await Promise.all([
-      this.#askNodes(conversation, found),
-      this.#pushed(conversationId, sequence),
-      this.#parts.live.of(shown.map(({ userId }) => uuidOf(userId))),
-      this.#names([found.senderUserId, ...shown.map(({ userId }) => userId)]),
+      this.#queryNodes(conversation, found),
+      this.#findPushDeliveries(conversationId, sequence),
+      this.#options.live.getDevices(shown.map(({ userId }) => toUuid(userId))),
+      this.#fetchNames([found.senderUserId, ...shown.map(({ userId }) => userId)]),
     ]);
-    const hops = hopsOf(found, nodes);
+    const hops = buildTraceLines(found, nodes);
     return {
       messageId: encodeId('msg', messageIdRaw(found.timeMs, sequence, conversation)),
       conversationId,
@@ -85,9 +90,9 @@ export class MessageTrace implements TraceHandlers {
       delivered: counts?.delivered ?? 0,
       read: counts?.read ?? 0,
       to: shown.map((receipt) => ({
-        ...recipientOf(receipt, sequence, { nodes, pushed: pushed.to }),
+        ...traceRecipient(receipt, sequence, { nodes, pushed: pushed.to }),
         userName: names.get(receipt.userId) ?? '',
-        connected: (live.get(uuidOf(receipt.userId)) ?? []).map(({ device }) =>
+        connected: (live.get(toUuid(receipt.userId)) ?? []).map(({ device }) =>
           encodeId('dev', decodeUuid(device) ?? new Uint8Array(16)),
         ),
       })),
@@ -96,8 +101,8 @@ export class MessageTrace implements TraceHandlers {
     };
   };
 
-  #askNodes(conversation: Uint8Array, found: Plain<Message>): Promise<readonly NodeAnswer[]> {
-    const { nodes, hopsAt } = this.#parts;
+  #queryNodes(conversation: Uint8Array, found: Plain<Message>): Promise<readonly NodeResponse[]> {
+    const { nodes, fetchHops } = this.#options;
     const { sequence, timeMs } = found;
     const request = {
       conversation,
@@ -107,7 +112,7 @@ export class MessageTrace implements TraceHandlers {
     };
     return Promise.all(
       nodes.map((node) =>
-        hopsAt(node, request).then(
+        fetchHops(node, request).then(
           (answer) => ({ node, answer }),
           (thrown: unknown) => ({ node, answer: toParleyError(thrown).message }),
         ),
@@ -115,11 +120,11 @@ export class MessageTrace implements TraceHandlers {
     );
   }
 
-  async #pushed(
+  async #findPushDeliveries(
     conversationId: string,
     sequence: number,
-  ): Promise<{ readonly to: readonly PushedTo[]; readonly unknown: readonly string[] }> {
-    const push = this.#parts.push();
+  ): Promise<{ readonly to: readonly PushRecord[]; readonly unknown: readonly string[] }> {
+    const push = this.#options.push();
     if (push === undefined) return { to: [], unknown: ['notifications: disabled on this server'] };
     try {
       const { deliveries = [] } = await push.tracePush({
@@ -127,19 +132,19 @@ export class MessageTrace implements TraceHandlers {
       });
       // The handler returns complete values. Only the response type allows missing fields.
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-      return { to: deliveries as readonly PushedTo[], unknown: [] };
+      return { to: deliveries as readonly PushRecord[], unknown: [] };
     } catch (thrown) {
       return { to: [], unknown: [`notifications: ${toParleyError(thrown).message}`] };
     }
   }
 
   /** Returns the usernames to show to operators. The result is empty while the accounts are unavailable. */
-  async #names(ids: readonly string[]): Promise<ReadonlyMap<string, string>> {
+  async #fetchNames(ids: readonly string[]): Promise<ReadonlyMap<string, string>> {
     const names = new Map<string, string>();
     const users = [...new Set(ids)].filter(Boolean);
     for (let at = 0; at < users.length; at += NAMES_AT_ONCE) {
       const some = users.slice(at, at + NAMES_AT_ONCE);
-      const found = await this.#parts.identity.getUsers(NOBODY, some).catch(() => []);
+      const found = await this.#options.identity.getUsers(ANONYMOUS_CALLER, some).catch(() => []);
       for (const { userId, username } of found) names.set(userId, username);
     }
     return names;
@@ -147,7 +152,7 @@ export class MessageTrace implements TraceHandlers {
 }
 
 /** Lists recipients who are still waiting first, followed by those who received the message most recently. */
-function firstOf(
+function selectRecipients(
   receipts: readonly Plain<Receipt>[],
   sequence: number,
   user: string,
@@ -164,7 +169,7 @@ function firstOf(
     .slice(0, RECIPIENTS_MAX);
 }
 
-function uuidOf(userId: string): string {
+function toUuid(userId: string): string {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- ids that the log itself told
   return encodeUuid(parseId('usr', userId as UserId, 'userId'));
 }

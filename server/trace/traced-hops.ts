@@ -10,34 +10,38 @@ import type {
 } from '../../proto/gen/parley/admin/v1/trace_pb.ts';
 import type { Message, Receipt } from '../../proto/gen/parley/v1/types_pb.ts';
 
-export interface NodeAnswer {
+export interface NodeResponse {
   readonly node: number;
   /** The node's response, or the reason why it did not respond. */
   readonly answer: Plain<FindHopsResponse> | string;
 }
 
-export type PushedTo = Pick<Plain<PushDelivery>, 'userId' | 'deviceId' | 'lines'>;
+export type PushRecord = Pick<Plain<PushDelivery>, 'userId' | 'deviceId' | 'lines'>;
 
-type Line = Plain<TracedHop>;
+type TraceLine = Plain<TracedHop>;
 
 const NOTHING = { tookMs: 0, node: 0, deviceId: '', text: '' };
 /** A connected device needs at most this long to submit a message. */
-const AWAY_MS = 5000;
+const OFFLINE_THRESHOLD_MS = 5000;
 
-export function hopsOf(
+export function buildTraceLines(
   message: Pick<Plain<Message>, 'timeMs' | 'clientMessageId'>,
-  nodes: readonly NodeAnswer[],
-): { readonly hops: readonly Line[]; readonly slow: readonly Line[]; readonly unknown: string[] } {
+  nodes: readonly NodeResponse[],
+): {
+  readonly hops: readonly TraceLine[];
+  readonly slow: readonly TraceLine[];
+  readonly unknown: string[];
+} {
   const { timeMs } = message;
-  const hops: Line[] = [{ ...NOTHING, what: 'stamped', timeMs }];
-  const slow: Line[] = [];
+  const hops: TraceLine[] = [{ ...NOTHING, what: 'stamped', timeMs }];
+  const slow: TraceLine[] = [];
   const unknown: string[] = [];
   for (const { node, answer } of nodes) {
     if (typeof answer === 'string') {
       unknown.push(`activity on node ${node}: ${answer}`);
       continue;
     }
-    hops.push(...hopsAt(node, answer));
+    hops.push(...buildNodeLines(node, answer));
     for (const { what, endTimeMs, tookMs } of answer.slow)
       slow.push({ ...NOTHING, what, timeMs: endTimeMs, tookMs, node });
     if (answer.sinceTimeMs > timeMs) {
@@ -45,19 +49,20 @@ export function hopsOf(
       unknown.push(`activity on node ${node}: it has no records before ${since} UTC`);
     }
   }
-  const writtenMs = writtenTimeMs(message);
+  const writtenMs = getComposeTimeMs(message);
   if (writtenMs === undefined)
     unknown.push('when the message was written: the client does not report it');
   else {
     const tookMs = timeMs - writtenMs;
-    const text = tookMs < AWAY_MS ? '' : 'the device was offline, or was still uploading a file';
+    const text =
+      tookMs < OFFLINE_THRESHOLD_MS ? '' : 'the device was offline, or was still uploading a file';
     hops.push({ ...NOTHING, what: 'written', timeMs: writtenMs, text });
   }
   return { hops: hops.toSorted(byTime), slow: slow.toSorted(byTime), unknown };
 }
 
-function hopsAt(node: number, { hops }: Plain<FindHopsResponse>): readonly Line[] {
-  return hops.flatMap(({ kind, timeMs, tookMs, count }): readonly Line[] => {
+function buildNodeLines(node: number, { hops }: Plain<FindHopsResponse>): readonly TraceLine[] {
+  return hops.flatMap(({ kind, timeMs, tookMs, count }): readonly TraceLine[] => {
     if (kind === 'arrived') {
       const text = `for ${count} connection${count === 1 ? '' : 's'}`;
       return [{ ...NOTHING, what: 'arrived', timeMs, tookMs, node, text }];
@@ -75,7 +80,7 @@ function hopsAt(node: number, { hops }: Plain<FindHopsResponse>): readonly Line[
 }
 
 /** The client message id contains the time if it is a version 7 UUID. */
-function writtenTimeMs({
+function getComposeTimeMs({
   timeMs,
   clientMessageId,
 }: Pick<Plain<Message>, 'timeMs' | 'clientMessageId'>): number | undefined {
@@ -87,20 +92,20 @@ function writtenTimeMs({
   return Math.min(writtenMs, timeMs);
 }
 
-export function recipientOf(
+export function traceRecipient(
   receipt: Plain<Receipt>,
   sequence: number,
-  known: { readonly nodes: readonly NodeAnswer[]; readonly pushed: readonly PushedTo[] },
+  known: { readonly nodes: readonly NodeResponse[]; readonly pushed: readonly PushRecord[] },
 ): Pick<Plain<TracedRecipient>, 'userId' | 'state' | 'hops'> {
   const { userId, deliveredThrough, deliveredTimeMs, readThrough, readTimeMs } = receipt;
-  const hops: Line[] = acknowledgedBy(parseId('usr', userId, 'userId'), known.nodes);
+  const hops: TraceLine[] = findAckLines(parseId('usr', userId, 'userId'), known.nodes);
   const isDelivered = deliveredThrough >= sequence;
   const isRead = readThrough >= sequence;
   // A marker covers all earlier messages, and only the latest marker is stored.
   const noted = (through: number): string => (through === sequence ? '' : 'at the latest');
   if (isDelivered && hops.length === 0)
-    hops.push(line('delivered', deliveredTimeMs, noted(deliveredThrough)));
-  if (isRead) hops.push(line('read', readTimeMs, noted(readThrough)));
+    hops.push(createLine('delivered', deliveredTimeMs, noted(deliveredThrough)));
+  if (isRead) hops.push(createLine('read', readTimeMs, noted(readThrough)));
   for (const { deviceId, lines } of known.pushed.filter((one) => one.userId === userId))
     for (const { timeMs, text } of lines)
       hops.push({ ...NOTHING, what: 'pushed', timeMs, deviceId, text });
@@ -108,24 +113,24 @@ export function recipientOf(
   return { userId, state, hops: hops.toSorted(byTime) };
 }
 
-function acknowledgedBy(user: Uint8Array, nodes: readonly NodeAnswer[]): Line[] {
+function findAckLines(user: Uint8Array, nodes: readonly NodeResponse[]): TraceLine[] {
   return nodes.flatMap(({ node, answer }) =>
     typeof answer === 'string'
       ? []
       : answer.hops
           .filter((hop) => hop.kind === 'acknowledged' && sameBytes(hop.user, user))
           .map(({ timeMs, device }) => ({
-            ...line('acknowledged', timeMs, ''),
+            ...createLine('acknowledged', timeMs, ''),
             node,
             deviceId: encodeId('dev', device),
           })),
   );
 }
 
-function line(what: string, timeMs: number, text: string): Line {
+function createLine(what: string, timeMs: number, text: string): TraceLine {
   return { ...NOTHING, what, timeMs, text };
 }
 
-function byTime(a: Line, b: Line): number {
+function byTime(a: TraceLine, b: TraceLine): number {
   return a.timeMs - b.timeMs;
 }

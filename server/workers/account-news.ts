@@ -7,55 +7,55 @@ import type {
   IdentityService,
   Revocation,
 } from '../../services/identity/contract.ts';
-import { PeopleWatch } from '../accounts/people-news.ts';
+import { UserWatcher } from '../accounts/people-news.ts';
 import { Revocations, appendRevocation } from '../accounts/revocations.ts';
 import type { GatewayCalls } from '../threads/gateway-thread.ts';
 
-interface AccountNewsParts {
+interface AccountWatcherDependencies {
   readonly identity: () => IdentityService;
-  readonly gateway: () => Pick<GatewayCalls, 'revoked' | 'news'> | undefined;
+  readonly gateway: () => Pick<GatewayCalls, 'onRevoked' | 'onUserEvents'> | undefined;
   readonly stores: () => Stores | undefined;
   readonly clock: Clock;
   readonly tokenTtlMs: number;
   readonly log: Logger;
 }
 
-export class AccountNews {
+export class AccountWatcher {
   readonly #revocations: Revocations;
-  readonly #people: PeopleWatch;
+  readonly #users: UserWatcher;
 
-  constructor(parts: AccountNewsParts) {
-    const { identity, gateway, stores } = parts;
+  constructor(deps: AccountWatcherDependencies) {
+    const { identity, gateway, stores } = deps;
     this.#revocations = new Revocations({
-      ...parts,
-      pending: (limit) => identity().pendingRevocations(limit),
+      ...deps,
+      listPending: (limit) => identity().listPendingRevocations(limit),
       markAnnounced: (sessionIds) => identity().markAnnounced(sessionIds),
-      revokedSince: (timeMs) => identity().revokedSince(timeMs),
-      refuse: async (revocations) => gateway()?.revoked(revocations),
+      listRevokedSince: (timeMs) => identity().listRevokedSince(timeMs),
+      rejectSessions: async (revocations) => gateway()?.onRevoked(revocations),
       append: (revocation) => appendRevocation(stores(), revocation),
     });
-    this.#people = new PeopleWatch({
-      ...parts,
-      tellGateway: async (news) => gateway()?.news(news),
+    this.#users = new UserWatcher({
+      ...deps,
+      notifyGateway: async (news) => gateway()?.onUserEvents(news),
     });
   }
 
-  ended(revocations: readonly Revocation[]): void {
-    this.#revocations.ended(revocations);
+  onRevoked(revocations: readonly Revocation[]): void {
+    this.#revocations.announce(revocations);
   }
 
-  tellLog(contact: ContactChange): Promise<void> {
-    return this.#people.tellLog(contact);
+  propagateContact(contact: ContactChange): Promise<void> {
+    return this.#users.propagateContact(contact);
   }
 
   /** Call this about once per second. Never throws. */
-  look(): void {
+  poll(): void {
     this.#revocations.sweep();
-    this.#revocations.look();
-    this.#people.look();
+    this.#revocations.poll();
+    this.#users.poll();
   }
 
   async stop(): Promise<void> {
-    await Promise.all([this.#revocations.stop(), this.#people.stop()]);
+    await Promise.all([this.#revocations.stop(), this.#users.stop()]);
   }
 }

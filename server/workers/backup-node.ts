@@ -3,20 +3,20 @@ import type { BackupNode } from '../../services/backup/backup-node.ts';
 import { Secret } from '../../services/system/secret.ts';
 import { openAccountsDatabase } from '../accounts/accounts.ts';
 import { withAdmin } from '../admin/admin-client.ts';
-import { mustNameNoEngine, recoverNode } from '../cluster/recover.ts';
+import { assertNoLogEngine, recoverNode } from '../cluster/recover.ts';
 import type { Config } from '../config/config-table.ts';
 import { hasRole } from '../config/config.ts';
-import { programVersion } from '../monitoring/version.ts';
+import { readProgramVersion } from '../monitoring/version.ts';
 import { CLUSTER_FILE, readCluster } from '../storage/cluster.ts';
-import { isUnused, takeDataDirectory } from '../storage/data-directory.ts';
-import { secretWrap } from '../storage/key-wrap.ts';
+import { isUnused, lockDataDirectory } from '../storage/data-directory.ts';
+import { createSecretWrap } from '../storage/key-wrap.ts';
 import { recordUsedParts } from '../storage/used-parts.ts';
 import { RestoredStore } from './restored-store.ts';
 
 export function createBackupNode(config: Config): BackupNode {
   return {
     config,
-    version: programVersion(),
+    version: readProgramVersion(),
     hasAccounts: !config.postgresUrl.isEmpty() || hasRole(config, 'gateway'),
     clusterFile: CLUSTER_FILE,
     at: (dataDir) => createBackupNode({ ...config, dataDir }),
@@ -31,11 +31,11 @@ export function createBackupNode(config: Config): BackupNode {
         logLevel: 'error',
       }),
     withAdmin: (work) => withAdmin(config, work),
-    takeDataDirectory: () => takeDataDirectory(config.dataDir),
+    takeDataDirectory: () => lockDataDirectory(config.dataDir),
     isUnused,
-    readCluster: (secret) => readCluster(config.dataDir, secretWrap(secret)),
+    readCluster: (secret) => readCluster(config.dataDir, createSecretWrap(secret)),
     openAccountsDatabase: () => openAccountsDatabase(config),
-    mustNameNoEngine: () => mustNameNoEngine(config),
+    mustNameNoEngine: () => assertNoLogEngine(config),
     recover: async (log) => {
       recordUsedParts(config.dataDir);
       await recoverNode(config, { isForced: true, survivors: [], log });

@@ -4,13 +4,13 @@ import { toParleyError } from '../../core/errors.ts';
 import { loadConfig } from '../config/config.ts';
 import { createLogger } from '../monitoring/log.ts';
 import type { BackupJob, BackupOutcome } from '../../services/backup/backup-job.ts';
-import { makeBackup } from '../../services/backup/make-backup.ts';
+import { createBackup } from '../../services/backup/make-backup.ts';
 import { openBackups } from '../../services/backup/open-backups.ts';
-import { progressInto } from '../../services/backup/told-progress.ts';
+import { createProgressWriter } from '../../services/backup/told-progress.ts';
 import { testBackup } from '../../services/backup/test-backup.ts';
 import { createBackupNode } from './backup-node.ts';
 
-async function outcomeOf({ act, place, lastPlace, settings }: BackupJob): Promise<BackupOutcome> {
+async function runJob({ act, place, lastPlace, settings }: BackupJob): Promise<BackupOutcome> {
   const { config } = loadConfig({
     flags: [],
     env: settings,
@@ -20,26 +20,26 @@ async function outcomeOf({ act, place, lastPlace, settings }: BackupJob): Promis
   const node = createBackupNode(config);
   const backups = await openBackups({ config, env: process.env }, place);
   const { label } = backups;
-  const progress = progressInto(config.dataDir);
+  const onProgress = createProgressWriter(config.dataDir);
   if (act === 'make') {
-    const backup = shown(
-      await makeBackup({ node, backups, isKnown: lastPlace === label, progress }),
+    const backup = withoutLists(
+      await createBackup({ node, backups, isKnown: lastPlace === label, onProgress }),
     );
     return { is: 'made', backup, label };
   }
   const log = createLogger('error', 'backup');
-  const { backup, test } = await testBackup({ node, backups, log, progress });
-  return { is: 'tested', backup: shown(backup), test, label };
+  const { backup, test } = await testBackup({ node, backups, log, onProgress });
+  return { is: 'tested', backup: withoutLists(backup), test, label };
 }
 
 /** Omits the lists in the backup, which can be long. */
-function shown<T extends object>(backup: T): T {
+function withoutLists<T extends object>(backup: T): T {
   return { ...backup, list: [], accounts: [] };
 }
 
 const job = JSON.parse(readFileSync(0, 'utf8')) as BackupJob;
 Object.assign(process.env, job.environment);
-const outcome = await outcomeOf(job).catch(
+const outcome = await runJob(job).catch(
   (error: unknown): BackupOutcome => ({ is: 'failed', why: toParleyError(error).message }),
 );
 process.stdout.write(`${JSON.stringify(outcome)}\n`, () => process.exit());

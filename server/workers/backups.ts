@@ -1,17 +1,17 @@
 /** Connects the backup schedule (services/backup) to a running node. */
 import { fileURLToPath } from 'node:url';
 import type { Logger } from '../../core/observe.ts';
-import { threadFile } from '../../core/thread-file.ts';
+import { resolveThreadFile } from '../../core/thread-file.ts';
 import type { Stores } from '../../gateways/stores.ts';
 import type { BackupProcess } from '../../services/backup/backup-work.ts';
 import { Backups } from '../../services/backup/backups.ts';
 import { BrokerReader } from '../broker-client/broker-reader.ts';
 import type { Config } from '../config/config-table.ts';
-import { envNameOf, settingsIn } from '../config/config.ts';
+import { toEnvName, getNonDefaultSettings } from '../config/config.ts';
 import type { Cluster } from '../storage/cluster.ts';
 import type { StoreCalls } from '../threads/store-thread.ts';
 
-const PROGRAM = fileURLToPath(threadFile('./backup-process', import.meta.url));
+const PROGRAM = fileURLToPath(resolveThreadFile('./backup-process', import.meta.url));
 
 interface BackupsOptions {
   readonly config: Config;
@@ -35,10 +35,10 @@ export function createBackups({ config, cluster, store, stores, log }: BackupsOp
 }
 
 function inheritedFrom(config: Config): ReturnType<BackupProcess['inherited']> {
-  const settings = [...settingsIn(config)];
+  const settings = [...getNonDefaultSettings(config)];
   const environment = Object.entries(process.env).filter(([name]) => !name.startsWith('PARLEY_'));
   return {
-    settings: Object.fromEntries(settings.map(([name, text]) => [envNameOf(name), text])),
+    settings: Object.fromEntries(settings.map(([name, text]) => [toEnvName(name), text])),
     environment: Object.fromEntries(environment),
   };
 }

@@ -8,24 +8,24 @@ import type { Stores } from '../../gateways/stores.ts';
 import { Database } from '../../services/database/database.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import type { MediaService } from '../../services/media/contract.ts';
-import { LinkCards } from '../../services/media/link-cards.ts';
+import { LinkPreviews } from '../../services/media/link-cards.ts';
 import { Media } from '../../services/media/media.ts';
 import { MediaTables } from '../../services/media/media-tables.ts';
-import { MediaUses, type MessageReader } from '../../services/media/media-uses.ts';
+import { ReferenceTracker, type MessageReader } from '../../services/media/media-uses.ts';
 import { NameEncryption } from '../../services/media/name-encryption.ts';
 import type { FileStore } from '../../services/media/ports.ts';
 import { MediaProcessing } from '../../services/media/processing.ts';
-import { databaseOf } from '../accounts/accounts.ts';
+import { findRunningDatabase } from '../accounts/accounts.ts';
 import type { Config } from '../config/config-table.ts';
 import { BrokerReader } from '../broker-client/broker-reader.ts';
-import { directoryStore } from '../../services/media/file-directory.ts';
-import { mediaPriorityOf, takesFiles, directorySlice } from '../config/media-settings.ts';
-import { PageEyes } from '../../services/media/page-eyes.ts';
+import { openDirectoryStore } from '../../services/media/file-directory.ts';
+import { getMediaPriority, acceptsUploads, getDirectorySlice } from '../config/media-settings.ts';
+import { PreviewFetcher } from '../../services/media/page-eyes.ts';
 import type { ProcessJob } from '../../services/media/process-job.ts';
-import { processRunner } from '../../services/media/process-runner.ts';
+import { createProcessRunner } from '../../services/media/process-runner.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
 
-interface MediaHouseParts {
+interface MediaRuntimeOptions {
   /** The key file's secret. */
   readonly secret: Uint8Array;
   readonly files: FileStore;
@@ -46,19 +46,19 @@ export async function startMedia(
   {
     secret,
     ...parts
-  }: Omit<MediaHouseParts, 'secret' | 'files'> & { readonly secret: Uint8Array | undefined },
-): Promise<MediaHouse | undefined> {
-  const target = takesFiles(config) ? databaseOf(config) : undefined;
+  }: Omit<MediaRuntimeOptions, 'secret' | 'files'> & { readonly secret: Uint8Array | undefined },
+): Promise<MediaRuntime | undefined> {
+  const target = acceptsUploads(config) ? findRunningDatabase(config) : undefined;
   if (target === undefined || secret === undefined) return undefined;
-  const files = await filesOf(config, secret);
-  return new MediaHouse(config, target, { ...parts, secret, files });
+  const files = await openFileStore(config, secret);
+  return new MediaRuntime(config, target, { ...parts, secret, files });
 }
 
-export class MediaHouse {
+export class MediaRuntime {
   readonly service: MediaService;
-  readonly #uses: MediaUses;
+  readonly #uses: ReferenceTracker;
   readonly #processing: MediaProcessing;
-  readonly #eyes: PageEyes;
+  readonly #previewFetcher: PreviewFetcher;
   readonly #database: Database;
   readonly #names: NameEncryption;
   readonly #stopping = new AbortController();
@@ -67,22 +67,22 @@ export class MediaHouse {
   #collecting: Promise<void> | undefined;
   #encrypting: Promise<void> | undefined;
 
-  constructor(config: Config, target: DatabaseTarget, parts: MediaHouseParts) {
-    const { secret, files, stores, log } = parts;
+  constructor(config: Config, target: DatabaseTarget, options: MediaRuntimeOptions) {
+    const { secret, files, stores, log } = options;
     this.#log = log;
-    this.#eyes = new PageEyes(config, mediaPriorityOf(config));
+    this.#previewFetcher = new PreviewFetcher(config, getMediaPriority(config));
     this.#database = new Database({ target, poolMax: POOL_MAX });
     this.#names = new NameEncryption(this.#database, secret, () =>
-      Promise.race([parts.areNodesUpgraded(), sleep(NODES_WAIT_MS, false, { ref: false })]),
+      Promise.race([options.areNodesUpgraded(), sleep(NODES_WAIT_MS, false, { ref: false })]),
     );
     const tables = new MediaTables(this.#database, this.#names);
     const shared = { tables, files, settings: config, clock: REAL_CLOCK };
-    this.#uses = new MediaUses({ ...shared, messages: readerOf(stores), log });
+    this.#uses = new ReferenceTracker({ ...shared, messages: createMessageReader(stores), log });
     this.#processing = new MediaProcessing({
       tables,
-      run: processRunner(
-        { store: storeFor(config, secret), scan: config.mediaScanCommand },
-        mediaPriorityOf(config),
+      run: createProcessRunner(
+        { store: describeStore(config, secret), scan: config.mediaScanCommand },
+        getMediaPriority(config),
       ),
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,
@@ -90,10 +90,14 @@ export class MediaHouse {
     });
     this.#processing.start();
     const [uses, processing, random] = [this.#uses, this.#processing, REAL_RANDOM];
-    const cards = new LinkCards({ ...shared, random, see: (url) => this.#eyes.see(url) });
+    const cards = new LinkPreviews({
+      ...shared,
+      random,
+      fetchPage: (url) => this.#previewFetcher.fetchPage(url),
+    });
     this.service = new Media({ ...shared, uses, processing, cards, random });
     this.#timer = REAL_TIMERS.every(COLLECT_MS, () => {
-      this.#collect();
+      this.#collectGarbage();
       this.#encryptNames();
     });
     this.#encryptNames();
@@ -102,7 +106,7 @@ export class MediaHouse {
   async stop(): Promise<void> {
     this.#timer?.cancel();
     this.#timer = undefined;
-    this.#eyes.stop();
+    this.#previewFetcher.stop();
     this.#stopping.abort();
     await Promise.all([this.#collecting, this.#encrypting, this.#processing.stop()]);
     await this.#database.stop();
@@ -126,7 +130,7 @@ export class MediaHouse {
       });
   }
 
-  #collect(): void {
+  #collectGarbage(): void {
     this.#collecting ??= this.#uses
       .collect()
       .catch((thrown: unknown) => {
@@ -143,32 +147,36 @@ export class MediaHouse {
 }
 
 /** The S3 client is large, and few servers need it. */
-async function filesOf(config: Config, secret: Uint8Array): Promise<FileStore> {
-  const slice = directorySlice(config, secret);
-  if (slice !== undefined) return directoryStore(slice).files;
+async function openFileStore(config: Config, secret: Uint8Array): Promise<FileStore> {
+  const slice = getDirectorySlice(config, secret);
+  if (slice !== undefined) return openDirectoryStore(slice).files;
   const { S3Store } = await import('../../services/media/adapters/s3-store.ts');
   return new S3Store(config.mediaS3Url.reveal(), () => REAL_CLOCK.nowMs());
 }
 
 /** Describes the same file store for a child process. */
-function storeFor(config: Config, secret: Uint8Array): ProcessJob['store'] {
-  const slice = directorySlice(config, secret);
+function describeStore(config: Config, secret: Uint8Array): ProcessJob['store'] {
+  const slice = getDirectorySlice(config, secret);
   if (slice === undefined) return { s3Url: config.mediaS3Url.reveal() };
   const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
   const { directory } = slice;
   return { directory, secret: textOf(slice.secret), linkKey: textOf(slice.linkKey) };
 }
 
-function readerOf(stores: Stores): MessageReader {
+function createMessageReader(stores: Stores): MessageReader {
   const journal = new BrokerReader(stores).standing;
-  const above = (conversation: Uint8Array, through: number): ReturnType<typeof journal.standing> =>
+  const listAfter = (
+    conversation: Uint8Array,
+    through: number,
+  ): ReturnType<typeof journal.standing> =>
     journal.standing(conversation, { through, changesThrough: SEQUENCE_MAX });
   return {
-    above,
-    head: async (conversation) =>
-      (await above(conversation, SEQUENCE_MAX - 1))?.conversation?.head ?? 0,
-    pictureOf: async (conversation) =>
-      (await above(conversation, SEQUENCE_MAX - 1))?.conversation?.pictureMediaId ?? '',
-    isHeld: async (conversation) => (await above(conversation, SEQUENCE_MAX - 1))?.held === true,
+    listAfter,
+    getHead: async (conversation) =>
+      (await listAfter(conversation, SEQUENCE_MAX - 1))?.conversation?.head ?? 0,
+    getGroupImage: async (conversation) =>
+      (await listAfter(conversation, SEQUENCE_MAX - 1))?.conversation?.pictureMediaId ?? '',
+    isHeld: async (conversation) =>
+      (await listAfter(conversation, SEQUENCE_MAX - 1))?.held === true,
   };
 }

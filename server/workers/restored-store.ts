@@ -7,11 +7,11 @@ import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { BrokerReader } from '../broker-client/broker-reader.ts';
 import { readCluster } from '../storage/cluster.ts';
 import type { Config } from '../config/config-table.ts';
-import { secretWrap } from '../storage/key-wrap.ts';
+import { createSecretWrap } from '../storage/key-wrap.ts';
 import { MainStores } from '../broker-client/main-stores.ts';
-import { storeOptions } from '../threads/node-options.ts';
+import { buildStoreOptions } from '../threads/node-options.ts';
 import { REAL_RANDOM } from '../../services/system/real-time.ts';
-import { transferred } from '../links/rpc.ts';
+import { markTransferable } from '../links/rpc.ts';
 import { spawnThread } from '../threads/spawn.ts';
 import { startStore } from '../threads/start-store.ts';
 import type { StoreCalls } from '../threads/store-thread.ts';
@@ -43,11 +43,11 @@ export class RestoredStore {
 
   static async open(config: Config, log: Logger): Promise<RestoredStore> {
     const keyFile = openKeyFile(config.keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });
-    const cluster = readCluster(config.dataDir, secretWrap(keyFile.secret));
-    const options = storeOptions({ config, cluster, keyFile, isJoining: false });
+    const cluster = readCluster(config.dataDir, createSecretWrap(keyFile.secret));
+    const options = buildStoreOptions({ config, cluster, keyFile, isJoining: false });
     // Calls to a failed thread would never return. The process has no other work to do, so exit.
-    const fatal = (code: number): void => process.exit(code);
-    const watch = { log, fatal, ended: fatal };
+    const onFatal = (code: number): void => process.exit(code);
+    const watch = { log, onFatal, onExit: onFatal };
     const { worker, calls } = startStore({
       options: {
         ...options,
@@ -64,7 +64,7 @@ export class RestoredStore {
     await calls.open();
     await calls.start();
     const connectStore = async (port: MessagePort): Promise<void> =>
-      calls.connect(transferred(port));
+      calls.connect(markTransferable(port));
     const { port1: port, port2 } = new MessageChannel();
     await connectStore(port2);
     const stores = new MainStores({ log, cluster, port, nodes: [config.nodeId], connectStore });

@@ -5,22 +5,22 @@
 import { ParleyError } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
-import type { MessageJudge, SearchPort } from '../../gateways/ports.ts';
+import type { MessageModerator, SearchPort } from '../../gateways/ports.ts';
 import type { Stores } from '../../gateways/stores.ts';
 import type { AuditLog, AuditStore } from '../../services/audit/contract.ts';
 import type { IdentityService } from '../../services/identity/contract.ts';
 import type { KeyWrap } from '../../services/identity/ports.ts';
-import type { MediaReading, MediaService } from '../../services/media/contract.ts';
-import { databaseOf } from '../accounts/accounts.ts';
-import { Groups } from '../admin/groups.ts';
+import type { MediaReader, MediaService } from '../../services/media/contract.ts';
+import { findRunningDatabase } from '../accounts/accounts.ts';
+import { GroupService } from '../admin/groups.ts';
 import { Bots } from '../../services/bots/bots.ts';
 import { BrokerReader } from '../broker-client/broker-reader.ts';
-import { type Cluster, identityOf } from '../storage/cluster.ts';
-import { offeredFeatures } from '../config/config-slices.ts';
-import { clusterAddresses, hasRole } from '../config/config.ts';
+import { type Cluster, formatIdentity } from '../storage/cluster.ts';
+import { getEnabledFeatures } from '../config/config-slices.ts';
+import { getClusterAddresses, hasRole } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
 import type { ClusterService } from '../admin/cluster-service.ts';
-import { AskedGateways } from '../../services/push/live-people.ts';
+import { GatewayLiveUsers } from '../../services/push/live-people.ts';
 import { Projections } from '../../services/projections/projections.ts';
 import type { TopicCalls } from '../../services/events/contract.ts';
 import type { PushCalls } from '../../services/push/contract.ts';
@@ -30,27 +30,27 @@ import { Privacy } from '../../services/privacy/privacy.ts';
 import { Push } from '../../services/push/push.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { Search } from '../../services/search/search.ts';
-import { KafkaCopy } from '../../services/kafka/kafka.ts';
-import { type SendHook, sendHookOf } from '../../services/webhooks/send-hook.ts';
+import { KafkaExport } from '../../services/kafka/kafka.ts';
+import { type SendHook, createSendHook } from '../../services/webhooks/send-hook.ts';
 import { ServiceTopics } from '../../services/events/topic-service.ts';
 import { MessageTrace } from '../trace/message-trace.ts';
 import { Webhooks } from '../../services/webhooks/webhooks.ts';
-import { sendingParts } from '../broker-client/sending-parts.ts';
+import { createSendContext } from '../broker-client/sending-parts.ts';
 
-export interface WorkersParts {
+export interface WorkersOptions {
   readonly config: Config;
   readonly stores: Stores;
   /** The number of rows that this node's store has appended, or 0 if the node has no store. */
-  readonly rows: () => Promise<number>;
+  readonly getRowCount: () => Promise<number>;
   readonly cluster: Cluster;
   readonly identity: IdentityService;
   readonly keyWrap: KeyWrap;
   /** The secret from the key file. */
   readonly secret: Uint8Array | undefined;
-  readonly files: MediaService & MediaReading;
+  readonly files: MediaService & MediaReader;
   /** Queries each node about the users that it serves. */
-  readonly nodes: Pick<ClusterService, 'liveAt' | 'hopsAt'>;
-  readonly audit: Pick<AuditLog, 'note'> & Pick<AuditStore, 'list'>;
+  readonly nodes: Pick<ClusterService, 'getLiveConnections' | 'fetchHops'>;
+  readonly audit: Pick<AuditLog, 'enqueue'> & Pick<AuditStore, 'list'>;
   readonly log: Logger;
 }
 
@@ -61,9 +61,9 @@ export class Workers {
   search: Search | undefined;
   readonly topics: ServiceTopics | undefined;
   readonly webhooks: Webhooks | undefined;
-  readonly kafka: KafkaCopy | undefined;
+  readonly kafka: KafkaExport | undefined;
   readonly history: History | undefined;
-  readonly groups: Groups | undefined;
+  readonly groups: GroupService | undefined;
   readonly bots: Bots | undefined;
   readonly privacy: Privacy | undefined;
   /** Undefined if the operator has not configured any message rules. */
@@ -71,33 +71,33 @@ export class Workers {
   readonly #config: Config;
   readonly #cluster: Cluster;
   /** Factories for the user-facing features that an operator can disable. */
-  readonly #optional:
+  readonly #optionalFactories:
     | { readonly search: () => Search | undefined; readonly push: () => Push }
     | undefined;
   #isStopping = false;
 
-  constructor(parts: WorkersParts) {
-    const { config, stores, cluster, identity, keyWrap, secret, nodes, log } = parts;
+  constructor(options: WorkersOptions) {
+    const { config, stores, cluster, identity, keyWrap, secret, nodes, log } = options;
     this.#config = config;
     this.#cluster = cluster;
-    if (config.sendHookUrl !== '') this.sendHook = sendHookOf(config, log);
-    const target = databaseOf(config);
+    if (config.sendHookUrl !== '') this.sendHook = createSendHook(config, log);
+    const target = findRunningDatabase(config);
     if (target === undefined) return;
     const { shards } = cluster;
     const worker = `node ${config.nodeId} of ${encodeUuid(cluster.clusterId)}`;
     const broker = new BrokerReader(stores);
     this.topics = new ServiceTopics({ target, broker, shards, identity, worker, log });
     this.history = new History({
-      ...parts,
+      ...options,
       target,
       broker,
       shards,
-      server: identityOf(cluster),
-      surroundings: sendingParts(config, cluster),
-      secret: parts.secret ?? cluster.hashKey,
+      server: formatIdentity(cluster),
+      surroundings: createSendContext(config, cluster),
+      secret: options.secret ?? cluster.hashKey,
     });
-    this.groups = new Groups({ broker, shards, identity, clock: REAL_CLOCK });
-    this.privacy = new Privacy({ ...parts, target, broker });
+    this.groups = new GroupService({ broker, shards, identity, clock: REAL_CLOCK });
+    this.privacy = new Privacy({ ...options, target, broker });
     if (config.projections === 'on')
       this.projections = new Projections({
         target,
@@ -114,24 +114,26 @@ export class Workers {
     this.webhooks = new Webhooks({ ...shared, topics, keyWrap, allowsPrivate });
     if (!config.kafkaUrl.isEmpty()) {
       const { kafkaUrl: url, publicUrl } = config;
-      this.kafka = new KafkaCopy({ ...shared, topics, url, publicUrl });
+      this.kafka = new KafkaExport({ ...shared, topics, url, publicUrl });
     }
     this.bots = new Bots({ ...shared, identity, broker, shards, allowsPrivate });
-    const others = [...clusterAddresses(config).keys()];
+    const others = [...getClusterAddresses(config).keys()];
     const all = others.length === 0 ? [config.nodeId] : others;
-    const live = new AskedGateways({
+    const live = new GatewayLiveUsers({
       nodes: all,
-      ask: (node, users) => nodes.liveAt(node, users),
+      query: (node, users) => nodes.getLiveConnections(node, users),
       clock: REAL_CLOCK,
     });
     this.trace = new MessageTrace({
       ...{ broker, shards, identity, live },
       nodes: all,
-      hopsAt: (node, request) => nodes.hopsAt(node, request),
+      fetchHops: (node, request) => nodes.fetchHops(node, request),
       push: () => this.push,
     });
-    this.#optional = {
-      search: () => secret && new Search({ ...shared, secret, broker, shards, rows: parts.rows }),
+    this.#optionalFactories = {
+      search: () =>
+        secret &&
+        new Search({ ...shared, secret, broker, shards, getRowCount: options.getRowCount }),
       push: () => new Push({ ...shared, config, keyWrap, identity, broker, shards, live }),
     };
     void this.follow();
@@ -140,13 +142,13 @@ export class Workers {
   /** Starts and stops workers to match the currently enabled features. */
   async follow(): Promise<void> {
     if (this.#isStopping) return;
-    const features = offeredFeatures(this.#config, this.#cluster);
+    const features = getEnabledFeatures(this.#config, this.#cluster);
     const { search, push } = this;
-    if (features.includes('search')) this.search ??= this.#optional?.search();
+    if (features.includes('search')) this.search ??= this.#optionalFactories?.search();
     else this.search = undefined;
     if (!features.includes('push')) this.push = undefined;
     else if (push === undefined) {
-      this.push = this.#optional?.push();
+      this.push = this.#optionalFactories?.push();
       this.push?.start();
     }
     await Promise.all([
@@ -156,47 +158,47 @@ export class Workers {
   }
 
   /** The calls used by gateways, which may start before the workers exist. */
-  static calls(
+  static createCalls(
     workers: () => Workers | undefined,
-  ): PushCalls & SearchPort & TopicCalls & ExportCalls & MessageJudge {
+  ): PushCalls & SearchPort & TopicCalls & ExportCalls & MessageModerator {
     const push = (): Push => {
       const started = workers();
       if (started?.push !== undefined) return started.push;
       throw started === undefined
-        ? starting()
+        ? startingError()
         : new ParleyError('FEATURE_DISABLED', 'this server does not send notifications');
     };
     const topics = (): ServiceTopics => {
       const started = workers()?.topics;
       if (started !== undefined) return started;
-      throw starting();
+      throw startingError();
     };
     const history = (): History => {
       const started = workers()?.history;
       if (started !== undefined) return started;
-      throw starting();
+      throw startingError();
     };
     return {
-      exportLink: async (...asked) => history().exportLink(...asked),
-      openExport: async (...asked) => history().openExport(...asked),
-      nextOfExport: async (...asked) => history().nextOfExport(...asked),
-      listTopics: async (...asked) => topics().listTopics(...asked),
-      readTopic: async (...asked) => topics().readTopic(...asked),
-      commitTopic: async (...asked) => topics().commitTopic(...asked),
+      createExportLink: async (...args) => history().createExportLink(...args),
+      openExport: async (...args) => history().openExport(...args),
+      readExportChunk: async (...args) => history().readExportChunk(...args),
+      listTopics: async (...args) => topics().listTopics(...args),
+      readTopic: async (...args) => topics().readTopic(...args),
+      commitTopic: async (...args) => topics().commitTopic(...args),
       findParts: async (wanted) => {
         const started = workers();
         if (started?.search !== undefined) return started.search.findParts(wanted);
-        throw started === undefined ? starting() : noSearch();
+        throw started === undefined ? startingError() : searchDisabledError();
       },
-      judgeMessage: async (message) => {
+      moderateMessage: async (message) => {
         const started = workers();
         // Reject messages during startup so that they cannot bypass the rules. Clients resend them.
-        if (started === undefined) throw starting();
-        return started.sendHook?.judge(message) ?? { is: 'allow' };
+        if (started === undefined) throw startingError();
+        return started.sendHook?.moderate(message) ?? { is: 'allow' };
       },
       webPushKey: async () => push().webPushKey(),
-      testPush: async (...asked) => push().testPush(...asked),
-      notify: async (...asked) => push().notify(...asked),
+      testPush: async (...args) => push().testPush(...args),
+      notify: async (...args) => push().notify(...args),
     };
   }
 
@@ -221,10 +223,10 @@ export class Workers {
   }
 }
 
-function starting(): ParleyError {
+function startingError(): ParleyError {
   return new ParleyError('BACKEND_UNAVAILABLE', 'the server is starting: try again in a moment');
 }
 
-function noSearch(): ParleyError {
+function searchDisabledError(): ParleyError {
   return new ParleyError('FEATURE_DISABLED', 'this server has no search index');
 }

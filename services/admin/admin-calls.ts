@@ -5,7 +5,7 @@
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import type { DescMessage, DescMethod, Message, MessageShape } from '@bufbuild/protobuf';
 import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
-import { codecOf, type Codec, type Fields, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Codec, type Fields, type Plain } from '../../proto/codec.ts';
 import { DecodeError } from '../../proto/decode-error.ts';
 import { AdminService } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 
@@ -27,12 +27,12 @@ type SendCall = (method: DescMethod, request: Uint8Array) => Promise<Uint8Array>
 
 export const ADMIN_METHODS: readonly DescMethod[] = AdminService.methods;
 
-export function callsVia(send: SendCall): AdminCalls {
+export function createAdminCalls(send: SendCall): AdminCalls {
   const calls = ADMIN_METHODS.map((method) => [
     method.localName,
     async (request: object): Promise<object> => {
       const answer = await send(method, anyCodec(method.input).encode(request));
-      return anyCodec(method.output).decode(knownPart(method.output, answer));
+      return anyCodec(method.output).decode(dropUnknownFields(method.output, answer));
     },
   ]);
   // There is one function for each method in the contract, using that method's codecs.
@@ -40,7 +40,7 @@ export function callsVia(send: SendCall): AdminCalls {
   return Object.fromEntries(calls) as AdminCalls;
 }
 
-export async function answerCall(
+export async function handleCall(
   handlers: Partial<AdminHandlers>,
   method: DescMethod,
   request: Uint8Array,
@@ -58,12 +58,12 @@ export function requestCodec(method: DescMethod): Codec<Message> {
   return anyCodec(method.input);
 }
 
-export function answerCodec(method: DescMethod): Codec<Message> {
+export function responseCodec(method: DescMethod): Codec<Message> {
   return anyCodec(method.output);
 }
 
 /** Drops fields from a newer node that this version does not know. The remaining fields are still valid. */
-function knownPart(type: DescMessage, answer: Uint8Array): Uint8Array {
+function dropUnknownFields(type: DescMessage, answer: Uint8Array): Uint8Array {
   try {
     return toBinary(type, fromBinary(type, answer, { readUnknownFields: false }));
   } catch {
@@ -74,5 +74,5 @@ function knownPart(type: DescMessage, answer: Uint8Array): Uint8Array {
 /** All contract messages are generated, but their exact types are lost in a list of methods. */
 function anyCodec(type: DescMessage): Codec<Message> {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-  return codecOf(type as GenMessage<Message>);
+  return getCodec(type as GenMessage<Message>);
 }

@@ -1,20 +1,26 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { AuditWriter } from './audit-writer.ts';
-import type { Act, AuditStore, TimedAct } from './contract.ts';
+import type { AuditEvent, AuditStore, TimedAuditEvent } from './contract.ts';
 
-const act = (name: string): Act => ({ act: name, by: 'a', from: 'b', about: 'c', outcome: 'done' });
+const act = (name: string): AuditEvent => ({
+  act: name,
+  by: 'a',
+  from: 'b',
+  about: 'c',
+  outcome: 'done',
+});
 
 describe('the audit log queue', () => {
   let time: VirtualTime;
   let writer: AuditWriter;
-  let written: TimedAct[];
+  let written: TimedAuditEvent[];
   let isAway: boolean;
   const store = {
-    append: (acts: readonly TimedAct[]): Promise<readonly string[]> => {
+    append: (acts: readonly TimedAuditEvent[]): Promise<readonly string[]> => {
       if (isAway) return Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'away'));
       written.push(...acts);
       return Promise.resolve(acts.map((_, i) => `entry ${i}`));
@@ -23,7 +29,7 @@ describe('the audit log queue', () => {
 
   beforeEach(() => {
     time = new VirtualTime();
-    writer = new AuditWriter({ clock: time, timers: time, log: SILENT });
+    writer = new AuditWriter({ clock: time, timers: time, log: NOOP_LOGGER });
     written = [];
     isAway = false;
   });
@@ -32,7 +38,7 @@ describe('the audit log queue', () => {
 
   it('rejects an action that requires an entry while the database is unavailable, and does not write it later', async () => {
     await assert.rejects(writer.record(act('early')), /action was not performed/);
-    writer.use(store);
+    writer.start(store);
     isAway = true;
     await assert.rejects(writer.record(act('late')), { reason: 'BACKEND_UNAVAILABLE' });
     isAway = false;
@@ -42,12 +48,12 @@ describe('the audit log queue', () => {
   });
 
   it('writes past events in order, with their original times, when the database is back', async () => {
-    writer.note(act('one'));
+    writer.enqueue(act('one'));
     const beganMs = time.nowMs();
     await time.advance(1_000);
     isAway = true;
-    writer.use(store);
-    writer.note(act('two'));
+    writer.start(store);
+    writer.enqueue(act('two'));
     await time.advance(3_000);
     assert.deepEqual(names(), []);
     isAway = false;
@@ -57,8 +63,8 @@ describe('the audit log queue', () => {
   });
 
   it('records how many entries were lost when the queue overflowed', async () => {
-    for (let i = 0; i < 10_003; i++) writer.note(act('guess'));
-    writer.use(store);
+    for (let i = 0; i < 10_003; i++) writer.enqueue(act('guess'));
+    writer.start(store);
     await time.settle();
     assert.equal(written.length, 10_001);
     const lost = written.filter((each) => each.act === 'audit.lost');
@@ -71,13 +77,13 @@ describe('the audit log queue', () => {
   });
 
   it('writes queued entries on stop, without waiting for an unavailable database', async () => {
-    writer.use(store);
-    writer.note(act('last'));
+    writer.start(store);
+    writer.enqueue(act('last'));
     await writer.stop();
     assert.deepEqual(names(), ['last']);
-    const stuck = new AuditWriter({ clock: time, timers: time, log: SILENT });
-    stuck.use({ ...store, append: () => new Promise(() => undefined) });
-    stuck.note(act('never'));
+    const stuck = new AuditWriter({ clock: time, timers: time, log: NOOP_LOGGER });
+    stuck.start({ ...store, append: () => new Promise(() => undefined) });
+    stuck.enqueue(act('never'));
     const stopped = stuck.stop();
     await time.advance(1_000);
     await stopped;

@@ -5,20 +5,27 @@
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { counter, type Logger, type Metered, type MetricSample } from '../../core/observe.ts';
-import type { Act, AuditEntry, AuditLog, AuditQuery, AuditStore, TimedAct } from './contract.ts';
+import type {
+  AuditEvent,
+  AuditEntry,
+  AuditLog,
+  AuditQuery,
+  AuditStore,
+  TimedAuditEvent,
+} from './contract.ts';
 
-interface AuditWriterParts {
+interface AuditWriterDependencies {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
 }
 
-interface Waiting {
-  readonly act: TimedAct;
+interface PendingEntry {
+  readonly act: TimedAuditEvent;
   /** Set if the action is waiting for its entry to be written. These entries are not retried. */
   readonly settle?: {
     readonly done: (entryId: string) => void;
-    readonly fail: (error: ParleyError) => void;
+    readonly reject: (error: ParleyError) => void;
   };
 }
 
@@ -28,45 +35,45 @@ const AGAIN_MS = 1_000;
 const STOP_MS = 1_000;
 
 export class AuditWriter implements AuditLog, Metered {
-  readonly #parts: AuditWriterParts;
+  readonly #deps: AuditWriterDependencies;
   #store: AuditStore | undefined;
-  #waiting: Waiting[] = [];
+  #pending: PendingEntry[] = [];
   #writing: Promise<void> | undefined;
-  #again: Timer | undefined;
+  #retryTimer: Timer | undefined;
   /** Lost entries that have not been reported in the log yet. */
   #lost = 0;
   #written = 0;
-  #lostInAll = 0;
+  #lostTotal = 0;
 
-  constructor(parts: AuditWriterParts) {
-    this.#parts = parts;
+  constructor(deps: AuditWriterDependencies) {
+    this.#deps = deps;
   }
 
   /** Starts writing. Entries noted before this call are queued. */
-  use(store: AuditStore): void {
+  start(store: AuditStore): void {
     this.#store = store;
     this.#write();
   }
 
-  record(act: Act): Promise<string> {
-    if (this.#store === undefined || this.#waiting.length >= WAITING_MAX)
-      return Promise.reject(unwritten());
-    return new Promise((done, fail) => {
-      this.#waiting.push({ act: this.#timed(act), settle: { done, fail } });
+  record(act: AuditEvent): Promise<string> {
+    if (this.#store === undefined || this.#pending.length >= WAITING_MAX)
+      return Promise.reject(auditUnavailableError());
+    return new Promise((done, reject) => {
+      this.#pending.push({ act: this.#addTimestamp(act), settle: { done, reject } });
       this.#write();
     });
   }
 
-  note(act: Act): void {
-    if (this.#waiting.length >= WAITING_MAX) {
+  enqueue(act: AuditEvent): void {
+    if (this.#pending.length >= WAITING_MAX) {
       if (this.#lost++ === 0)
-        this.#parts.log.error(
+        this.#deps.log.error(
           'dropping audit log entries: the database has been unavailable for too long',
         );
-      this.#lostInAll++;
+      this.#lostTotal++;
       return;
     }
-    this.#waiting.push({ act: this.#timed(act) });
+    this.#pending.push({ act: this.#addTimestamp(act) });
     this.#write();
   }
 
@@ -82,7 +89,7 @@ export class AuditWriter implements AuditLog, Metered {
       counter(
         'parley_audit_lost_total',
         'Audit log entries dropped because the database was unavailable for too long',
-        this.#lostInAll,
+        this.#lostTotal,
       ),
     ];
   }
@@ -90,28 +97,28 @@ export class AuditWriter implements AuditLog, Metered {
   /** Flushes pending entries if the database is available, then releases it. Finishes within a second. Idempotent. */
   async stop(): Promise<void> {
     if (this.#store === undefined) return;
-    this.#again?.cancel();
-    const late = new Promise<void>((done) => this.#parts.timers.after(STOP_MS, done));
-    await Promise.race([late, this.#rest()]);
+    this.#retryTimer?.cancel();
+    const late = new Promise<void>((done) => this.#deps.timers.after(STOP_MS, done));
+    await Promise.race([late, this.#flush()]);
     this.#store = undefined;
-    this.#again?.cancel();
-    const waiting = this.#waiting.length;
-    if (waiting > 0) this.#parts.log.error('some audit log entries were not written', { waiting });
+    this.#retryTimer?.cancel();
+    const waiting = this.#pending.length;
+    if (waiting > 0) this.#deps.log.error('some audit log entries were not written', { waiting });
   }
 
-  async #rest(): Promise<void> {
+  async #flush(): Promise<void> {
     await this.#writing;
     this.#write();
     await this.#writing;
   }
 
-  #timed(act: Act): TimedAct {
-    return { ...act, timeMs: this.#parts.clock.nowMs() };
+  #addTimestamp(act: AuditEvent): TimedAuditEvent {
+    return { ...act, timeMs: this.#deps.clock.nowMs() };
   }
 
   #write(): void {
     const store = this.#store;
-    if (store === undefined || this.#writing !== undefined || this.#waiting.length === 0) return;
+    if (store === undefined || this.#writing !== undefined || this.#pending.length === 0) return;
     this.#writing = this.#writeAll(store).finally(() => {
       this.#writing = undefined;
     });
@@ -119,35 +126,35 @@ export class AuditWriter implements AuditLog, Metered {
 
   /** Never rejects. */
   async #writeAll(store: AuditStore): Promise<void> {
-    while (this.#waiting.length > 0) {
-      const taken = this.#waiting.splice(0, AT_ONCE);
+    while (this.#pending.length > 0) {
+      const taken = this.#pending.splice(0, AT_ONCE);
       try {
         const lost = this.#lost;
-        const more = lost === 0 ? [] : [this.#timed(lostEntries(lost))];
+        const more = lost === 0 ? [] : [this.#addTimestamp(createLostEvent(lost))];
         const ids = await store.append([...taken.map(({ act }) => act), ...more]);
         this.#lost -= lost;
         this.#written += ids.length;
         taken.forEach(({ settle }, i) => settle?.done(ids[i] ?? ''));
       } catch (thrown) {
         const cause = toParleyError(thrown);
-        for (const { settle } of taken) settle?.fail(unwritten(cause));
-        this.#waiting.unshift(...taken.filter(({ settle }) => settle === undefined));
-        this.#parts.log.warn('cannot write the audit log; retrying', {
+        for (const { settle } of taken) settle?.reject(auditUnavailableError(cause));
+        this.#pending.unshift(...taken.filter(({ settle }) => settle === undefined));
+        this.#deps.log.warn('cannot write the audit log; retrying', {
           reason: cause.reason,
-          waiting: this.#waiting.length,
+          waiting: this.#pending.length,
         });
-        this.#again = this.#parts.timers.after(AGAIN_MS, () => this.#write());
+        this.#retryTimer = this.#deps.timers.after(AGAIN_MS, () => this.#write());
         return;
       }
     }
   }
 }
 
-function lostEntries(entries: number): Act {
+function createLostEvent(entries: number): AuditEvent {
   return { act: 'audit.lost', by: '', from: '', about: '', outcome: 'done', details: { entries } };
 }
 
-function unwritten(cause?: ParleyError): ParleyError {
+function auditUnavailableError(cause?: ParleyError): ParleyError {
   return new ParleyError(
     'BACKEND_UNAVAILABLE',
     'the action was not performed: cannot write the audit log because the accounts database is unavailable',

@@ -4,7 +4,7 @@
  * It stores IDs, and listings resolve them to the accounts' current names.
  */
 
-export interface Act {
+export interface AuditEvent {
   /**
    * The action, in lowercase: `sign-in`, `sign-in.failed`, `admin.disable-user`. A query for `sign-in` also matches all
    * actions that start with `sign-in.`.
@@ -18,37 +18,37 @@ export interface Act {
   readonly about: string;
   /** `done`, the error reason, or `begun` if the outcome will be recorded by a later entry. */
   readonly outcome: string;
-  readonly details?: ActDetails;
+  readonly details?: AuditDetails;
   /** The `begun` entry whose outcome this entry records. Listings merge the two entries. */
   readonly closes?: string;
 }
 
-type ActDetail = string | number | boolean | readonly string[];
-export type ActDetails = Readonly<Record<string, ActDetail>>;
+type AuditDetail = string | number | boolean | readonly string[];
+export type AuditDetails = Readonly<Record<string, AuditDetail>>;
 
 export interface AuditLog {
   /**
    * Use this for actions that must not proceed unless they are logged. Resolves with the entry's ID once the entry is
    * durable. Rejects with BACKEND_UNAVAILABLE within seconds.
    */
-  record(act: Act): Promise<string>;
+  record(act: AuditEvent): Promise<string>;
   /**
    * Use this for actions that have already happened or must proceed without the database. The entry is written in the
    * background as soon as possible. If more than a few thousand entries are queued, the excess is dropped and a
    * separate entry records how many were lost.
    */
-  note(act: Act): void;
+  enqueue(act: AuditEvent): void;
 }
 
 /** An action with its timestamp. */
-export interface TimedAct extends Act {
+export interface TimedAuditEvent extends AuditEvent {
   readonly timeMs: number;
 }
 
-export interface AuditEntry extends TimedAct {
+export interface AuditEntry extends TimedAuditEvent {
   /** A UUID. Ids increase in log order. */
   readonly entryId: string;
-  readonly details: ActDetails;
+  readonly details: AuditDetails;
 }
 
 export interface AuditQuery {
@@ -65,7 +65,7 @@ export interface AuditQuery {
 }
 
 /** The result of recomputing the hashes of a range of the log, oldest entry first. */
-export interface AuditProof {
+export interface AuditVerification {
   readonly entries: number;
   /** A description of any changed or missing entries, or '' if there are none. */
   readonly fault: string;
@@ -78,11 +78,11 @@ export interface AuditProof {
 
 export interface AuditStore {
   /** Appends the entries atomically and returns their ids. */
-  append(acts: readonly TimedAct[]): Promise<readonly string[]>;
+  append(acts: readonly TimedAuditEvent[]): Promise<readonly string[]>;
   /** Newest first. */
   list(query: AuditQuery): Promise<readonly AuditEntry[]>;
   /** `after` is the `last` value of the previous range, or '' to start at the beginning. */
-  verify(after: string): Promise<AuditProof>;
+  verify(after: string): Promise<AuditVerification>;
   /** Whether an entry with this hash exists. */
   holds(hash: string): Promise<boolean>;
   /** Removes entries written before `beforeMs`. */

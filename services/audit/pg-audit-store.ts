@@ -8,12 +8,19 @@ import { decodeUuid, encodeUuid, newRawId } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { Database, DatabaseSession, Row, Statement } from '../database/database.ts';
 import { inTransaction } from '../database/migrate.ts';
-import { bytesIn, textIn, timeIn } from '../database/rows.ts';
-import type { Sealer } from '../database/sealer.ts';
-import type { Act, AuditEntry, AuditProof, AuditQuery, AuditStore, TimedAct } from './contract.ts';
+import { readBytes, readText, readTime } from '../database/rows.ts';
+import type { FieldCipher } from '../database/sealer.ts';
+import type {
+  AuditEvent,
+  AuditEntry,
+  AuditVerification,
+  AuditQuery,
+  AuditStore,
+  TimedAuditEvent,
+} from './contract.ts';
 
 /** The encrypted fields of an entry. */
-type SealedPart = Pick<AuditEntry, 'by' | 'from' | 'about' | 'details'>;
+type EncryptedFields = Pick<AuditEntry, 'by' | 'from' | 'about' | 'details'>;
 
 interface Head {
   /** The hash of the entry that preceded the oldest remaining entry. */
@@ -26,7 +33,7 @@ const COLUMNS =
   'entry_id, acted_at, act, outcome, by_key, about_key, closes, sealed, hash_before, hash';
 
 /** Uses one statement per filter combination, so that each is planned with the index that it needs. */
-function listStatement({ by, about, act }: AuditQuery): Statement {
+function buildListStatement({ by, about, act }: AuditQuery): Statement {
   const filters = [
     // `/` sorts right after `.`. The last condition excludes actions that share the prefix but are neither an exact
     // match nor followed by `.`.
@@ -83,23 +90,23 @@ const LATE_MS = 60_000;
 
 export class PgAuditStore implements AuditStore {
   readonly #database: Database;
-  readonly #sealer: Sealer;
+  readonly #sealer: FieldCipher;
 
-  constructor(database: Database, sealer: Sealer) {
+  constructor(database: Database, sealer: FieldCipher) {
     this.#database = database;
     this.#sealer = sealer;
   }
 
-  append(acts: readonly TimedAct[]): Promise<readonly string[]> {
+  append(acts: readonly TimedAuditEvent[]): Promise<readonly string[]> {
     return this.#withHead(async (session, head) => {
       const [newest] = await session.run(
         'select entry_id from audit_log order by entry_id desc limit 1',
       );
-      let last = newest === undefined ? FIRST_ID : textIn(newest, 'entry_id');
+      let last = newest === undefined ? FIRST_ID : readText(newest, 'entry_id');
       let before = head.ends;
       const rows = acts.map((act) => {
-        last = idBehind(last, act.timeMs);
-        const row = this.#rowOf(last, act, before);
+        last = nextId(last, act.timeMs);
+        const row = this.#toRow(last, act, before);
         before = row.hash;
         return row;
       });
@@ -123,10 +130,10 @@ export class PgAuditStore implements AuditStore {
   async list(query: AuditQuery): Promise<readonly AuditEntry[]> {
     const { sinceMs, untilMs, after, act, limit } = query;
     const keys = (domain: string, names: readonly string[]): Buffer[] =>
-      names.map((name) => this.#key(domain, name));
-    const rows = await this.#database.query(listStatement(query), [
+      names.map((name) => this.#hashLookupKey(domain, name));
+    const rows = await this.#database.query(buildListStatement(query), [
       after === '' ? LAST_ID : after,
-      lowestId(sinceMs - LATE_MS),
+      getLowestId(sinceMs - LATE_MS),
       new Date(sinceMs),
       new Date(untilMs),
       keys('by', query.by),
@@ -134,36 +141,36 @@ export class PgAuditStore implements AuditStore {
       act,
       limit,
     ]);
-    return rows.map((row) => this.#entryOf(row));
+    return rows.map((row) => this.#toEntry(row));
   }
 
-  async verify(after: string): Promise<AuditProof> {
+  async verify(after: string): Promise<AuditVerification> {
     const from = after === '' ? FIRST_ID : after;
     const found = await this.#database.query(STRETCH, [from, STRETCH_ENTRIES + 1]);
     const [first] = found;
     const proof = { entries: 0, fault: '', last: after, hash: '', hasMore: false };
     // Either nothing has been written yet, or both tables were wiped.
     if (first === undefined) return proof;
-    const head = { begins: bytesIn(first, 'begins'), ends: bytesIn(first, 'ends') };
-    if (!isSame(this.#hashOfHead(head), bytesIn(first, 'head_hash')))
+    const head = { begins: readBytes(first, 'begins'), ends: readBytes(first, 'ends') };
+    if (!bytesEqual(this.#hashHead(head), readBytes(first, 'head_hash')))
       return { ...proof, fault: 'the record of the log’s first and last entries was changed' };
     const rows = first['entry_id'] === null ? [] : found;
     const known = after !== '' && rows[0]?.['entry_id'] === after ? 1 : 0;
     if (after !== '' && known === 0)
       return { ...proof, fault: `entry ${after} was removed during verification` };
     const hasMore = rows.length > STRETCH_ENTRIES;
-    const looked = rows.slice(known);
-    let before = known === 1 ? bytesIn(rows[0] ?? {}, 'hash') : head.begins;
-    for (const row of looked) {
-      const fault = this.#faultOf(row, before);
-      const last = textIn(row, 'entry_id');
-      if (fault !== '') return { ...proof, entries: looked.indexOf(row), fault, last };
-      before = bytesIn(row, 'hash');
+    const toVerify = rows.slice(known);
+    let before = known === 1 ? readBytes(rows[0] ?? {}, 'hash') : head.begins;
+    for (const row of toVerify) {
+      const fault = this.#verifyRow(row, before);
+      const last = readText(row, 'entry_id');
+      if (fault !== '') return { ...proof, entries: toVerify.indexOf(row), fault, last };
+      before = readBytes(row, 'hash');
     }
-    const last = rows.at(-1) === undefined ? after : textIn(rows.at(-1) ?? {}, 'entry_id');
-    const isWhole = hasMore || isSame(before, head.ends);
+    const last = rows.at(-1) === undefined ? after : readText(rows.at(-1) ?? {}, 'entry_id');
+    const isWhole = hasMore || bytesEqual(before, head.ends);
     return {
-      entries: looked.length,
+      entries: toVerify.length,
       fault: isWhole ? '' : 'the newest entries are missing',
       last,
       hash: Buffer.from(before).toString('hex'),
@@ -182,14 +189,14 @@ export class PgAuditStore implements AuditStore {
           `delete from audit_log where entry_id in
             (select entry_id from audit_log where entry_id < $1 order by entry_id limit $2)
             returning entry_id, hash`,
-          [lowestId(beforeMs), PRUNED_AT_ONCE],
+          [getLowestId(beforeMs), PRUNED_AT_ONCE],
         );
         const newest = rows.toSorted((a, b) =>
-          textIn(a, 'entry_id') < textIn(b, 'entry_id') ? -1 : 1,
+          readText(a, 'entry_id') < readText(b, 'entry_id') ? -1 : 1,
         );
         const last = newest.at(-1);
         if (last !== undefined)
-          await this.#setHead(session, { ...head, begins: bytesIn(last, 'hash') });
+          await this.#setHead(session, { ...head, begins: readBytes(last, 'hash') });
         return rows.length;
       });
       if (removed < PRUNED_AT_ONCE) return;
@@ -205,10 +212,10 @@ export class PgAuditStore implements AuditStore {
         await session.run(
           `insert into audit_head (head_id, begins, ends, hash) values (1, $1, $2, $3)
             on conflict (head_id) do nothing`,
-          [begins.begins, begins.ends, this.#hashOfHead(begins)],
+          [begins.begins, begins.ends, this.#hashHead(begins)],
         );
         const [row = {}] = await session.run('select begins, ends from audit_head for update');
-        return work(session, { begins: bytesIn(row, 'begins'), ends: bytesIn(row, 'ends') });
+        return work(session, { begins: readBytes(row, 'begins'), ends: readBytes(row, 'ends') });
       }),
     );
   }
@@ -217,62 +224,66 @@ export class PgAuditStore implements AuditStore {
     await session.run('update audit_head set begins = $1, ends = $2, hash = $3', [
       head.begins,
       head.ends,
-      this.#hashOfHead(head),
+      this.#hashHead(head),
     ]);
   }
 
-  #rowOf(entryId: string, given: TimedAct, hashBefore: Uint8Array) {
+  #toRow(entryId: string, given: TimedAuditEvent, hashBefore: Uint8Array) {
     const { timeMs, act, outcome, by, from, about, details = {}, closes = null } = given;
-    const sealed = this.#sealer.seal(placeOf(entryId), {
+    const sealed = this.#sealer.seal(getEncryptionContext(entryId), {
       by,
       from,
       about,
       details,
-    } satisfies SealedPart);
+    } satisfies EncryptedFields);
     const row = {
       ...{ entryId, timeMs, act, outcome, closes, sealed, hashBefore },
-      byKey: this.#key('by', by),
-      aboutKey: this.#key('about', about),
+      byKey: this.#hashLookupKey('by', by),
+      aboutKey: this.#hashLookupKey('about', about),
     };
-    return { ...row, hash: this.#hashOf(row) };
+    return { ...row, hash: this.#hashRow(row) };
   }
 
-  #entryOf(row: Row): AuditEntry {
-    const entryId = textIn(row, 'entry_id');
+  #toEntry(row: Row): AuditEntry {
+    const entryId = readText(row, 'entry_id');
     const { closes } = row;
-    // Encrypted values are created only by `#rowOf`.
+    // Encrypted values are created only by `#toRow`.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    const opened = this.#sealer.open(placeOf(entryId), bytesIn(row, 'sealed')) as SealedPart;
+    const opened = this.#sealer.open(
+      getEncryptionContext(entryId),
+      readBytes(row, 'sealed'),
+    ) as EncryptedFields;
     return {
       ...opened,
       entryId,
-      timeMs: timeIn(row, 'acted_at'),
-      act: textIn(row, 'act'),
-      outcome: textIn(row, 'outcome'),
+      timeMs: readTime(row, 'acted_at'),
+      act: readText(row, 'act'),
+      outcome: readText(row, 'outcome'),
       ...(typeof closes === 'string' ? { closes } : {}),
     };
   }
 
-  #faultOf(row: Row, before: Uint8Array): string {
-    const entryId = textIn(row, 'entry_id');
-    const hashBefore = bytesIn(row, 'hash_before');
-    if (!isSame(hashBefore, before)) return `entries before ${entryId} are missing or were changed`;
+  #verifyRow(row: Row, before: Uint8Array): string {
+    const entryId = readText(row, 'entry_id');
+    const hashBefore = readBytes(row, 'hash_before');
+    if (!bytesEqual(hashBefore, before))
+      return `entries before ${entryId} are missing or were changed`;
     const { closes } = row;
-    const made = this.#hashOf({
+    const made = this.#hashRow({
       entryId,
       hashBefore,
-      timeMs: timeIn(row, 'acted_at'),
-      act: textIn(row, 'act'),
-      outcome: textIn(row, 'outcome'),
+      timeMs: readTime(row, 'acted_at'),
+      act: readText(row, 'act'),
+      outcome: readText(row, 'outcome'),
       closes: typeof closes === 'string' ? closes : null,
-      sealed: bytesIn(row, 'sealed'),
-      byKey: bytesIn(row, 'by_key'),
-      aboutKey: bytesIn(row, 'about_key'),
+      sealed: readBytes(row, 'sealed'),
+      byKey: readBytes(row, 'by_key'),
+      aboutKey: readBytes(row, 'about_key'),
     });
-    return isSame(made, bytesIn(row, 'hash')) ? '' : `entry ${entryId} was changed`;
+    return bytesEqual(made, readBytes(row, 'hash')) ? '' : `entry ${entryId} was changed`;
   }
 
-  #hashOf(row: HashedRow): Buffer {
+  #hashRow(row: HashedRow): Buffer {
     const { entryId, timeMs, act, outcome, closes } = row;
     const bytes = [row.byKey, row.aboutKey, sha256(row.sealed), row.hashBefore];
     const hex = bytes.map((each) => Buffer.from(each).toString('hex'));
@@ -280,12 +291,12 @@ export class PgAuditStore implements AuditStore {
     return this.#sealer.hash('audit entry', text);
   }
 
-  #hashOfHead({ begins, ends }: Head): Buffer {
+  #hashHead({ begins, ends }: Head): Buffer {
     const text = [begins, ends].map((each) => Buffer.from(each).toString('hex')).join(' ');
     return this.#sealer.hash('audit head', text);
   }
 
-  #key(domain: string, name: Act['by']): Buffer {
+  #hashLookupKey(domain: string, name: AuditEvent['by']): Buffer {
     return this.#sealer.hash(`audit ${domain}`, name);
   }
 }
@@ -302,11 +313,11 @@ interface HashedRow {
   readonly hashBefore: Uint8Array;
 }
 
-function placeOf(entryId: string): string {
+function getEncryptionContext(entryId: string): string {
   return `audit ${entryId}`;
 }
 
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
+function bytesEqual(a: Uint8Array, b: Uint8Array): boolean {
   return Buffer.compare(a, b) === 0;
 }
 
@@ -315,7 +326,7 @@ function sha256(bytes: Uint8Array): Buffer {
 }
 
 /** Returns a new id for this time, or the successor of `last` if the previous writer's clock is ahead. */
-function idBehind(last: string, timeMs: number): string {
+function nextId(last: string, timeMs: number): string {
   const made = encodeUuid(newRawId(timeMs));
   if (made > last) return made;
   const raw = decodeUuid(last);
@@ -329,6 +340,6 @@ function idBehind(last: string, timeMs: number): string {
 }
 
 /** Returns a lower bound for all ids created at or after this time. */
-function lowestId(timeMs: number): string {
+function getLowestId(timeMs: number): string {
   return encodeUuid(newRawId(Math.max(0, timeMs), (count) => new Uint8Array(count)));
 }

@@ -5,10 +5,10 @@ import type { Clock } from '../../core/clock.ts';
 const SAME_MS = 600_000;
 const KNOWN_MAX = 10_000;
 
-export class Repeats {
+export class RepeatFilter {
   readonly #clock: Clock;
   /** The time at which each key was first seen, oldest first. */
-  readonly #began = new Map<string, number>();
+  readonly #firstSeen = new Map<string, number>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -16,17 +16,17 @@ export class Repeats {
 
   isNew(key: string): boolean {
     const nowMs = this.#clock.monotonicMs();
-    for (const [known, beganMs] of this.#began) {
-      if (nowMs - beganMs < SAME_MS && this.#began.size < KNOWN_MAX) break;
-      this.#began.delete(known);
+    for (const [known, beganMs] of this.#firstSeen) {
+      if (nowMs - beganMs < SAME_MS && this.#firstSeen.size < KNOWN_MAX) break;
+      this.#firstSeen.delete(known);
     }
-    if (this.#began.has(key)) return false;
-    this.#began.set(key, nowMs);
+    if (this.#firstSeen.has(key)) return false;
+    this.#firstSeen.set(key, nowMs);
     return true;
   }
 
   /** Removes the record of an event that did not actually happen, so that the next occurrence counts as new. */
   forget(key: string): void {
-    this.#began.delete(key);
+    this.#firstSeen.delete(key);
   }
 }

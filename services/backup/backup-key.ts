@@ -34,21 +34,21 @@ export class BackupKey {
     return createHmac('sha256', this.#secret).update(bytes).digest();
   }
 
-  hasSigned(bytes: Uint8Array | string, signature: Uint8Array): boolean {
+  verify(bytes: Uint8Array | string, signature: Uint8Array): boolean {
     const own = this.sign(bytes);
     return signature.length === own.length && timingSafeEqual(own, signature);
   }
 
   seal(text: Uint8Array): Uint8Array {
     const signature = this.sign(text);
-    const cipher = createCipheriv(CIPHER, this.#keyFor(signature), NONCE);
+    const cipher = createCipheriv(CIPHER, this.#deriveKey(signature), NONCE);
     const sealed = Buffer.concat([cipher.update(text), cipher.final()]);
     return Buffer.concat([signature, cipher.getAuthTag(), sealed]);
   }
 
   open(part: Uint8Array): Uint8Array {
     const signature = part.subarray(0, SIGNATURE_BYTES);
-    const decipher = createDecipheriv(CIPHER, this.#keyFor(signature), NONCE);
+    const decipher = createDecipheriv(CIPHER, this.#deriveKey(signature), NONCE);
     decipher.setAuthTag(part.subarray(SIGNATURE_BYTES, SIGNATURE_BYTES + TAG_BYTES));
     try {
       const sealed = part.subarray(SIGNATURE_BYTES + TAG_BYTES);
@@ -63,7 +63,7 @@ export class BackupKey {
     }
   }
 
-  #keyFor(signature: Uint8Array): Buffer {
+  #deriveKey(signature: Uint8Array): Buffer {
     return createHmac('sha256', this.#secret).update('seal').update(signature).digest();
   }
 }

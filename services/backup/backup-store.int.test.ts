@@ -5,15 +5,15 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { DirectoryPlace } from './adapters/directory-place.ts';
+import { DirectoryStorage } from './adapters/directory-place.ts';
 import { BackupKey } from './backup-key.ts';
 import { BackupStore } from './backup-store.ts';
 import type { Backup } from './contract.ts';
-import { keptBackups } from './kept-backups.ts';
-import { LineParts, linesIn } from './line-parts.ts';
+import { selectRetained } from './kept-backups.ts';
+import { LineChunker, readLines } from './line-parts.ts';
 // The AWS library sets a global when it is first loaded. That is not a leak from a test.
 import './adapters/s3-place.ts';
-import { placeOf, withKey } from './place-of.ts';
+import { parseBackupLocation, embedCredentials } from './place-of.ts';
 
 const HOUR = 3_600_000;
 const KEY = new BackupKey(new Uint8Array(32).fill(7), 'seven');
@@ -23,10 +23,10 @@ describe('a backup store', () => {
   beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'parley-backups-'))));
   afterEach(() => rmSync(directory, { recursive: true }));
 
-  const opened = (key = KEY): BackupStore => new BackupStore(new DirectoryPlace(directory), key);
+  const opened = (key = KEY): BackupStore => new BackupStore(new DirectoryStorage(directory), key);
 
   async function made(store: BackupStore, timeMs: number, ...files: Uint8Array[]): Promise<Backup> {
-    const lines = new LineParts((part) => store.store(part));
+    const lines = new LineChunker((part) => store.store(part));
     for (const [i, file] of files.entries())
       await lines.add(JSON.stringify({ path: `${i}`, parts: [await store.store(file)] }));
     const list = await lines.end();
@@ -41,8 +41,8 @@ describe('a backup store', () => {
     const second = opened();
     await made(second, now, b, c);
     assert.ok(second.newBytes < 2000, 'b was there');
-    assert.equal(await second.thin(now), 1);
-    const { backups } = await opened().all();
+    assert.equal(await second.prune(now), 1);
+    const { backups } = await opened().list();
     assert.deepEqual(
       backups.map(({ timeMs }) => timeMs),
       [now],
@@ -54,7 +54,7 @@ describe('a backup store', () => {
     writeFileSync(half, '');
     await opened().parts();
     assert.ok(existsSync(half), 'whoever only looks takes nothing from one that writes');
-    await opened().thin(now);
+    await opened().prune(now);
     assert.ok(!existsSync(half));
   });
 
@@ -63,7 +63,7 @@ describe('a backup store', () => {
     const killed = opened();
     const part = await killed.store(file);
     await waitFor(async () => (await opened().parts()).has(part));
-    assert.deepEqual((await opened().all()).backups, []);
+    assert.deepEqual((await opened().list()).backups, []);
     const next = opened();
     await made(next, 1, file);
     assert.ok(next.newBytes < 1000);
@@ -81,7 +81,7 @@ describe('a backup store', () => {
     const [name = ''] = readdirSync(join(directory, 'backups'));
     const forged = `{"signature":"${'0'.repeat(64)}","backup":${JSON.stringify(backup({}))}}\n`;
     writeFileSync(join(directory, 'backups', name), forged);
-    assert.deepEqual(await store.all(), { backups: [], damaged: [`backups/${name}`] });
+    assert.deepEqual(await store.list(), { backups: [], damaged: [`backups/${name}`] });
   });
 
   it('rewrites a damaged file list without affecting other backups', async () => {
@@ -93,22 +93,22 @@ describe('a backup store', () => {
       writeFileSync(join(directory, 'parts', part.slice(0, 1), part), 'x'.repeat(10));
     damage(list);
     const next = opened();
-    assert.equal((await next.newestFiles()).size, 0);
+    assert.equal((await next.readNewestFiles()).size, 0);
     const third = await made(next, now + 1, b);
     assert.deepEqual(third.list, list);
-    assert.equal((await opened().newestFiles()).size, 1);
+    assert.equal((await opened().readNewestFiles()).size, 1);
     damage(old.list);
-    assert.equal(await opened().thin(now + 1), 0);
+    assert.equal(await opened().prune(now + 1), 0);
     assert.equal((await opened().parts()).size, 4, 'nobody knows that the old one names a');
   });
 
   it('belongs to a single server', async () => {
-    await opened().belongTo('one');
-    await opened().belongTo('one');
-    await assert.rejects(opened().belongTo('two'), /holds the backups of another server/);
-    await opened().belongTo('one', true);
+    await opened().claim('one');
+    await opened().claim('one');
+    await assert.rejects(opened().claim('two'), /holds the backups of another server/);
+    await opened().claim('one', true);
     rmSync(join(directory, 'backups.json'));
-    await assert.rejects(opened().belongTo('one', true), /check that the right disk is mounted/);
+    await assert.rejects(opened().claim('one', true), /check that the right disk is mounted/);
     assert.deepEqual(readdirSync(directory), []);
   });
 });
@@ -117,7 +117,7 @@ describe('line-based parts', () => {
   it('change in only one or two parts when a line is added, and restore all lines', async () => {
     const stored = new Map<string, Uint8Array>();
     const packed = async (lines: readonly string[]): Promise<readonly string[]> => {
-      const parts = new LineParts((part) => {
+      const parts = new LineChunker((part) => {
         const name = Buffer.from(KEY.sign(part)).toString('hex');
         stored.set(name, KEY.seal(part));
         return Promise.resolve(name);
@@ -134,7 +134,7 @@ describe('line-based parts', () => {
     const found: string[] = [];
     const read = (part: string): Promise<Uint8Array> =>
       Promise.resolve(KEY.open(stored.get(part) ?? new Uint8Array(0)));
-    for await (const line of linesIn(after, read)) found.push(line);
+    for await (const line of readLines(after, read)) found.push(line);
     assert.deepEqual(found, more);
   });
 
@@ -150,16 +150,16 @@ describe('backup retention', () => {
   it('keeps all backups for a day, one per day for a week, and one per week for five weeks', () => {
     const now = Date.UTC(2026, 5, 30, 12);
     const hourly = Array.from({ length: 24 * 100 }, (_, i) => ({ timeMs: now - i * HOUR }));
-    const ages = keptBackups(hourly, now).map(({ timeMs }) => (now - timeMs) / HOUR);
+    const ages = selectRetained(hourly, now).map(({ timeMs }) => (now - timeMs) / HOUR);
     assert.equal(ages.filter((age) => age <= 24).length, 25);
     assert.ok(Math.max(...ages) > 27 * 24 && Math.max(...ages) <= 35 * 24, String(ages));
     assert.ok(ages.length >= 34 && ages.length <= 37, String(ages.length));
     // Pruning after every backup must give the same result.
     let kept: readonly { readonly timeMs: number }[] = [];
-    for (const one of hourly.toReversed()) kept = keptBackups([...kept, one], one.timeMs);
+    for (const one of hourly.toReversed()) kept = selectRetained([...kept, one], one.timeMs);
     assert.ok(kept.length >= 34 && kept.length <= 37, String(kept.length));
     const old = [{ timeMs: 1 }];
-    assert.deepEqual(keptBackups(old, now), old, 'the newest one stays however old it is');
+    assert.deepEqual(selectRetained(old, now), old, 'the newest one stays however old it is');
   });
 });
 
@@ -167,7 +167,7 @@ describe('a backup location', () => {
   it('is specified as a directory or a bucket', async () => {
     const env = { AWS_ACCESS_KEY_ID: 'a', AWS_SECRET_ACCESS_KEY: 'b', AWS_REGION: 'eu-west-1' };
     const label = async (text: string, folder = ''): Promise<string> =>
-      (await placeOf(text, env, folder)).label;
+      (await parseBackupLocation(text, env, folder)).label;
     assert.equal(await label(' /srv/backups/ ', 'node-2'), '/srv/backups/node-2');
     assert.equal(await label('/'), '/');
     assert.equal(
@@ -180,11 +180,14 @@ describe('a backup location', () => {
     );
     assert.equal(await label('s3://bucket/a/b'), 's3://s3.eu-west-1.amazonaws.com/bucket/a/b');
     const key = { ...env, AWS_SECRET_ACCESS_KEY: 'a/b+c', AWS_SESSION_TOKEN: 't=/' };
-    const given = withKey('s3://bucket/a', { ...key, AWS_ENDPOINT_URL: 'http://127.0.0.1:9' });
+    const given = embedCredentials('s3://bucket/a', {
+      ...key,
+      AWS_ENDPOINT_URL: 'http://127.0.0.1:9',
+    });
     assert.equal(given, 'http://a:a%2Fb%2Bc@127.0.0.1:9/bucket/a?region=eu-west-1&session=t%3D%2F');
-    assert.equal((await placeOf(given, {})).label, 's3://127.0.0.1:9/bucket/a');
-    assert.equal(withKey('/srv/x', env), '/srv/x');
-    await assert.rejects(placeOf('s3://bucket', {}), /credentials are missing/);
+    assert.equal((await parseBackupLocation(given, {})).label, 's3://127.0.0.1:9/bucket/a');
+    assert.equal(embedCredentials('/srv/x', env), '/srv/x');
+    await assert.rejects(parseBackupLocation('s3://bucket', {}), /credentials are missing/);
     await assert.rejects(label('https://K:S@host'), /has no bucket/);
     await assert.rejects(label('ftp://host/x'), /scheme ftp is not supported/);
     await assert.rejects(label('https://K:a/b@host/x'), /is malformed|credentials are missing/);

@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { BackupKey } from './backup-key.ts';
-import type { Backup, BackupFile, BackupPlace, BackupTest } from './contract.ts';
-import { keptBackups } from './kept-backups.ts';
-import { linesIn } from './line-parts.ts';
+import type { Backup, BackupFile, BackupStorage, BackupTest } from './contract.ts';
+import { selectRetained } from './kept-backups.ts';
+import { readLines } from './line-parts.ts';
 
 const OWNER = 'backups.json';
 const FOLDER = 'backups';
@@ -15,23 +15,23 @@ const HASH = /^[0-9a-f]{64}$/;
 const WRITES_MAX = 8;
 
 export class BackupStore {
-  readonly #place: BackupPlace;
+  readonly #storage: BackupStorage;
   readonly key: BackupKey;
   /** Existing parts and their sizes. */
-  #known: Map<string, number> | undefined;
+  #partSizes: Map<string, number> | undefined;
   /** Parts that were found to be corrupt when read. They are stored again if a backup contains them. */
   readonly #damaged = new Set<string>();
   readonly #writing = new Set<Promise<void>>();
   #failure: ParleyError | undefined;
   #newBytes = 0;
 
-  constructor(place: BackupPlace, key: BackupKey) {
-    this.#place = place;
+  constructor(storage: BackupStorage, key: BackupKey) {
+    this.#storage = storage;
     this.key = key;
   }
 
   get label(): string {
-    return this.#place.label;
+    return this.#storage.label;
   }
 
   /** Bytes stored since this instance was created. */
@@ -44,18 +44,18 @@ export class BackupStore {
    * one's parts. `isKnown` means that backups have been written here before. In that case, an empty location indicates
    * a mount point whose disk is not mounted.
    */
-  async belongTo(owner: string, isKnown = false): Promise<void> {
-    const found = await this.#place.read(OWNER);
+  async claim(owner: string, isKnown = false): Promise<void> {
+    const found = await this.#storage.read(OWNER);
     if (found === undefined && isKnown)
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
         `${this.label} held backups but is now empty: check that the right disk is mounted, or run "parley backup to" to start over`,
       );
     if (found === undefined) {
-      await this.#place.write(OWNER, Buffer.from(`${JSON.stringify({ format: 1, owner })}\n`));
-      return this.#place.settle();
+      await this.#storage.write(OWNER, Buffer.from(`${JSON.stringify({ format: 1, owner })}\n`));
+      return this.#storage.settle();
     }
-    const known: unknown = parsed(found);
+    const known: unknown = tryParseJson(found);
     if (typeof known === 'object' && known !== null && 'owner' in known && known.owner === owner)
       return;
     throw new ParleyError(
@@ -65,44 +65,47 @@ export class BackupStore {
   }
 
   /** Oldest first. Backups whose file is corrupt or was modified are omitted and listed in `damaged`. */
-  async all(): Promise<{
+  async list(): Promise<{
     readonly backups: readonly Backup[];
     readonly damaged: readonly string[];
   }> {
     const backups: Backup[] = [];
     const damaged: string[] = [];
-    for (const id of await this.#ids('.json')) {
-      const bytes = await this.#place.read(`${FOLDER}/${id}.json`);
+    for (const id of await this.#listIds('.json')) {
+      const bytes = await this.#storage.read(`${FOLDER}/${id}.json`);
       if (bytes === undefined) continue;
-      const backup = this.#backupIn(bytes);
+      const backup = this.#parseManifest(bytes);
       if (backup === undefined) damaged.push(`${FOLDER}/${id}.json`);
       else backups.push(backup);
     }
     return { backups: backups.sort((a, b) => a.timeMs - b.timeMs), damaged };
   }
 
-  async testOf({ id }: Backup): Promise<BackupTest | undefined> {
-    const bytes = await this.#place.read(`${FOLDER}/${id}.test.json`);
+  async readTest({ id }: Backup): Promise<BackupTest | undefined> {
+    const bytes = await this.#storage.read(`${FOLDER}/${id}.test.json`);
     // The cast is safe because this program wrote the file and the result is used only for display.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    return bytes === undefined ? undefined : (parsed(bytes) as BackupTest | undefined);
+    return bytes === undefined ? undefined : (tryParseJson(bytes) as BackupTest | undefined);
   }
 
-  async noteTest({ id }: Backup, test: BackupTest): Promise<void> {
-    await this.#place.write(`${FOLDER}/${id}.test.json`, Buffer.from(`${JSON.stringify(test)}\n`));
-    await this.#place.settle();
+  async recordTest({ id }: Backup, test: BackupTest): Promise<void> {
+    await this.#storage.write(
+      `${FOLDER}/${id}.test.json`,
+      Buffer.from(`${JSON.stringify(test)}\n`),
+    );
+    await this.#storage.settle();
   }
 
   /** Stores a part unless it already exists, and returns its name. Writes may still be in flight, and `finish` waits for them. */
   async store(part: Uint8Array): Promise<string> {
-    const known = (this.#known ??= await this.parts());
-    const name = hashOf(part);
+    const known = (this.#partSizes ??= await this.parts());
+    const name = sha256Hex(part);
     const isDamaged = this.#damaged.delete(name);
     if (known.get(name) === part.length && !isDamaged) return name;
     known.set(name, part.length);
     while (this.#writing.size >= WRITES_MAX) await Promise.race(this.#writing);
-    this.#rethrow();
-    const writing = this.#place.write(pathOf(name), part).then(
+    this.#throwIfFailed();
+    const writing = this.#storage.write(getPartPath(name), part).then(
       () => {
         this.#newBytes += part.length;
         this.#writing.delete(writing);
@@ -117,80 +120,80 @@ export class BackupStore {
   }
 
   async has(part: string): Promise<boolean> {
-    this.#known ??= await this.parts();
-    return this.#known.has(part) && !this.#damaged.has(part);
+    this.#partSizes ??= await this.parts();
+    return this.#partSizes.has(part) && !this.#damaged.has(part);
   }
 
   /** Commits the backup once everything that it references is durable. */
   async finish(make: () => Backup): Promise<Backup> {
     await Promise.all(this.#writing);
-    this.#rethrow();
-    await this.#place.settle();
+    this.#throwIfFailed();
+    await this.#storage.settle();
     const backup = make();
     const text = JSON.stringify(backup);
     const signature = this.key.sign(text).toString('hex');
     const file = `{"signature":"${signature}","backup":${text}}\n`;
-    await this.#place.write(`${FOLDER}/${backup.id}.json`, Buffer.from(file));
-    await this.#place.settle();
+    await this.#storage.write(`${FOLDER}/${backup.id}.json`, Buffer.from(file));
+    await this.#storage.settle();
     return backup;
   }
 
   /** Returns the bytes of a part as stored. `of` describes what the part belongs to. */
   async read(part: string, of: string): Promise<Uint8Array> {
-    const bytes = await this.#place.read(pathOf(part));
-    if (bytes !== undefined && hashOf(bytes) === part) return bytes;
+    const bytes = await this.#storage.read(getPartPath(part));
+    if (bytes !== undefined && sha256Hex(bytes) === part) return bytes;
     this.#damaged.add(part);
     throw new ParleyError(
       'CORRUPT_ENTRY',
-      `${this.label}/${pathOf(part)}, a part of ${of}, ${bytes === undefined ? 'is missing' : 'is corrupt'}: restore another backup (parley backup list)`,
+      `${this.label}/${getPartPath(part)}, a part of ${of}, ${bytes === undefined ? 'is missing' : 'is corrupt'}: restore another backup (parley backup list)`,
     );
   }
 
   /** Returns the files of the newest backup, keyed by path. If the file list is corrupt, its unreadable entries are omitted. */
-  async newestFiles(): Promise<ReadonlyMap<string, BackupFile>> {
-    const newest = (await this.all()).backups.at(-1);
+  async readNewestFiles(): Promise<ReadonlyMap<string, BackupFile>> {
+    const newest = (await this.list()).backups.at(-1);
     const found = new Map<string, BackupFile>();
     try {
       if (newest !== undefined)
-        for await (const file of this.files(newest)) found.set(file.path, file);
+        for await (const file of this.listFiles(newest)) found.set(file.path, file);
     } catch (thrown) {
-      unlessDamaged(thrown);
+      ignoreCorruption(thrown);
     }
     return found;
   }
 
-  files({ id, list }: Backup): AsyncGenerator<BackupFile> {
-    return this.#filesIn(list, `backup ${id}`);
+  listFiles({ id, list }: Backup): AsyncGenerator<BackupFile> {
+    return this.#readFileList(list, `backup ${id}`);
   }
 
-  async *#filesIn(list: readonly string[], of: string): AsyncGenerator<BackupFile> {
+  async *#readFileList(list: readonly string[], of: string): AsyncGenerator<BackupFile> {
     // The list is covered by the signature, through the hashes in the backup.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    for await (const line of linesIn(list, (part) => this.read(part, of)))
+    for await (const line of readLines(list, (part) => this.read(part, of)))
       yield JSON.parse(line) as BackupFile;
   }
 
-  /** Removes backups according to `keptBackups`, then removes unreferenced parts. Returns the number of backups removed. */
-  async thin(nowMs: number): Promise<number> {
-    const { backups, damaged } = await this.all();
+  /** Removes backups according to `selectRetained`, then removes unreferenced parts. Returns the number of backups removed. */
+  async prune(nowMs: number): Promise<number> {
+    const { backups, damaged } = await this.list();
     // Do not remove anything if a backup or its file list is corrupt, because the parts that it references are unknown.
     if (damaged.length > 0) return 0;
-    const kept = new Set(keptBackups(backups, nowMs));
+    const kept = new Set(selectRetained(backups, nowMs));
     const gone = backups.filter((backup) => !kept.has(backup));
     for (const { id } of gone) {
-      await this.#place.remove(`${FOLDER}/${id}.json`);
-      await this.#place.remove(`${FOLDER}/${id}.test.json`);
+      await this.#storage.remove(`${FOLDER}/${id}.json`);
+      await this.#storage.remove(`${FOLDER}/${id}.test.json`);
     }
-    await this.#place.settle();
-    const named = await this.#namedBy([...kept]).catch(unlessDamaged);
+    await this.#storage.settle();
+    const named = await this.#findReferencedParts([...kept]).catch(ignoreCorruption);
     if (named === undefined) return gone.length;
     // This also removes partial files left by a killed backup, because their names are not hashes. No other backup is
     // running at this point.
-    for await (const { name } of this.#place.list(PARTS)) {
+    for await (const { name } of this.#storage.list(PARTS)) {
       const part = name.slice(name.lastIndexOf('/') + 1);
       if (named.has(part)) continue;
-      await this.#place.remove(name);
-      this.#known?.delete(part);
+      await this.#storage.remove(name);
+      this.#partSizes?.delete(part);
     }
     return gone.length;
   }
@@ -198,7 +201,7 @@ export class BackupStore {
   /** Returns all existing parts and their sizes. */
   async parts(): Promise<Map<string, number>> {
     const found = new Map<string, number>();
-    for await (const { name, bytes } of this.#place.list(PARTS)) {
+    for await (const { name, bytes } of this.#storage.list(PARTS)) {
       const hash = name.slice(name.lastIndexOf('/') + 1);
       if (HASH.test(hash)) found.set(hash, bytes);
     }
@@ -206,52 +209,52 @@ export class BackupStore {
   }
 
   /** File lists share most of their parts, so each part is read only once. */
-  async #namedBy(backups: readonly Backup[]): Promise<ReadonlySet<string>> {
+  async #findReferencedParts(backups: readonly Backup[]): Promise<ReadonlySet<string>> {
     const lists = new Set(backups.flatMap(({ list }) => list));
     const named = new Set([...lists, ...backups.flatMap(({ accounts }) => accounts)]);
-    for await (const { parts } of this.#filesIn([...lists], 'a file list'))
+    for await (const { parts } of this.#readFileList([...lists], 'a file list'))
       for (const part of parts) named.add(part);
     return named;
   }
 
-  async #ids(ending: string): Promise<readonly string[]> {
+  async #listIds(ending: string): Promise<readonly string[]> {
     const ids: string[] = [];
-    for await (const { name } of this.#place.list(FOLDER)) {
+    for await (const { name } of this.#storage.list(FOLDER)) {
       const id = name.slice(FOLDER.length + 1, -ending.length);
       if (name.endsWith(ending) && ID.test(id)) ids.push(id);
     }
     return ids;
   }
 
-  #backupIn(bytes: Uint8Array): Backup | undefined {
+  #parseManifest(bytes: Uint8Array): Backup | undefined {
     const text = Buffer.from(bytes).toString();
     const [, signature = '', backup = ''] =
       /^\{"signature":"([0-9a-f]{64})","backup":(\{.*\})\}\n$/s.exec(text) ?? [];
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    const found = parsed(Buffer.from(backup)) as Backup | undefined;
+    const found = tryParseJson(Buffer.from(backup)) as Backup | undefined;
     // A backup made with a different key file cannot be verified. An attempt to restore it reports this.
     if (found === undefined || found.key !== this.key.name) return found;
-    return this.key.hasSigned(backup, Buffer.from(signature, 'hex')) ? found : undefined;
+    return this.key.verify(backup, Buffer.from(signature, 'hex')) ? found : undefined;
   }
 
-  #rethrow(): void {
+  #throwIfFailed(): void {
     if (this.#failure !== undefined) throw this.#failure;
   }
 }
 
-function unlessDamaged(thrown: unknown): undefined {
+function ignoreCorruption(thrown: unknown): undefined {
   if (toParleyError(thrown).reason !== 'CORRUPT_ENTRY') throw thrown;
 }
 
-function pathOf(part: string): string {
+function getPartPath(part: string): string {
   return `${PARTS}/${part.slice(0, 1)}/${part}`;
 }
 
-function hashOf(bytes: Uint8Array): string {
+function sha256Hex(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex');
 }
 
-function parsed(bytes: Uint8Array): unknown {
+function tryParseJson(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(Buffer.from(bytes).toString());
   } catch {

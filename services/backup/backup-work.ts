@@ -4,13 +4,13 @@ import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Fields } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/admin/v1/backup_pb.ts';
 import type { Backup, BackupTest } from './contract.ts';
-import { linesOf } from '../system/launched.ts';
+import { runProgram } from '../system/launched.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import { DAY } from '../../core/units.ts';
 import type { BackupJob, BackupOutcome } from './backup-job.ts';
-import { clearLeftOver } from './open-backups.ts';
-import { tellBusy } from './told-busy.ts';
-import { progressIn } from './told-progress.ts';
+import { removeLeftovers } from './open-backups.ts';
+import { startBusySignal } from './told-busy.ts';
+import { readProgress } from './told-progress.ts';
 
 /** Enough for a large server's file list and the conversations being compared. */
 const HEAP_MB = 1024;
@@ -22,7 +22,7 @@ export interface BackupProcess {
   readonly inherited: () => Pick<BackupJob, 'settings' | 'environment'>;
 }
 
-interface BackupOrder {
+interface BackupRequest {
   /** A location in the format of PARLEY_BACKUP_TO, or '' to use that setting. */
   readonly place: string;
   /** Same as in BackupJob. */
@@ -31,10 +31,10 @@ interface BackupOrder {
   readonly isAwaited: boolean;
 }
 
-export class BackupWork {
+export class BackupRunner {
   readonly #dataDir: string;
   readonly #process: BackupProcess;
-  readonly #rows: () => Promise<number>;
+  readonly #countRows: () => Promise<number>;
   #running: BackupJob['act'] | undefined;
   #last: BackupOutcome | undefined;
 
@@ -42,7 +42,7 @@ export class BackupWork {
   constructor(dataDir: string, backupProcess: BackupProcess, rows: () => Promise<number>) {
     this.#dataDir = dataDir;
     this.#process = backupProcess;
-    this.#rows = rows;
+    this.#countRows = rows;
   }
 
   get running(): BackupJob['act'] | undefined {
@@ -50,7 +50,7 @@ export class BackupWork {
   }
 
   /** Throws if a job is already running. Later failures are reported as an outcome. */
-  begin(act: BackupJob['act'], order: BackupOrder): { readonly ended: Promise<BackupOutcome> } {
+  start(act: BackupJob['act'], order: BackupRequest): { readonly ended: Promise<BackupOutcome> } {
     if (this.#running !== undefined)
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
@@ -61,29 +61,34 @@ export class BackupWork {
     return { ended: this.#run(act, order) };
   }
 
-  told(): Fields<pb.BackupWork> {
-    if (this.#running !== undefined) return { running: true, ...progressIn(this.#dataDir) };
+  getStatus(): Fields<pb.BackupWork> {
+    if (this.#running !== undefined) return { running: true, ...readProgress(this.#dataDir) };
     const last = this.#last;
     if (last === undefined) return {};
     if (last.is === 'failed') return { fault: last.why };
     const test = last.is === 'tested' ? last.test : undefined;
-    return { place: last.label, backup: shapeOf(last.backup, test) };
+    return { place: last.label, backup: toBackupInfo(last.backup, test) };
   }
 
-  async #run(act: BackupJob['act'], order: BackupOrder): Promise<BackupOutcome> {
+  async #run(act: BackupJob['act'], order: BackupRequest): Promise<BackupOutcome> {
     const dataDir = this.#dataDir;
-    const end = tellBusy({ dataDir, rows: this.#rows, clock: REAL_CLOCK, timers: REAL_TIMERS });
-    const outcome = await this.#outcomeOf(act, order);
+    const end = startBusySignal({
+      dataDir,
+      countRows: this.#countRows,
+      clock: REAL_CLOCK,
+      timers: REAL_TIMERS,
+    });
+    const outcome = await this.#runProcess(act, order);
     await end();
-    await clearLeftOver(dataDir);
+    await removeLeftovers(dataDir);
     this.#last = outcome;
     this.#running = undefined;
     return outcome;
   }
 
-  async #outcomeOf(
+  async #runProcess(
     act: BackupJob['act'],
-    { place, lastPlace = '', isAwaited }: BackupOrder,
+    { place, lastPlace = '', isAwaited }: BackupRequest,
   ): Promise<BackupOutcome> {
     const { PRIORITY_NORMAL, PRIORITY_BELOW_NORMAL } = constants.priority;
     const job: BackupJob = {
@@ -93,15 +98,15 @@ export class BackupWork {
       ...this.#process.inherited(),
     };
     try {
-      const lines = await linesOf({
+      const lines = await runProgram({
         path: this.#process.path,
         input: JSON.stringify(job),
         msMax: DAY,
         heapMb: HEAP_MB,
         priority: isAwaited ? PRIORITY_NORMAL : PRIORITY_BELOW_NORMAL,
       });
-      const said = lines.at(-1);
-      if (said !== undefined) return JSON.parse(said) as BackupOutcome;
+      const lastLine = lines.at(-1);
+      if (lastLine !== undefined) return JSON.parse(lastLine) as BackupOutcome;
       return { is: 'failed', why: 'the backup process exited before it finished' };
     } catch (error) {
       return { is: 'failed', why: toParleyError(error).message };
@@ -110,7 +115,7 @@ export class BackupWork {
 }
 
 /** Converts a backup to the form reported to operators. */
-export function shapeOf(backup: Backup, test: BackupTest | undefined): Fields<pb.Backup> {
+export function toBackupInfo(backup: Backup, test: BackupTest | undefined): Fields<pb.Backup> {
   const { id: backupId, timeMs, endTimeMs, bytes, newBytes, files, users } = backup;
   return { backupId, timeMs, endTimeMs, bytes, newBytes, files, users, test };
 }

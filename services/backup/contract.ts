@@ -9,7 +9,7 @@
  */
 
 /** A directory or a bucket. Names are relative paths with `/`. */
-export interface BackupPlace {
+export interface BackupStorage {
   /** A human-readable label. Does not contain secrets. */
   readonly label: string;
   /** Returns undefined if the file does not exist. */

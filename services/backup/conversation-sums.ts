@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { ParleyError } from '../../core/errors.ts';
 import { SEQUENCE_MAX } from '../../core/ids.ts';
-import { codecOf, type Fields, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Fields, type Plain } from '../../proto/codec.ts';
 import type {
   ConversationSums,
   ListConversationIdsResponse,
@@ -16,10 +16,10 @@ import type { BrokerJournal } from '../consumers/broker-queries.ts';
 export const SUM_BYTES = 8;
 export const SUMMED_AT_ONCE = 100;
 const NEWEST = 50;
-const CONTENT = codecOf(ContentSchema);
+const CONTENT = getCodec(ContentSchema);
 
 /** Without `through`, covers the conversation up to its head. */
-export async function sumsOf(
+export async function computeChecksums(
   journal: BrokerJournal,
   conversation: Uint8Array,
   through?: number,
@@ -35,20 +35,20 @@ export async function sumsOf(
     head: shape.head,
     createTimeMs: shape.createTimeMs,
     sequences: same.map(({ sequence }) => sequence),
-    sums: Buffer.concat(same.map((message) => sumOf(message))),
+    sums: Buffer.concat(same.map((message) => hashMessage(message))),
     nextTimeMs: messages.find(({ sequence }) => sequence > last)?.timeMs ?? 0,
   };
 }
 
 type Message = NonNullable<Awaited<ReturnType<BrokerJournal['standing']>>>['messages'][number];
 
-function sumOf({ messageId, senderUserId, timeMs, deleted, content }: Message): Uint8Array {
+function hashMessage({ messageId, senderUserId, timeMs, deleted, content }: Message): Uint8Array {
   const hash = createHash('sha256').update(`${messageId} ${senderUserId} ${timeMs} ${deleted}`);
   if (content !== undefined) hash.update(CONTENT.encode(content));
   return hash.digest().subarray(0, SUM_BYTES);
 }
 
-export async function idsAfter(
+export async function listIdsAfter(
   journal: BrokerJournal,
   shard: number,
   after: Uint8Array,
@@ -58,7 +58,7 @@ export async function idsAfter(
 }
 
 /** Describes how the restored conversation differs from the server's, or returns undefined if they match. */
-export function differenceOf(
+export function describeDifference(
   restored: Plain<ConversationSums>,
   live: Plain<ConversationSums>,
   timeMs: number,
@@ -66,19 +66,21 @@ export function differenceOf(
   // The conversation has since been removed.
   if (live.head === 0) return undefined;
   if (live.nextTimeMs > 0 && live.nextTimeMs < timeMs) return 'is missing its latest messages';
-  const known = new Map(restored.sequences.map((sequence, i) => [sequence, sumAt(restored, i)]));
+  const known = new Map(
+    restored.sequences.map((sequence, i) => [sequence, checksumAt(restored, i)]),
+  );
   const first = restored.sequences[0] ?? 0;
   const isOther = live.sequences.some(
-    (sequence, i) => sequence >= first && known.get(sequence) !== sumAt(live, i),
+    (sequence, i) => sequence >= first && known.get(sequence) !== checksumAt(live, i),
   );
   return isOther ? 'has different messages' : undefined;
 }
 
-function sumAt({ sums }: Plain<ConversationSums>, i: number): string {
+function checksumAt({ sums }: Plain<ConversationSums>, i: number): string {
   return Buffer.from(sums.subarray(i * SUM_BYTES, (i + 1) * SUM_BYTES)).toString('hex');
 }
 
-export function mustBeFew(conversations: readonly Uint8Array[]): void {
+export function assertBatchSize(conversations: readonly Uint8Array[]): void {
   if (conversations.length > SUMMED_AT_ONCE)
     throw new ParleyError(
       'BAD_FIELD',

@@ -1,12 +1,12 @@
 /** The files included in a backup of a data directory, wherever they are currently stored. */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codeOf } from '../../core/errors.ts';
+import { getErrorCode } from '../../core/errors.ts';
 import { NodeDisk } from '../../storage-engine/node-disk.ts';
-import { segmentEnd } from '../../storage-engine/wal/segment-end.ts';
-import { segmentIds, segmentPath } from '../../storage-engine/wal/segment.ts';
-import type { HeldData } from './held-data.ts';
-import { holdFiles } from './hold-files.ts';
+import { findSegmentEnd } from '../../storage-engine/wal/segment-end.ts';
+import { parseSegmentIds, segmentPath } from '../../storage-engine/wal/segment.ts';
+import type { PinnedData } from './held-data.ts';
+import { pinFiles } from './hold-files.ts';
 import { SNAPSHOT_FOLDER } from './contract.ts';
 import type { BackupSettings } from './backup-node.ts';
 
@@ -27,8 +27,8 @@ const NOT_KEPT =
 /** Matches the parts of completed files. All other parts belong to unfinished uploads. */
 const WHOLE = /\.\d+$/;
 
-export async function conversationFiles(
-  { directory }: HeldData,
+export async function listConversationFiles(
+  { directory }: PinnedData,
   { dataDir }: BackupSettings,
 ): Promise<{
   readonly files: readonly DataFile[];
@@ -37,60 +37,60 @@ export async function conversationFiles(
   const disk = new NodeDisk(join(directory, STORE));
   const ends = new Map<string, number>();
   let logEnd = { segment: 0, offset: 0 };
-  for (const segment of segmentIds(disk.list('wal'))) {
-    const offset = await segmentEnd(disk, segment);
+  for (const segment of parseSegmentIds(disk.list('wal'))) {
+    const offset = await findSegmentEnd(disk, segment);
     ends.set(`${STORE}/${segmentPath(segment)}`, offset);
     logEnd = { segment, offset };
   }
   const files: DataFile[] = [];
   for (const folder of ['keys', 'wal', 'state'])
-    for await (const file of filesBelow(directory, `${STORE}/${folder}`))
+    for await (const file of walkFiles(directory, `${STORE}/${folder}`))
       files.push({ ...file, bytes: ends.get(file.path) ?? file.bytes });
   // These files are replaced, never modified in place.
   const entries = await readdir(dataDir, { withFileTypes: true });
   const kept = entries.filter((entry) => entry.isFile() && !NOT_KEPT.test(entry.name));
   const names = new Set(kept.map(({ name }) => name));
-  await holdFiles(dataDir, directory, (name) => names.has(name));
+  await pinFiles(dataDir, directory, (name) => names.has(name));
   for (const name of names) {
-    const file = await fileAt(directory, name);
+    const file = await statFile(directory, name);
     if (file !== undefined) files.push(file);
   }
   return { files, logEnd };
 }
 
 /** Yields the uploaded files, if they are stored in a directory. */
-export async function* mediaFiles(config: BackupSettings): AsyncGenerator<DataFile> {
+export async function* listMediaFiles(config: BackupSettings): AsyncGenerator<DataFile> {
   if (!config.mediaS3Url.isEmpty()) return;
   const directory = config.mediaDir || join(config.dataDir, MEDIA);
   // Snapshots of logs on a storage engine are not user files, and a restored server does not need them.
-  for await (const file of filesBelow(directory, ''))
+  for await (const file of walkFiles(directory, ''))
     if (WHOLE.test(file.path) && !file.path.startsWith(`${SNAPSHOT_FOLDER}/`))
       yield { ...file, path: `${MEDIA}/${file.path}` };
 }
 
-async function* filesBelow(root: string, folder: string): AsyncGenerator<DataFile> {
-  const entries = await readdir(join(root, folder), { withFileTypes: true }).catch(unlessMissing);
+async function* walkFiles(root: string, folder: string): AsyncGenerator<DataFile> {
+  const entries = await readdir(join(root, folder), { withFileTypes: true }).catch(ignoreMissing);
   for (const entry of entries) {
     const path = folder === '' ? entry.name : `${folder}/${entry.name}`;
-    if (entry.isDirectory()) yield* filesBelow(root, path);
-    const file = entry.isFile() ? await fileAt(root, path) : undefined;
+    if (entry.isDirectory()) yield* walkFiles(root, path);
+    const file = entry.isFile() ? await statFile(root, path) : undefined;
     if (file !== undefined) yield file;
   }
 }
 
 /** Returns undefined if the file has just been deleted. */
-async function fileAt(root: string, path: string): Promise<DataFile | undefined> {
+async function statFile(root: string, path: string): Promise<DataFile | undefined> {
   const from = join(root, path);
   try {
     const { size, mtimeNs } = await stat(from, { bigint: true });
     return { path, from, bytes: Number(size), changed: String(mtimeNs) };
   } catch (error) {
-    unlessMissing(error);
+    ignoreMissing(error);
     return undefined;
   }
 }
 
-function unlessMissing(error: unknown): readonly [] {
-  if (codeOf(error) === 'ENOENT') return [];
+function ignoreMissing(error: unknown): readonly [] {
+  if (getErrorCode(error) === 'ENOENT') return [];
   throw error;
 }

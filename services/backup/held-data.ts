@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { existsSync } from 'node:fs';
 import { ParleyError } from '../../core/errors.ts';
 import { REAL_CLOCK } from '../system/real-time.ts';
-import { holdFiles, isSegment } from './hold-files.ts';
+import { pinFiles, isSegment } from './hold-files.ts';
 import { BACKUP_FOLDER } from './open-backups.ts';
 import type { BackupNode } from './backup-node.ts';
 
-export interface HeldData {
+export interface PinnedData {
   /** Contains `store-0`, like the data directory. */
   readonly directory: string;
   /** Everything acknowledged before this time is included. */
@@ -17,12 +17,12 @@ export interface HeldData {
 }
 
 /** The folder in which the data is pinned. The server pins the data if it is running, and otherwise this process does. */
-export function heldFolder(dataDir: string): string {
+export function getPinnedFolder(dataDir: string): string {
   return join(dataDir, BACKUP_FOLDER, 'held');
 }
 
 /** The caller must hold the backup lock. */
-export async function holdData(node: BackupNode): Promise<HeldData> {
+export async function pinData(node: BackupNode): Promise<PinnedData> {
   const { dataDir } = node.config;
   if (!existsSync(join(dataDir, node.clusterFile)))
     throw new ParleyError(
@@ -31,28 +31,29 @@ export async function holdData(node: BackupNode): Promise<HeldData> {
     );
   return node.withAdmin(async (admin) => {
     const { running } = await admin.getStatus({});
-    if (!running) return holdStopped(node);
+    if (!running) return pinStoppedData(node);
     const { directory, timeMs } = await admin.holdData({});
     // The server may have stopped or restarted in the meantime.
-    const release = (): Promise<void> => node.withAdmin((now) => released(now.releaseData({})));
+    const release = (): Promise<void> =>
+      node.withAdmin((now) => ignoreFailure(now.releaseData({})));
     return { directory, timeMs, release };
   });
 }
 
-async function released(answer: Promise<unknown>): Promise<void> {
+async function ignoreFailure(answer: Promise<unknown>): Promise<void> {
   await answer.catch(() => undefined);
 }
 
-async function holdStopped(node: BackupNode): Promise<HeldData> {
+async function pinStoppedData(node: BackupNode): Promise<PinnedData> {
   const { dataDir } = node.config;
-  const directory = heldFolder(dataDir);
+  const directory = getPinnedFolder(dataDir);
   const data = node.takeDataDirectory();
   try {
     await rm(directory, { recursive: true, force: true });
     const [from, to] = [join(dataDir, 'store-0'), join(directory, 'store-0')];
-    await holdFiles(join(from, 'keys'), join(to, 'keys'));
-    await holdFiles(join(from, 'wal'), join(to, 'wal'), isSegment);
-    await holdFiles(join(from, 'state'), join(to, 'state'), isOfState);
+    await pinFiles(join(from, 'keys'), join(to, 'keys'));
+    await pinFiles(join(from, 'wal'), join(to, 'wal'), isSegment);
+    await pinFiles(join(from, 'state'), join(to, 'state'), isStateFile);
   } finally {
     data.release();
   }
@@ -61,6 +62,6 @@ async function holdStopped(node: BackupNode): Promise<HeldData> {
 }
 
 /** Whether a RocksDB file is neither the lock file nor an info log. */
-function isOfState(name: string): boolean {
+function isStateFile(name: string): boolean {
   return name !== 'LOCK' && !name.startsWith('LOG');
 }

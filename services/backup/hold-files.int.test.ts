@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'mocha';
-import { holdFiles } from './hold-files.ts';
+import { pinFiles } from './hold-files.ts';
 
 describe('files held for a backup', () => {
   it('include all existing files, even if one is deleted meanwhile', async () => {
@@ -13,7 +13,7 @@ describe('files held for a backup', () => {
       mkdirSync(from);
       for (const name of ['1.state.key', '2.wal.key', '3.wal.key'])
         writeFileSync(join(from, name), name);
-      await holdFiles(from, to, (name) => {
+      await pinFiles(from, to, (name) => {
         // The file has already been listed at this point.
         if (name === '2.wal.key') rmSync(join(from, name));
         return true;

@@ -4,8 +4,8 @@
  */
 import { copyFile, link, mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codeOf } from '../../core/errors.ts';
-import { isWithoutHardLinks } from '../../storage-engine/first-file.ts';
+import { getErrorCode } from '../../core/errors.ts';
+import { isLinkUnsupported } from '../../storage-engine/first-file.ts';
 
 export function isSegment(name: string): boolean {
   return /^\d+\.wal$/.test(name);
@@ -16,7 +16,7 @@ export function isSegment(name: string): boolean {
  * segments and the pinned segments must be contiguous. If a file has just been deleted, it is skipped, because the
  * remaining key and settings files are still needed.
  */
-export async function holdFiles(
+export async function pinFiles(
   from: string,
   to: string,
   isWanted: (name: string) => boolean = () => true,
@@ -27,7 +27,7 @@ export async function holdFiles(
     try {
       await linkOrCopy(join(from, name), join(to, name));
     } catch (error) {
-      const code = codeOf(error);
+      const code = getErrorCode(error);
       if (code === 'EEXIST') return;
       if (code !== 'ENOENT') throw error;
     }
@@ -37,7 +37,7 @@ async function linkOrCopy(from: string, to: string): Promise<void> {
   try {
     await link(from, to);
   } catch (error) {
-    if (!isWithoutHardLinks(error)) throw error;
+    if (!isLinkUnsupported(error)) throw error;
     await copyFile(from, to);
   }
 }

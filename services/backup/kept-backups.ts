@@ -11,7 +11,7 @@ const RULES = [
 ] as const;
 
 /** The newest backup is always kept. */
-export function keptBackups<T extends { readonly timeMs: number }>(
+export function selectRetained<T extends { readonly timeMs: number }>(
   backups: readonly T[],
   nowMs: number,
 ): readonly T[] {

@@ -9,7 +9,7 @@ const PART_BYTES_MAX: number = 4 << 20;
 /** The average number of lines per part. */
 const LINES = 256;
 
-export class LineParts {
+export class LineChunker {
   readonly #store: (part: Uint8Array) => Promise<string>;
   readonly #parts: string[] = [];
   #lines: string[] = [];
@@ -24,16 +24,16 @@ export class LineParts {
     this.#lines.push(line, '\n');
     this.#bytes += line.length + 1;
     if (this.#bytes < PART_BYTES_MIN) return;
-    if (crc32(line) % LINES === 0 || this.#bytes > PART_BYTES_MAX) await this.#end();
+    if (crc32(line) % LINES === 0 || this.#bytes > PART_BYTES_MAX) await this.#flushPart();
   }
 
   /** Returns the names of all parts. */
   async end(): Promise<readonly string[]> {
-    if (this.#lines.length > 0) await this.#end();
+    if (this.#lines.length > 0) await this.#flushPart();
     return this.#parts;
   }
 
-  async #end(): Promise<void> {
+  async #flushPart(): Promise<void> {
     const text = this.#lines.join('');
     this.#lines = [];
     this.#bytes = 0;
@@ -41,7 +41,7 @@ export class LineParts {
   }
 }
 
-export async function* linesIn(
+export async function* readLines(
   parts: readonly string[],
   read: (part: string) => Promise<Uint8Array>,
 ): AsyncGenerator<string> {

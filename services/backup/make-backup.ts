@@ -4,50 +4,50 @@
  * already backed up is not read again.
  */
 import { open } from 'node:fs/promises';
-import { codeOf } from '../../core/errors.ts';
+import { getErrorCode } from '../../core/errors.ts';
 import { hex } from '../../core/bytes.ts';
 import type { BackupStore } from './backup-store.ts';
 import { PART_BYTES, type Backup, type BackupFile } from './contract.ts';
-import { LineParts } from './line-parts.ts';
+import { LineChunker } from './line-parts.ts';
 import { dumpAccounts } from '../identity/adapters/accounts-dump.ts';
 import { Database } from '../database/database.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../system/real-time.ts';
-import { conversationFiles, MEDIA, mediaFiles, type DataFile } from './data-files.ts';
+import { listConversationFiles, MEDIA, listMediaFiles, type DataFile } from './data-files.ts';
 import { DURABLE_TABLES } from './durable-tables.ts';
-import { holdData } from './held-data.ts';
-import { takeBackupLock } from './open-backups.ts';
-import { paceIn, type Pace } from './pace.ts';
+import { pinData } from './held-data.ts';
+import { acquireBackupLock } from './open-backups.ts';
+import { createThrottle, type Throttle } from './pace.ts';
 import type { BackupNode } from './backup-node.ts';
 
-export interface MakeBackupParts {
+export interface CreateBackupOptions {
   readonly node: BackupNode;
   readonly backups: BackupStore;
   /** Whether earlier backups exist at this destination. */
   readonly isKnown?: boolean;
   /** Called with the number of bytes copied, and with the total size of all files once it is known. */
-  readonly progress?: ((doneBytes: number, allBytes: number) => void) | undefined;
+  readonly onProgress?: ((doneBytes: number, allBytes: number) => void) | undefined;
 }
 
-export async function makeBackup(parts: MakeBackupParts): Promise<Backup> {
-  const { node, backups, isKnown = false } = parts;
+export async function createBackup(options: CreateBackupOptions): Promise<Backup> {
+  const { node, backups, isKnown = false } = options;
   const { config } = node;
-  const unlock = takeBackupLock(config.dataDir);
+  const unlock = acquireBackupLock(config.dataDir);
   try {
     const { secret } = openKeyFile(config.keyFile, {
       isDataDirectoryNew: false,
       random: REAL_RANDOM,
     });
-    const held = await holdData(node);
+    const held = await pinData(node);
     try {
       const cluster = node.readCluster(secret);
-      await backups.belongTo(`${hex(cluster.clusterId)} ${config.nodeId}`, isKnown);
-      const { files, logEnd } = await conversationFiles(held, config);
-      const accounts = await storeAccounts(parts);
-      const stored = await storeFiles(parts, files, paceIn(config.dataDir));
+      await backups.claim(`${hex(cluster.clusterId)} ${config.nodeId}`, isKnown);
+      const { files, logEnd } = await listConversationFiles(held, config);
+      const accounts = await storeAccounts(options);
+      const stored = await storeFiles(options, files, createThrottle(config.dataDir));
       const backup = await backups.finish(() => ({
         format: 1,
-        id: idOf(held.timeMs),
+        id: toBackupId(held.timeMs),
         timeMs: held.timeMs,
         endTimeMs: REAL_CLOCK.nowMs(),
         version: node.version,
@@ -59,7 +59,7 @@ export async function makeBackup(parts: MakeBackupParts): Promise<Backup> {
         ...accounts,
         ...stored,
       }));
-      await backups.thin(REAL_CLOCK.nowMs());
+      await backups.prune(REAL_CLOCK.nowMs());
       return backup;
     } finally {
       await held.release();
@@ -69,18 +69,18 @@ export async function makeBackup(parts: MakeBackupParts): Promise<Backup> {
   }
 }
 
-function idOf(timeMs: number): string {
+function toBackupId(timeMs: number): string {
   return new Date(timeMs).toISOString().replaceAll(/[-:]/g, '');
 }
 
 async function storeAccounts({
   node,
   backups,
-}: MakeBackupParts): Promise<Pick<Backup, 'users' | 'accounts'>> {
+}: CreateBackupOptions): Promise<Pick<Backup, 'users' | 'accounts'>> {
   if (!node.hasAccounts) return { users: -1, accounts: [] };
   const { target, close } = await node.openAccountsDatabase();
   const database = new Database({ target, poolMax: 1 });
-  const lines = new LineParts((part) => backups.store(backups.key.seal(part)));
+  const lines = new LineChunker((part) => backups.store(backups.key.seal(part)));
   try {
     const users = await dumpAccounts(database, DURABLE_TABLES, (line) => lines.add(line));
     return { users, accounts: await lines.end() };
@@ -91,34 +91,34 @@ async function storeAccounts({
 }
 
 async function storeFiles(
-  parts: MakeBackupParts,
+  options: CreateBackupOptions,
   conversations: readonly DataFile[],
-  pace: Pace,
+  throttle: Throttle,
 ): Promise<Pick<Backup, 'files' | 'bytes' | 'mediaBytes' | 'list'>> {
-  const { node, backups, progress } = parts;
-  const known = await backups.newestFiles();
-  const lines = new LineParts((part) => backups.store(part));
+  const { node, backups, onProgress } = options;
+  const known = await backups.readNewestFiles();
+  const lines = new LineChunker((part) => backups.store(part));
   const media: DataFile[] = [];
-  for await (const file of mediaFiles(node.config)) media.push(file);
+  for await (const file of listMediaFiles(node.config)) media.push(file);
   const all = [...conversations, ...media];
   const allBytes = all.reduce((sum, { bytes }) => sum + bytes, 0);
   let [files, bytes, mediaBytes] = [0, 0, 0];
   for (const file of all) {
     const stored =
-      (await sameAsBefore(backups, known.get(file.path), file)) ??
-      (await storeFile(backups, file, pace));
+      (await reuseUnchanged(backups, known.get(file.path), file)) ??
+      (await storeFile(backups, file, throttle));
     // An uploaded file may be deleted at any time.
     if (stored === undefined) continue;
     await lines.add(JSON.stringify(stored));
     files++;
     bytes += stored.bytes;
     if (stored.path.startsWith(`${MEDIA}/`)) mediaBytes += stored.bytes;
-    progress?.(bytes, allBytes);
+    onProgress?.(bytes, allBytes);
   }
   return { files, bytes, mediaBytes, list: await lines.end() };
 }
 
-async function sameAsBefore(
+async function reuseUnchanged(
   backups: BackupStore,
   before: BackupFile | undefined,
   { bytes, changed }: DataFile,
@@ -131,10 +131,10 @@ async function sameAsBefore(
 async function storeFile(
   backups: BackupStore,
   { path, from, bytes, changed }: DataFile,
-  pace: Pace,
+  throttle: Throttle,
 ): Promise<BackupFile | undefined> {
   const file = await open(from, 'r').catch((error: unknown) => {
-    if (codeOf(error) === 'ENOENT') return undefined;
+    if (getErrorCode(error) === 'ENOENT') return undefined;
     throw error;
   });
   if (file === undefined) return undefined;
@@ -150,7 +150,7 @@ async function storeFile(
         done += bytesRead;
       }
       parts.push(await backups.store(part));
-      await pace.rest(part.length);
+      await throttle.wait(part.length);
     }
   } finally {
     await file.close();

@@ -6,8 +6,8 @@ import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { BackupKey } from './backup-key.ts';
 import { BackupStore } from './backup-store.ts';
-import { placeOf } from './place-of.ts';
-import { fingerprintOf, openKeyFile } from '../../storage-engine/key-file.ts';
+import { parseBackupLocation } from './place-of.ts';
+import { computeFingerprint, openKeyFile } from '../../storage-engine/key-file.ts';
 import { lockFile } from '../../storage-engine/rocks-database.ts';
 import { REAL_RANDOM } from '../system/real-time.ts';
 import type { BackupSettings } from './backup-node.ts';
@@ -27,14 +27,14 @@ export async function openBackups(
   const text = given === '' ? config.backupTo.reveal() : given;
   if (text === '')
     throw new ParleyError('BAD_FIELD', 'specify a backup location, or set PARLEY_BACKUP_TO');
-  const key = backupKeyOf(config, needsKey);
+  const key = loadBackupKey(config, needsKey);
   const folder = config.clusterNodes.length === 0 ? '' : `node-${config.nodeId}`;
   const place = /^[a-z][a-z0-9+.-]*:\/\//i.test(text) ? text : resolve(text);
-  return new BackupStore(await placeOf(place, env, folder), key);
+  return new BackupStore(await parseBackupLocation(place, env, folder), key);
 }
 
 /** Listing backups does not require the key. */
-function backupKeyOf({ keyFile }: BackupSettings, isNeeded: boolean): BackupKey {
+function loadBackupKey({ keyFile }: BackupSettings, isNeeded: boolean): BackupKey {
   if (!existsSync(keyFile) && !isNeeded) return new BackupKey(new Uint8Array(0), '');
   if (!existsSync(keyFile))
     throw new ParleyError(
@@ -42,7 +42,7 @@ function backupKeyOf({ keyFile }: BackupSettings, isNeeded: boolean): BackupKey 
       `the key file ${keyFile} is missing: restore your saved copy of the server's key file there, or set PARLEY_KEY_FILE to its path`,
     );
   const { secret } = openKeyFile(keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });
-  return new BackupKey(secret, hex(fingerprintOf(secret)));
+  return new BackupKey(secret, hex(computeFingerprint(secret)));
 }
 
 /** The subfolder of the data directory for files pinned by a backup and files restored by a backup test. */
@@ -50,7 +50,7 @@ export const BACKUP_FOLDER = 'backup';
 const LOCK = 'lock';
 
 /** Allows one backup or test at a time. The kernel releases the lock when the process exits, for any reason. */
-export function takeBackupLock(dataDir: string): () => void {
+export function acquireBackupLock(dataDir: string): () => void {
   mkdirSync(join(dataDir, BACKUP_FOLDER), { recursive: true, mode: 0o700 });
   const release = lockFile(join(dataDir, BACKUP_FOLDER, LOCK));
   if (release !== undefined) return release;
@@ -64,7 +64,7 @@ export function takeBackupLock(dataDir: string): () => void {
  * Removes the leftovers of a killed backup or test, which pin files on disk that the server has since replaced. Does
  * nothing while a backup or test is in progress.
  */
-export async function clearLeftOver(dataDir: string): Promise<void> {
+export async function removeLeftovers(dataDir: string): Promise<void> {
   const folder = join(dataDir, BACKUP_FOLDER);
   const unlock = existsSync(folder) ? lockFile(join(folder, LOCK)) : undefined;
   if (unlock === undefined) return;

@@ -5,22 +5,22 @@ import { join } from 'node:path';
 import { after, describe, it } from 'mocha';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { BACKUP_FOLDER } from './open-backups.ts';
-import { Pace } from './pace.ts';
-import { isBusyIn, tellBusy } from './told-busy.ts';
+import { Throttle } from './pace.ts';
+import { isServerBusy, startBusySignal } from './told-busy.ts';
 
 const PIECE_BYTES = 8e6;
 
 /** Returns the duration of a backup in seconds, if each chunk takes `pieceMs`. */
 async function secondsOf(bytes: number, isBusy: boolean, pieceMs = 20): Promise<number> {
   let nowMs = 5000;
-  const pace = new Pace({
+  const throttle = new Throttle({
     isBusy: () => isBusy,
     monotonicMs: () => nowMs,
     sleep: async (ms) => void (nowMs += ms),
   });
   for (let done = 0; done < bytes; done += PIECE_BYTES) {
     nowMs += pieceMs;
-    await pace.rest(PIECE_BYTES);
+    await throttle.wait(PIECE_BYTES);
   }
   return Math.round((nowMs - 5000) / 1000);
 }
@@ -48,15 +48,20 @@ describe("the server's busy signal to its backup", () => {
     mkdirSync(join(dataDir, BACKUP_FOLDER));
     const time = new VirtualTime();
     let rows = 0;
-    const end = tellBusy({ dataDir, rows: async () => rows, clock: time, timers: time });
+    const end = startBusySignal({
+      dataDir,
+      countRows: async () => rows,
+      clock: time,
+      timers: time,
+    });
     const until = async (isBusy: boolean, perSecond: number): Promise<void> => {
-      for (; isBusyIn(dataDir) !== isBusy; rows += perSecond / 4) await time.advance(250);
+      for (; isServerBusy(dataDir) !== isBusy; rows += perSecond / 4) await time.advance(250);
     };
     await until(true, 120);
     await until(false, 80);
     await until(true, 10_000);
     await end();
-    assert.equal(isBusyIn(dataDir), false);
+    assert.equal(isServerBusy(dataDir), false);
   });
 
   it('no longer applies once the server is killed', () => {
@@ -64,6 +69,6 @@ describe("the server's busy signal to its backup", () => {
     mkdirSync(join(dataDir, BACKUP_FOLDER), { recursive: true });
     writeFileSync(file, '');
     utimesSync(file, new Date(), new Date(Date.now() - 11_000));
-    assert.equal(isBusyIn(dataDir), false);
+    assert.equal(isServerBusy(dataDir), false);
   });
 });

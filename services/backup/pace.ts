@@ -6,9 +6,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { REAL_CLOCK } from '../system/real-time.ts';
 import { MINUTE } from '../../core/units.ts';
-import { isBusyIn } from './told-busy.ts';
+import { isServerBusy } from './told-busy.ts';
 
-interface PaceParts {
+interface ThrottleDependencies {
   readonly isBusy: () => boolean;
   readonly monotonicMs: () => number;
   readonly sleep: (ms: number) => Promise<void>;
@@ -21,31 +21,31 @@ const DOUBLING_MS: number = 60 * MINUTE;
 /** A small file costs one disk sync, just like a large file. */
 const PIECE_BYTES_MIN: number = 64 << 10;
 
-export class Pace {
-  readonly #parts: PaceParts;
-  #beganMs: number | undefined;
-  #restedMs = 0;
+export class Throttle {
+  readonly #deps: ThrottleDependencies;
+  #startedMs: number | undefined;
+  #sleptMs = 0;
 
-  constructor(parts: PaceParts) {
-    this.#parts = parts;
+  constructor(deps: ThrottleDependencies) {
+    this.#deps = deps;
   }
 
   /** Call after each copied chunk. The time spent copying counts toward the pause. */
-  async rest(bytes: number): Promise<void> {
-    const { isBusy, monotonicMs, sleep: pause } = this.#parts;
+  async wait(bytes: number): Promise<void> {
+    const { isBusy, monotonicMs, sleep: pause } = this.#deps;
     const nowMs = monotonicMs();
-    if (this.#beganMs === undefined) this.#beganMs = this.#restedMs = nowMs;
-    const bytesPerMs = BUSY_BYTES_PER_MS * 2 ** ((nowMs - this.#beganMs) / DOUBLING_MS);
-    const waitMs = this.#restedMs + Math.max(bytes, PIECE_BYTES_MIN) / bytesPerMs - nowMs;
+    if (this.#startedMs === undefined) this.#startedMs = this.#sleptMs = nowMs;
+    const bytesPerMs = BUSY_BYTES_PER_MS * 2 ** ((nowMs - this.#startedMs) / DOUBLING_MS);
+    const waitMs = this.#sleptMs + Math.max(bytes, PIECE_BYTES_MIN) / bytesPerMs - nowMs;
     if (waitMs > 0 && isBusy()) await pause(waitMs);
-    this.#restedMs = monotonicMs();
+    this.#sleptMs = monotonicMs();
   }
 }
 
 /** Returns a throttle for copying alongside this data directory's server, if one is running. */
-export function paceIn(dataDir: string): Pace {
-  return new Pace({
-    isBusy: () => isBusyIn(dataDir),
+export function createThrottle(dataDir: string): Throttle {
+  return new Throttle({
+    isBusy: () => isServerBusy(dataDir),
     monotonicMs: () => REAL_CLOCK.monotonicMs(),
     sleep: (ms) => sleep(ms),
   });

@@ -1,9 +1,9 @@
 /** Parses the backup location that an operator configures: a directory, or a bucket in one of three forms. */
 import { isAbsolute } from 'node:path';
 import { ParleyError } from '../../core/errors.ts';
-import { DirectoryPlace } from './adapters/directory-place.ts';
+import { DirectoryStorage } from './adapters/directory-place.ts';
 import type { Bucket } from './adapters/s3-place.ts';
-import type { BackupPlace } from './contract.ts';
+import type { BackupStorage } from './contract.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -14,43 +14,46 @@ const URL_LIKE = /^([a-z][a-z0-9+.-]*):\/\//i;
  * `s3://bucket/folder` with the credentials in the standard AWS environment variables. `folder` is appended so that
  * each node of a cluster has its own folder. `kept` is the term used for the files in error messages.
  */
-export async function placeOf(
+export async function parseBackupLocation(
   text: string,
   environment: Environment,
   folder = '',
   kept = 'backups',
-): Promise<BackupPlace> {
+): Promise<BackupStorage> {
   const given = text.trim();
   if (!URL_LIKE.test(given)) {
-    if (!isAbsolute(given)) throw unusable('it is neither an absolute path nor a URL');
-    return new DirectoryPlace(`${given.replace(/(?<=.)\/+$/, '')}${folder && `/${folder}`}`, kept);
+    if (!isAbsolute(given)) throw badLocationError('it is neither an absolute path nor a URL');
+    return new DirectoryStorage(
+      `${given.replace(/(?<=.)\/+$/, '')}${folder && `/${folder}`}`,
+      kept,
+    );
   }
-  const bucket = bucketIn(given, environment);
+  const bucket = parseBucket(given, environment);
   // Loaded on demand, because it is large and few servers need it.
-  const { S3Place } = await import('./adapters/s3-place.ts');
-  return new S3Place(
+  const { S3Storage } = await import('./adapters/s3-place.ts');
+  return new S3Storage(
     { ...bucket, folder: [bucket.folder, folder].filter(Boolean).join('/') },
     kept,
   );
 }
 
-function bucketIn(given: string, environment: Environment): Bucket {
+function parseBucket(given: string, environment: Environment): Bucket {
   const scheme = URL_LIKE.exec(given)?.[1]?.toLowerCase() ?? '';
   if (!['s3', 'http', 'https'].includes(scheme))
-    throw unusable(`the scheme ${scheme} is not supported`);
+    throw badLocationError(`the scheme ${scheme} is not supported`);
   let url: URL;
   try {
     // The host can be parsed only with these schemes.
     url = new URL(given.replace(URL_LIKE, scheme === 'http' ? 'http://' : 'https://'));
   } catch {
-    throw unusable('the URL is malformed: encode `/` and `@` in the secret as %2F and %40');
+    throw badLocationError('the URL is malformed: encode `/` and `@` in the secret as %2F and %40');
   }
   const path = decodeURIComponent(url.pathname).split('/').filter(Boolean);
   const region = url.searchParams.get('region') ?? environment['AWS_REGION'] ?? 'us-east-1';
-  if (url.username === '') return ofEnvironment({ url, scheme, path, region, environment });
+  if (url.username === '') return bucketFromEnv({ url, scheme, path, region, environment });
   const [bucket, ...folder] = path;
   if (bucket === undefined)
-    throw unusable('the URL has no bucket: use https://KEY:SECRET@host/bucket');
+    throw badLocationError('the URL has no bucket: use https://KEY:SECRET@host/bucket');
   return {
     endpoint: url.origin,
     region,
@@ -66,9 +69,9 @@ function bucketIn(given: string, environment: Environment): Bucket {
  * Embeds the credentials in the location, for passing it to a process with a different environment. Other locations are
  * returned unchanged.
  */
-export function withKey(text: string, environment: Environment): string {
+export function embedCredentials(text: string, environment: Environment): string {
   if (!/^s3:\/\/[^@]*$/i.test(text.trim())) return text;
-  const found = bucketIn(text.trim(), environment);
+  const found = parseBucket(text.trim(), environment);
   const url = new URL(found.endpoint);
   url.username = encodeURIComponent(found.accessKeyId);
   url.password = encodeURIComponent(found.secretAccessKey);
@@ -78,7 +81,7 @@ export function withKey(text: string, environment: Environment): string {
   return url.href;
 }
 
-interface Named {
+interface BucketUrl {
   readonly url: URL;
   readonly scheme: string;
   readonly path: readonly string[];
@@ -86,11 +89,11 @@ interface Named {
   readonly environment: Environment;
 }
 
-function ofEnvironment({ url, scheme, path, region, environment }: Named): Bucket {
+function bucketFromEnv({ url, scheme, path, region, environment }: BucketUrl): Bucket {
   const accessKeyId = environment['AWS_ACCESS_KEY_ID'] ?? '';
   const secretAccessKey = environment['AWS_SECRET_ACCESS_KEY'] ?? '';
   if (scheme !== 's3' || accessKeyId === '' || secretAccessKey === '')
-    throw unusable(
+    throw badLocationError(
       'credentials are missing: use https://KEY:SECRET@host/bucket, or s3://bucket with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
     );
   const endpoint =
@@ -102,6 +105,6 @@ function ofEnvironment({ url, scheme, path, region, environment }: Named): Bucke
   return { endpoint, region, accessKeyId, secretAccessKey, sessionToken, bucket: url.host, folder };
 }
 
-function unusable(why: string): ParleyError {
+function badLocationError(why: string): ParleyError {
   return new ParleyError('BAD_FIELD', `invalid backup destination: ${why}`);
 }

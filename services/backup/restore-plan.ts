@@ -11,7 +11,7 @@ export interface RestorePlan {
 }
 
 /** If `atMs` is undefined, uses the newest backup. `backups` must be sorted, oldest first. */
-export function planOf(backups: readonly Backup[], atMs: number | undefined): RestorePlan {
+export function planRestore(backups: readonly Backup[], atMs: number | undefined): RestorePlan {
   const newest = backups.at(-1);
   if (newest === undefined) throw new ParleyError('BAD_FIELD', 'no backup found');
   if (atMs === undefined) return { base: newest, next: undefined, untilMs: newest.timeMs };
@@ -22,16 +22,16 @@ export function planOf(backups: readonly Backup[], atMs: number | undefined): Re
   if (base === undefined)
     throw new ParleyError(
       'BAD_FIELD',
-      `the oldest backup is from ${moment(backups[0]?.timeMs ?? 0)}, which is after the requested time`,
+      `the oldest backup is from ${formatTime(backups[0]?.timeMs ?? 0)}, which is after the requested time`,
     );
   if (base.timeMs === atMs) return { base, next: undefined, untilMs: atMs };
   const next = backups.find(({ timeMs }) => timeMs >= atMs);
   if (next === undefined)
     throw new ParleyError(
       'BAD_FIELD',
-      `the latest backup is from ${moment(newest.timeMs)}, which is before the requested time: omit --at to restore it`,
+      `the latest backup is from ${formatTime(newest.timeMs)}, which is before the requested time: omit --at to restore it`,
     );
-  if (next.epoch !== base.epoch) throw broken(base, next);
+  if (next.epoch !== base.epoch) throw logGapError(base, next);
   return { base, next, untilMs: atMs };
 }
 
@@ -39,7 +39,7 @@ export function planOf(backups: readonly Backup[], atMs: number | undefined): Re
  * Returns the files to restore. With two backups, the logs are joined, keys and uploaded files come from both, and
  * everything else comes from the earlier backup.
  */
-export function joinedFiles(
+export function mergeFiles(
   { base, next }: RestorePlan,
   files: readonly BackupFile[],
   later: readonly BackupFile[],
@@ -48,27 +48,27 @@ export function joinedFiles(
   const joined = new Map(files.map((file) => [file.path, file]));
   const log = later.filter(({ path }) => path.startsWith(`${STORE}/wal/`));
   // The earlier backup ends in the middle of a segment that the later backup contains in full.
-  const isJoined = log.some(({ path }) => segmentOf(path) === base.logEnd.segment);
-  if (!isJoined) throw broken(base, next);
+  const isJoined = log.some(({ path }) => parseSegment(path) === base.logEnd.segment);
+  if (!isJoined) throw logGapError(base, next);
   for (const file of log)
-    if (segmentOf(file.path) >= base.logEnd.segment) joined.set(file.path, file);
+    if (parseSegment(file.path) >= base.logEnd.segment) joined.set(file.path, file);
   for (const file of later)
     if (file.path.startsWith(`${STORE}/keys/`) || file.path.startsWith(`${MEDIA}/`))
       joined.set(file.path, file);
   return [...joined.values()];
 }
 
-function segmentOf(path: string): number {
+function parseSegment(path: string): number {
   return Number(/(\d+)\.wal$/.exec(path)?.[1] ?? 0);
 }
 
-function broken(base: Backup, next: Backup): ParleyError {
+function logGapError(base: Backup, next: Backup): ParleyError {
   return new ParleyError(
     'BAD_FIELD',
-    `the log between the backups from ${moment(base.timeMs)} and ${moment(next.timeMs)} was not retained: specify one of these two times`,
+    `the log between the backups from ${formatTime(base.timeMs)} and ${formatTime(next.timeMs)} was not retained: specify one of these two times`,
   );
 }
 
-export function moment(timeMs: number): string {
+export function formatTime(timeMs: number): string {
   return new Date(timeMs).toISOString();
 }

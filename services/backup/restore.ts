@@ -9,22 +9,22 @@ import type { Logger } from '../../core/observe.ts';
 import type { BackupStore } from './backup-store.ts';
 import type { Backup } from './contract.ts';
 import { syncDirectory } from '../../storage-engine/first-file.ts';
-import { diskOf } from '../system/disk-use.ts';
+import { getDiskSpace } from '../system/disk-use.ts';
 import { MEDIA } from './data-files.ts';
-import { moment, planOf, type RestorePlan } from './restore-plan.ts';
+import { formatTime, planRestore, type RestorePlan } from './restore-plan.ts';
 import { restoreData, type RestoredData } from './restored-data.ts';
 import type { BackupNode } from './backup-node.ts';
 
-interface RestoreParts {
+interface RestoreOptions {
   readonly node: BackupNode;
   readonly backups: BackupStore;
   /** If undefined, the newest backup is restored as is. */
   readonly atMs: number | undefined;
   readonly log: Logger;
-  readonly progress?: ((doneBytes: number, allBytes: number) => void) | undefined;
+  readonly onProgress?: ((doneBytes: number, allBytes: number) => void) | undefined;
 }
 
-export interface Restored extends RestoredData {
+export interface RestoreResult extends RestoredData {
   readonly backup: Backup;
   /** Everything acknowledged before this time is restored. */
   readonly untilMs: number;
@@ -32,12 +32,12 @@ export interface Restored extends RestoredData {
 
 const FOLDER = 'restoring';
 
-export async function restoreBackup(parts: RestoreParts): Promise<Restored> {
-  const { node, backups } = parts;
+export async function restoreBackup(options: RestoreOptions): Promise<RestoreResult> {
+  const { node, backups } = options;
   const { config } = node;
   const { dataDir } = config;
   node.mustNameNoEngine();
-  const plan = await planFor(parts);
+  const plan = await prepareRestore(options);
   const data = node.takeDataDirectory();
   try {
     if (!node.isUnused(readdirSync(dataDir).filter((name) => name !== FOLDER)))
@@ -45,20 +45,20 @@ export async function restoreBackup(parts: RestoreParts): Promise<Restored> {
         'BAD_FIELD',
         `${dataDir} is not empty: move it aside, or specify another directory with --data-dir`,
       );
-    await mustHaveRoom(dataDir, plan);
+    await assertDiskSpace(dataDir, plan);
     const folder = join(dataDir, FOLDER);
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { mode: 0o700 });
     try {
       const mediaDir = config.mediaDir || join(folder, MEDIA);
       const restored = await restoreData({
-        ...parts,
+        ...options,
         backups,
         plan,
         node: node.at(folder),
         mediaDir,
       });
-      moveUp(folder, dataDir, node.clusterFile);
+      moveIntoPlace(folder, dataDir, node.clusterFile);
       return { ...restored, backup: plan.base, untilMs: plan.untilMs };
     } catch (error) {
       rmSync(folder, { recursive: true, force: true });
@@ -70,17 +70,17 @@ export async function restoreBackup(parts: RestoreParts): Promise<Restored> {
 }
 
 /** Throws a specific error if the backup cannot be restored, before anything is modified. */
-export async function planFor({
+export async function prepareRestore({
   node: { config },
   backups,
   atMs,
-}: Pick<RestoreParts, 'node' | 'backups' | 'atMs'>): Promise<RestorePlan> {
-  const found = await backups.all();
+}: Pick<RestoreOptions, 'node' | 'backups' | 'atMs'>): Promise<RestorePlan> {
+  const found = await backups.list();
   if (found.backups.length === 0) {
     const damaged = found.damaged.length > 0 ? `: ${found.damaged.join(', ')} is damaged` : '';
     throw new ParleyError('BAD_FIELD', `no backup found in ${backups.label}${damaged}`);
   }
-  const plan = planOf(found.backups, atMs);
+  const plan = planRestore(found.backups, atMs);
   if (plan.base.format !== 1)
     throw new ParleyError(
       'BAD_FIELD',
@@ -89,13 +89,13 @@ export async function planFor({
   if (plan.base.key !== backups.key.name)
     throw new ParleyError(
       'BAD_FIELD',
-      `the key file ${config.keyFile} does not match the backup from ${moment(plan.base.timeMs)}: restore your saved copy of the correct key file there, or set PARLEY_KEY_FILE to its path`,
+      `the key file ${config.keyFile} does not match the backup from ${formatTime(plan.base.timeMs)}: restore your saved copy of the correct key file there, or set PARLEY_KEY_FILE to its path`,
     );
   return plan;
 }
 
-async function mustHaveRoom(dataDir: string, { base }: RestorePlan): Promise<void> {
-  const { freeBytes } = await diskOf(dataDir);
+async function assertDiskSpace(dataDir: string, { base }: RestorePlan): Promise<void> {
+  const { freeBytes } = await getDiskSpace(dataDir);
   if (freeBytes > base.bytes) return;
   throw new ParleyError(
     'BACKEND_UNAVAILABLE',
@@ -104,7 +104,7 @@ async function mustHaveRoom(dataDir: string, { base }: RestorePlan): Promise<voi
 }
 
 /** Moves the cluster file last, because a server does not start on a directory without that file. */
-function moveUp(folder: string, dataDir: string, clusterFile: string): void {
+function moveIntoPlace(folder: string, dataDir: string, clusterFile: string): void {
   const names = readdirSync(folder).filter((name) => name !== clusterFile && name !== 'lock');
   for (const name of [...names, clusterFile])
     if (existsSync(join(folder, name))) renameSync(join(folder, name), join(dataDir, name));

@@ -5,28 +5,28 @@
 import { mkdir, open, rename } from 'node:fs/promises';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { readU53, viewOf } from '../../core/bytes.ts';
-import { COMMAND_AT, COMMAND_VERSION } from '../../core/command.ts';
+import { readU53, toDataView } from '../../core/bytes.ts';
+import { COMMAND_OFFSET, COMMAND_VERSION } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { BackupStore } from './backup-store.ts';
 import type { Backup, BackupFile } from './contract.ts';
-import { linesIn } from './line-parts.ts';
+import { readLines } from './line-parts.ts';
 import { hasAccounts, loadAccounts } from '../identity/adapters/accounts-dump.ts';
 import { Database } from '../database/database.ts';
 import { RECORD_KIND, type WalRecord } from '../../storage-engine/contract.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { KeyRing } from '../../storage-engine/key-ring.ts';
 import { NodeDisk } from '../../storage-engine/node-disk.ts';
-import { cutLog } from '../../storage-engine/wal/cut-log.ts';
+import { truncateLog } from '../../storage-engine/wal/cut-log.ts';
 import { REAL_RANDOM } from '../system/real-time.ts';
 import { MEDIA, STORE } from './data-files.ts';
 import { DURABLE_TABLES } from './durable-tables.ts';
-import type { Pace } from './pace.ts';
-import { joinedFiles, type RestorePlan } from './restore-plan.ts';
+import type { Throttle } from './pace.ts';
+import { mergeFiles, type RestorePlan } from './restore-plan.ts';
 import type { BackupNode, BackupSettings } from './backup-node.ts';
 
-export interface RestoredDataParts {
+export interface RestoreDataOptions {
   /** The data directory must exist and be empty. */
   readonly node: BackupNode;
   readonly backups: BackupStore;
@@ -35,8 +35,8 @@ export interface RestoredDataParts {
   /** The destination for uploaded files. If '', the files are only checked for existence. */
   readonly mediaDir: string;
   /** Set when running alongside a server that is serving users. */
-  readonly pace?: Pace;
-  readonly progress?: ((doneBytes: number, allBytes: number) => void) | undefined;
+  readonly pace?: Throttle;
+  readonly onProgress?: ((doneBytes: number, allBytes: number) => void) | undefined;
 }
 
 export interface RestoredData {
@@ -49,10 +49,10 @@ export interface RestoredData {
 /** The number of parts read and written concurrently. */
 const PARTS_AT_ONCE = 4;
 
-export async function restoreData(parts: RestoredDataParts): Promise<RestoredData> {
-  const { node, backups, plan, log } = parts;
-  const files = await wholeFiles(parts);
-  await writeFiles(parts, files);
+export async function restoreData(options: RestoreDataOptions): Promise<RestoredData> {
+  const { node, backups, plan, log } = options;
+  const files = await listVerifiedFiles(options);
+  await writeFiles(options, files);
   if (plan.next !== undefined) cutAt(node.config, plan);
   const hadAccounts = await restoreAccounts(node, backups, plan.next ?? plan.base);
   try {
@@ -66,13 +66,16 @@ export async function restoreData(parts: RestoredDataParts): Promise<RestoredDat
 }
 
 /** Returns the files after verifying that all their parts exist. */
-async function wholeFiles({ backups, plan }: RestoredDataParts): Promise<readonly BackupFile[]> {
+async function listVerifiedFiles({
+  backups,
+  plan,
+}: RestoreDataOptions): Promise<readonly BackupFile[]> {
   const listed = async (backup: Backup | undefined): Promise<readonly BackupFile[]> => {
     const found: BackupFile[] = [];
-    if (backup !== undefined) for await (const file of backups.files(backup)) found.push(file);
+    if (backup !== undefined) for await (const file of backups.listFiles(backup)) found.push(file);
     return found;
   };
-  const files = joinedFiles(plan, await listed(plan.base), await listed(plan.next));
+  const files = mergeFiles(plan, await listed(plan.base), await listed(plan.next));
   const stored = await backups.parts();
   // Reading a missing part throws an error that names it.
   for (const { path, parts } of files)
@@ -81,7 +84,7 @@ async function wholeFiles({ backups, plan }: RestoredDataParts): Promise<readonl
 }
 
 async function writeFiles(
-  { node: { config }, backups, mediaDir, progress, pace }: RestoredDataParts,
+  { node: { config }, backups, mediaDir, onProgress, pace }: RestoreDataOptions,
   files: readonly BackupFile[],
 ): Promise<void> {
   const wanted = files.filter(({ path }) => mediaDir !== '' || !isMedia(path));
@@ -96,8 +99,8 @@ async function writeFiles(
         : join(config.dataDir, path);
       await writeFile(backups, file, to, async (bytes) => {
         doneBytes += bytes;
-        progress?.(doneBytes, allBytes);
-        await pace?.rest(bytes);
+        onProgress?.(doneBytes, allBytes);
+        await pace?.wait(bytes);
       });
     }
   };
@@ -138,13 +141,18 @@ function cutAt({ dataDir, keyFile }: BackupSettings, { base, untilMs }: RestoreP
   const wrapping = openKeyFile(keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });
   const keys = new KeyRing(disk, wrapping, REAL_RANDOM);
   keys.open();
-  cutLog({ disk, keys, isLate: (record) => timeOf(record) > untilMs, from: base.logEnd });
+  truncateLog({
+    disk,
+    keys,
+    isAfterCutoff: (record) => getRecordTime(record) > untilMs,
+    from: base.logEnd,
+  });
 }
 
 /** Returns 0 if the record has no timestamp. */
-function timeOf({ kind, payload }: WalRecord): number {
+function getRecordTime({ kind, payload }: WalRecord): number {
   const isCommand = kind === RECORD_KIND.entry && payload[0] === COMMAND_VERSION;
-  return isCommand ? readU53(viewOf(payload), COMMAND_AT.timeMs) : 0;
+  return isCommand ? readU53(toDataView(payload), COMMAND_OFFSET.timeMs) : 0;
 }
 
 /** Returns true if the database already has accounts, in which case they are kept. */
@@ -160,7 +168,7 @@ async function restoreAccounts(
     if (await hasAccounts(database)) return true;
     const read = async (part: string): Promise<Uint8Array> =>
       backups.key.open(await backups.read(part, 'the accounts'));
-    await loadAccounts(database, DURABLE_TABLES, linesIn(accounts, read));
+    await loadAccounts(database, DURABLE_TABLES, readLines(accounts, read));
     return false;
   } finally {
     await database.stop();

@@ -7,27 +7,27 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hex } from '../../core/bytes.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
-import { encodeId, rawIdsIn } from '../../core/ids.ts';
+import { encodeId, splitRawIds } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import { ConversationSumsSchema } from '../../proto/gen/parley/admin/v1/backup_pb.ts';
 import type { BackupStore } from './backup-store.ts';
 import type { Backup, BackupTest } from './contract.ts';
 import type { AdminCalls } from '../admin/admin-calls.ts';
-import { diskOf } from '../system/disk-use.ts';
+import { getDiskSpace } from '../system/disk-use.ts';
 import { REAL_CLOCK } from '../system/real-time.ts';
-import { differenceOf, sumsOf } from './conversation-sums.ts';
-import { BACKUP_FOLDER, takeBackupLock } from './open-backups.ts';
-import { paceIn } from './pace.ts';
-import { planFor } from './restore.ts';
+import { describeDifference, computeChecksums } from './conversation-sums.ts';
+import { BACKUP_FOLDER, acquireBackupLock } from './open-backups.ts';
+import { createThrottle } from './pace.ts';
+import { prepareRestore } from './restore.ts';
 import { restoreData } from './restored-data.ts';
 import type { BackupNode, BackupSettings, OpenedStore } from './backup-node.ts';
 
-interface TestParts {
+interface TestBackupOptions {
   readonly node: BackupNode;
   readonly backups: BackupStore;
   readonly log: Logger;
-  readonly progress?: ((doneBytes: number, allBytes: number) => void) | undefined;
+  readonly onProgress?: ((doneBytes: number, allBytes: number) => void) | undefined;
 }
 
 export interface TestedBackup {
@@ -42,25 +42,25 @@ const AT_ONCE = 20;
 const PAUSE_MS = 20;
 /** A message is timestamped shortly before it is acknowledged. */
 const MOMENT_MS = 1_000;
-const SUMS = codecOf(ConversationSumsSchema);
+const SUMS = getCodec(ConversationSumsSchema);
 
 /** Does not throw if the backup fails the test. The result describes the problems. */
-export async function testBackup(parts: TestParts): Promise<TestedBackup> {
-  const { node, backups } = parts;
+export async function testBackup(options: TestBackupOptions): Promise<TestedBackup> {
+  const { node, backups } = options;
   const { config } = node;
-  const unlock = takeBackupLock(config.dataDir);
+  const unlock = acquireBackupLock(config.dataDir);
   const folder = join(config.dataDir, BACKUP_FOLDER, 'test');
   try {
-    const { base: backup } = await planFor({ node, backups, atMs: undefined });
-    await mustHaveRoom(config, backup);
+    const { base: backup } = await prepareRestore({ node, backups, atMs: undefined });
+    await assertDiskSpace(config, backup);
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { mode: 0o700 });
-    const found = await compared(parts, backup, folder).catch((error: unknown) => ({
+    const found = await restoreAndCompare(options, backup, folder).catch((error: unknown) => ({
       ...NOTHING,
       fault: toParleyError(error).message,
     }));
     const test = { ...found, timeMs: REAL_CLOCK.nowMs() };
-    await backups.noteTest(backup, test);
+    await backups.recordTest(backup, test);
     return { backup, test };
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -68,13 +68,16 @@ export async function testBackup(parts: TestParts): Promise<TestedBackup> {
   }
 }
 
-type Found = Omit<BackupTest, 'timeMs'>;
+type TestFindings = Omit<BackupTest, 'timeMs'>;
 
-const NOTHING: Found = { fault: '', conversations: 0, messages: 0, compared: 0 };
+const NOTHING: TestFindings = { fault: '', conversations: 0, messages: 0, compared: 0 };
 
 /** A test must not cause low disk space, which would stop users from sending messages. */
-async function mustHaveRoom(config: BackupSettings, { bytes, mediaBytes }: Backup): Promise<void> {
-  const { freeBytes, totalBytes } = await diskOf(config.dataDir);
+async function assertDiskSpace(
+  config: BackupSettings,
+  { bytes, mediaBytes }: Backup,
+): Promise<void> {
+  const { freeBytes, totalBytes } = await getDiskSpace(config.dataDir);
   const kept = (totalBytes * 1.5 * config.diskFreePercentMin) / 100;
   if (freeBytes - (bytes - mediaBytes) > kept) return;
   throw new ParleyError(
@@ -83,24 +86,28 @@ async function mustHaveRoom(config: BackupSettings, { bytes, mediaBytes }: Backu
   );
 }
 
-async function compared(parts: TestParts, backup: Backup, dataDir: string): Promise<Found> {
-  const { backups, log, progress } = parts;
-  const node = parts.node.standaloneAt(dataDir);
+async function restoreAndCompare(
+  options: TestBackupOptions,
+  backup: Backup,
+  dataDir: string,
+): Promise<TestFindings> {
+  const { backups, log, onProgress } = options;
+  const node = options.node.standaloneAt(dataDir);
   const plan = { base: backup, next: undefined, untilMs: backup.timeMs };
-  const pace = paceIn(parts.node.config.dataDir);
+  const pace = createThrottle(options.node.config.dataDir);
   const { isPart } = await restoreData({
-    ...{ node, backups, plan, log, progress, pace },
+    ...{ node, backups, plan, log, onProgress, pace },
     mediaDir: '',
   });
   // This node's conversations can only be served together with those of other nodes.
   if (isPart) return NOTHING;
   const store = await node.openStore(log);
   try {
-    return await parts.node.withAdmin(async (admin) => {
+    return await options.node.withAdmin(async (admin) => {
       const { running } = await admin.getStatus({});
       const comparison = new Comparison(store, backup, running ? admin : undefined);
       for (let shard = 0; shard < store.shards; shard++) await comparison.compare(shard);
-      return comparison.found();
+      return comparison.getFindings();
     });
   } finally {
     await store.close();
@@ -123,7 +130,7 @@ class Comparison {
     this.#server = server;
   }
 
-  found(): Found {
+  getFindings(): TestFindings {
     const [first] = this.#faults;
     const more = this.#faults.length > 1 ? ` (${this.#faults.length} differ)` : '';
     return {
@@ -135,18 +142,18 @@ class Comparison {
   }
 
   async compare(shard: number): Promise<void> {
-    const restored = await this.#restoredIn(shard);
+    const restored = await this.#listRestored(shard);
     this.#conversations += restored.size;
     const missing: Uint8Array[] = [];
-    for (const id of await this.#liveIn(shard)) if (!restored.has(hex(id))) missing.push(id);
-    const ids = someOf([...restored.values()]);
+    for (const id of await this.#listLive(shard)) if (!restored.has(hex(id))) missing.push(id);
+    const ids = sample([...restored.values()]);
     for (let at = 0; at < ids.length; at += AT_ONCE)
-      await this.#compareSome(ids.slice(at, at + AT_ONCE));
+      await this.#compareBatch(ids.slice(at, at + AT_ONCE));
     for (let at = 0; at < missing.length; at += AT_ONCE)
-      await this.#judgeMissing(missing.slice(at, at + AT_ONCE));
+      await this.#checkMissing(missing.slice(at, at + AT_ONCE));
   }
 
-  async #restoredIn(shard: number): Promise<Map<string, Uint8Array>> {
+  async #listRestored(shard: number): Promise<Map<string, Uint8Array>> {
     const found = new Map<string, Uint8Array>();
     const journal = this.#store.broker.standing;
     const add = (ids: readonly Uint8Array[]): void => {
@@ -154,30 +161,30 @@ class Comparison {
     };
     const first = await journal.stored(shard, new Uint8Array(0));
     for (let page = first; page.conversations.length > 0; ) {
-      const ids = rawIdsIn(page.conversations);
+      const ids = splitRawIds(page.conversations);
       add(ids);
       page = await journal.stored(shard, ids.at(-1) ?? new Uint8Array(0));
     }
     // Conversations created shortly before the backup appear only in the log.
-    add(rawIdsIn((await journal.changes(shard, first.through)).conversations));
+    add(splitRawIds((await journal.readChanges(shard, first.through)).conversations));
     return found;
   }
 
-  async #liveIn(shard: number): Promise<readonly Uint8Array[]> {
+  async #listLive(shard: number): Promise<readonly Uint8Array[]> {
     const found: Uint8Array[] = [];
     if (this.#server === undefined) return found;
     for (let after = new Uint8Array(0); ; await sleep(PAUSE_MS)) {
       const { conversations } = await this.#server.listConversationIds({ shard, after });
       if (conversations.length === 0) return found;
-      found.push(...rawIdsIn(conversations));
+      found.push(...splitRawIds(conversations));
       after = new Uint8Array(found.at(-1) ?? after);
     }
   }
 
-  async #compareSome(ids: readonly Uint8Array[]): Promise<void> {
+  async #compareBatch(ids: readonly Uint8Array[]): Promise<void> {
     const journal = this.#store.broker.standing;
     const restored = await Promise.all(
-      ids.map(async (id) => SUMS.decode(SUMS.encode(await sumsOf(journal, id)))),
+      ids.map(async (id) => SUMS.decode(SUMS.encode(await computeChecksums(journal, id)))),
     );
     for (const { sequences } of restored) this.#messages += sequences.length;
     if (this.#server === undefined) return;
@@ -187,14 +194,14 @@ class Comparison {
       const [here, there] = [restored[i], live.conversations[i]];
       if (here === undefined || there === undefined) continue;
       this.#compared++;
-      const difference = differenceOf(here, there, this.#backup.timeMs - MOMENT_MS);
+      const difference = describeDifference(here, there, this.#backup.timeMs - MOMENT_MS);
       if (difference !== undefined) this.#faults.push(`${encodeId('cnv', id)} ${difference}`);
     }
     await sleep(PAUSE_MS);
   }
 
   /** A missing conversation was usually just created after the backup. */
-  async #judgeMissing(ids: readonly Uint8Array[]): Promise<void> {
+  async #checkMissing(ids: readonly Uint8Array[]): Promise<void> {
     const through = ids.map(() => 1);
     const live = await this.#server?.sumMessages({ conversations: Buffer.concat(ids), through });
     for (const [i, id] of ids.entries()) {
@@ -207,7 +214,7 @@ class Comparison {
 }
 
 /** Returns a contiguous sample that starts at a random offset. */
-function someOf<T>(all: readonly T[]): readonly T[] {
+function sample<T>(all: readonly T[]): readonly T[] {
   if (all.length <= COMPARED_MAX) return all;
   const from = Math.floor(Math.random() * (all.length - COMPARED_MAX));
   return all.slice(from, from + COMPARED_MAX);

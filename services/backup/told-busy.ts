@@ -5,43 +5,48 @@ import { join } from 'node:path';
 import type { Clock, Timers } from '../../core/clock.ts';
 import { BACKUP_FOLDER } from './open-backups.ts';
 
-interface BusyParts {
+interface BusySignalOptions {
   readonly dataDir: string;
   /** The number of rows that the node's store has appended so far. */
-  readonly rows: () => Promise<number>;
+  readonly countRows: () => Promise<number>;
   readonly clock: Clock;
   readonly timers: Timers;
 }
 
 /** At or above this many rows per second, copying at full speed would delay many messages. */
 const BUSY_ROWS = 100;
-const LOOK_MS = 250;
+const POLL_MS = 250;
 /** A file older than this was left behind by a server that was killed. */
-const TOLD_MS = 10_000;
+const STALE_MS = 10_000;
 
-function fileOf(dataDir: string): string {
+function getBusyPath(dataDir: string): string {
   return join(dataDir, BACKUP_FOLDER, 'busy');
 }
 
-export function isBusyIn(dataDir: string): boolean {
-  const told = statSync(fileOf(dataDir), { throwIfNoEntry: false });
-  return told !== undefined && Math.abs(Date.now() - told.mtimeMs) < TOLD_MS;
+export function isServerBusy(dataDir: string): boolean {
+  const stats = statSync(getBusyPath(dataDir), { throwIfNoEntry: false });
+  return stats !== undefined && Math.abs(Date.now() - stats.mtimeMs) < STALE_MS;
 }
 
 /** Runs until the returned function is called. When that call resolves, the file has been removed. */
-export function tellBusy({ dataDir, rows, clock, timers }: BusyParts): () => Promise<void> {
-  const file = fileOf(dataDir);
+export function startBusySignal({
+  dataDir,
+  countRows,
+  clock,
+  timers,
+}: BusySignalOptions): () => Promise<void> {
+  const file = getBusyPath(dataDir);
   let seen: { readonly rows: number; readonly atMs: number } | undefined;
   let looking: Promise<void> | undefined;
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     const before = seen;
-    seen = { rows: await rows(), atMs: clock.monotonicMs() };
+    seen = { rows: await countRows(), atMs: clock.monotonicMs() };
     if (before === undefined) return;
     const isBusy = (seen.rows - before.rows) * 1000 >= BUSY_ROWS * (seen.atMs - before.atMs);
     await (isBusy ? writeFile(file, '') : rm(file, { force: true }));
   };
-  const timer = timers.every(LOOK_MS, () => {
-    looking ??= look()
+  const timer = timers.every(POLL_MS, () => {
+    looking ??= poll()
       // The store is starting or the folder does not exist yet. The next poll retries.
       .catch(() => undefined)
       .finally(() => (looking = undefined));

@@ -4,32 +4,34 @@ import { join } from 'node:path';
 import { REAL_CLOCK } from '../system/real-time.ts';
 import { BACKUP_FOLDER } from './open-backups.ts';
 
-interface ToldProgress {
+interface BackupProgress {
   readonly doneBytes: number;
   readonly allBytes: number;
 }
 
 const EVERY_MS = 300;
-const NOTHING: ToldProgress = { doneBytes: 0, allBytes: 0 };
+const NOTHING: BackupProgress = { doneBytes: 0, allBytes: 0 };
 
-function fileOf(dataDir: string): string {
+function getProgressPath(dataDir: string): string {
   return join(dataDir, BACKUP_FOLDER, 'progress');
 }
 
-export function progressInto(dataDir: string): (doneBytes: number, allBytes: number) => void {
-  let toldMs = -Infinity;
+export function createProgressWriter(
+  dataDir: string,
+): (doneBytes: number, allBytes: number) => void {
+  let writtenMs = -Infinity;
   return (doneBytes, allBytes) => {
-    if (REAL_CLOCK.monotonicMs() - toldMs < EVERY_MS) return;
-    toldMs = REAL_CLOCK.monotonicMs();
-    writeFileSync(fileOf(dataDir), JSON.stringify({ doneBytes, allBytes }));
+    if (REAL_CLOCK.monotonicMs() - writtenMs < EVERY_MS) return;
+    writtenMs = REAL_CLOCK.monotonicMs();
+    writeFileSync(getProgressPath(dataDir), JSON.stringify({ doneBytes, allBytes }));
   };
 }
 
-export function progressIn(dataDir: string): ToldProgress {
+export function readProgress(dataDir: string): BackupProgress {
   try {
     // The backup process wrote this file with the code above, and may be writing it right now.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    return JSON.parse(readFileSync(fileOf(dataDir), 'utf8')) as ToldProgress;
+    return JSON.parse(readFileSync(getProgressPath(dataDir), 'utf8')) as BackupProgress;
   } catch {
     return NOTHING;
   }

@@ -5,8 +5,8 @@ import { encodeId, newRawId } from '../../core/ids.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Row } from '../../proto/gen/parley/v1/types_pb.ts';
-import { BotCourier } from './bot-courier.ts';
-import type { CalledBot, Poster, UserChats } from './contract.ts';
+import { BotDispatcher } from './bot-courier.ts';
+import type { CallbackBot, Poster, UserChats } from './contract.ts';
 
 const EPOCH = 7;
 
@@ -15,14 +15,14 @@ class Chat implements UserChats {
   readonly time = new VirtualTime();
   readonly id = newRawId(1);
   readonly person = newRawId(2);
-  readonly bot: CalledBot = { user: newRawId(3), url: 'https://bot.example', secret: 's' };
+  readonly bot: CallbackBot = { user: newRawId(3), url: 'https://bot.example', secret: 's' };
   readonly rowsHere: Plain<Row>[] = [];
   readonly marks = new Map<string, number>();
   readonly posted: string[] = [];
   isMember = true;
   isDown = false;
   posters: readonly Poster[] = [];
-  readonly courier: BotCourier = new BotCourier({
+  readonly courier: BotDispatcher = new BotDispatcher({
     chats: this,
     post: async (_bot, _id, body) => {
       if (this.isDown) return false;
@@ -31,34 +31,34 @@ class Chat implements UserChats {
       this.posted.push((item?.rows ?? []).map(({ sequence }) => sequence).join());
       return true;
     },
-    posters: async () => this.posters,
-    calledBots: async () => [this.bot],
-    shards: () => [0],
-    shardOf: () => 0,
+    listPosters: async () => this.posters,
+    listCallbackBots: async () => [this.bot],
+    getShards: () => [0],
+    getShard: () => 0,
     clock: this.time,
     timers: this.time,
   });
 
-  async of(): Promise<readonly Uint8Array[]> {
+  async list(): Promise<readonly Uint8Array[]> {
     return this.isMember ? [this.id] : [];
   }
-  async standing(user: Uint8Array): ReturnType<UserChats['standing']> {
+  async getDeliveryState(user: Uint8Array): ReturnType<UserChats['getDeliveryState']> {
     const delivered = this.marks.get(hex(user)) ?? 0;
     return this.isMember ? { epoch: EPOCH, head: this.rowsHere.length, delivered } : undefined;
   }
-  async rows(
+  async readRows(
     _user: Uint8Array,
     _conversation: Uint8Array,
     { delivered }: { readonly delivered: number },
-  ): ReturnType<UserChats['rows']> {
+  ): ReturnType<UserChats['readRows']> {
     const rows = this.rowsHere.slice(delivered, delivered + 2);
     return { rows, through: delivered + rows.length };
   }
-  async mark(user: Uint8Array, _conversation: Uint8Array, through: number): Promise<void> {
+  async markRead(user: Uint8Array, _conversation: Uint8Array, through: number): Promise<void> {
     this.marks.set(hex(user), Math.min(through, this.rowsHere.length));
   }
 
-  say(user: Uint8Array): void {
+  addMessage(user: Uint8Array): void {
     const sequence = this.rowsHere.length + 1;
     // Fields that the courier does not read are omitted.
     this.rowsHere.push({ sequence, senderUserId: encodeId('usr', user) } as Plain<Row>);
@@ -66,7 +66,7 @@ class Chat implements UserChats {
 
   async changed(): Promise<void> {
     const changes = { shard: 0, epoch: EPOCH, since: 0, conversations: [this.id], firstRows: [1] };
-    await this.courier.take([changes]);
+    await this.courier.process([changes]);
     await this.settled();
   }
 
@@ -79,11 +79,11 @@ class Chat implements UserChats {
 describe('bots with a URL', () => {
   it('receive other users’ messages once and in order', async () => {
     const chat = new Chat();
-    chat.say(chat.person);
-    await chat.courier.rested();
+    chat.addMessage(chat.person);
+    await chat.courier.onRoundEnd();
     await chat.settled();
     assert.deepEqual(chat.posted, ['1'], 'what was there when it was added');
-    for (const user of [chat.person, chat.bot.user, chat.person]) chat.say(user);
+    for (const user of [chat.person, chat.bot.user, chat.person]) chat.addMessage(user);
     await chat.changed();
     await chat.changed();
     assert.deepEqual(chat.posted, ['1', '2', '4'], 'but not what it wrote itself');
@@ -92,25 +92,25 @@ describe('bots with a URL', () => {
   it('are retried with increasing delays if they do not respond', async () => {
     const chat = new Chat();
     chat.isDown = true;
-    chat.say(chat.person);
-    await chat.courier.rested();
+    chat.addMessage(chat.person);
+    await chat.courier.onRoundEnd();
     await chat.settled();
-    chat.time.pass(1_000);
+    chat.time.advanceSync(1_000);
     await chat.settled();
     chat.isDown = false;
-    chat.time.pass(1_999);
+    chat.time.advanceSync(1_999);
     await chat.settled();
     assert.deepEqual(chat.posted, []);
-    chat.time.pass(1);
+    chat.time.advanceSync(1);
     await chat.settled();
     assert.deepEqual(chat.posted, ['1']);
   });
 
   it('receive nothing after they are removed', async () => {
     const chat = new Chat();
-    await chat.courier.rested();
+    await chat.courier.onRoundEnd();
     chat.isMember = false;
-    chat.say(chat.person);
+    chat.addMessage(chat.person);
     await chat.changed();
     assert.deepEqual(chat.posted, []);
   });
@@ -119,10 +119,10 @@ describe('bots with a URL', () => {
     const chat = new Chat();
     const user = newRawId(9);
     chat.posters = [{ user, conversation: chat.id }];
-    chat.say(chat.person);
-    await chat.courier.rested();
+    chat.addMessage(chat.person);
+    await chat.courier.onRoundEnd();
     assert.equal(chat.marks.get(hex(user)), 1, 'nor for one that came a moment ago');
-    chat.say(chat.person);
+    chat.addMessage(chat.person);
     await chat.changed();
     assert.equal(chat.marks.get(hex(user)), 2);
   });

@@ -8,51 +8,51 @@ import type { Clock, Timers } from '../../core/clock.ts';
 import { gauge, type MetricSample } from '../../core/observe.ts';
 import type { Consumer, ShardChanges } from '../consumers/contract.ts';
 import { BotLane } from './bot-lane.ts';
-import type { CalledBot, Post, Poster, UserChats } from './contract.ts';
+import type { CallbackBot, PostCallback, Poster, UserChats } from './contract.ts';
 
-interface CourierParts {
+interface DispatcherDependencies {
   readonly chats: UserChats;
-  readonly post: Post;
-  readonly posters: () => Promise<readonly Poster[]>;
-  readonly calledBots: () => Promise<readonly CalledBot[]>;
+  readonly post: PostCallback;
+  readonly listPosters: () => Promise<readonly Poster[]>;
+  readonly listCallbackBots: () => Promise<readonly CallbackBot[]>;
   /** Shards that this worker follows. */
-  readonly shards: () => readonly number[];
-  readonly shardOf: (conversation: Uint8Array) => number;
+  readonly getShards: () => readonly number[];
+  readonly getShard: (conversation: Uint8Array) => number;
   readonly clock: Clock;
   readonly timers: Timers;
 }
 
-interface Called {
+interface BotState {
   readonly lane: BotLane;
   /** The bot's conversations, as far as this worker knows. */
   chats: ReadonlySet<string>;
 }
 
 /** The polling interval when the journals have nothing new. */
-const LOOK_MS = 250;
+const POLL_INTERVAL_MS = 250;
 const REFRESH_MS = 2_000;
 const ALL = Number.MAX_SAFE_INTEGER;
 
-export class BotCourier implements Consumer {
+export class BotDispatcher implements Consumer {
   readonly begins = 'new';
-  readonly #parts: CourierParts;
+  readonly #deps: DispatcherDependencies;
   #posters: ReadonlyMap<string, readonly Poster[]> = new Map();
-  readonly #called = new Map<string, Called>();
+  readonly #bots = new Map<string, BotState>();
   #refreshedMs = -Infinity;
-  #shards = '';
+  #shardsKey = '';
 
-  constructor(parts: CourierParts) {
-    this.#parts = parts;
+  constructor(deps: DispatcherDependencies) {
+    this.#deps = deps;
   }
 
-  async take(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> {
+  async process(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> {
     const marks: Promise<void>[] = [];
     for (const { conversations } of changes)
       for (const conversation of conversations) {
         const key = hex(conversation);
         for (const { user } of this.#posters.get(key) ?? [])
-          marks.push(this.#parts.chats.mark(user, conversation, ALL));
-        for (const { lane, chats } of this.#called.values())
+          marks.push(this.#deps.chats.markRead(user, conversation, ALL));
+        for (const { lane, chats } of this.#bots.values())
           if (chats.has(key)) lane.wake(conversation);
       }
     // Failures are ignored. The next change updates the marker again, and a rejection is expected if the member has
@@ -61,49 +61,49 @@ export class BotCourier implements Consumer {
     return new Set();
   }
 
-  async rested(): Promise<number> {
-    const nowMs = this.#parts.clock.monotonicMs();
+  async onRoundEnd(): Promise<number> {
+    const nowMs = this.#deps.clock.monotonicMs();
     if (nowMs - this.#refreshedMs >= REFRESH_MS) {
       await this.#refresh();
       this.#refreshedMs = nowMs;
     }
-    return LOOK_MS;
+    return POLL_INTERVAL_MS;
   }
 
-  isVoid(): Promise<void> {
+  onEpochChange(): Promise<void> {
     return Promise.resolve();
   }
 
   stop(): void {
-    for (const { lane } of this.#called.values()) lane.stop();
+    for (const { lane } of this.#bots.values()) lane.stop();
   }
 
   metrics(): readonly MetricSample[] {
     let waiting = 0;
-    for (const { lane } of this.#called.values()) waiting += lane.waitingCount;
+    for (const { lane } of this.#bots.values()) waiting += lane.waitingCount;
     const help = 'Conversations with rows pending delivery to bot URLs';
     return [gauge('parley_bots_waiting', help, waiting)];
   }
 
   async #refresh(): Promise<void> {
-    const { posters, calledBots, shards } = this.#parts;
-    await this.#takePosters(await posters());
-    const held = [...shards()].sort((a, b) => a - b).join();
+    const { listPosters, listCallbackBots, getShards } = this.#deps;
+    await this.#updatePosters(await listPosters());
+    const held = [...getShards()].sort((a, b) => a - b).join();
     // After taking over shards from another worker, this worker does not know which rows are still undelivered.
-    const isAnew = held !== this.#shards;
-    this.#shards = held;
-    const bots = await calledBots();
+    const shardsChanged = held !== this.#shardsKey;
+    this.#shardsKey = held;
+    const bots = await listCallbackBots();
     const keys = new Set(bots.map(({ user }) => hex(user)));
-    for (const [key, { lane }] of this.#called)
+    for (const [key, { lane }] of this.#bots)
       if (!keys.has(key)) {
         lane.stop();
-        this.#called.delete(key);
+        this.#bots.delete(key);
       }
-    for (const bot of bots) await this.#look(bot, isAnew);
+    for (const bot of bots) await this.#refreshBot(bot, shardsChanged);
   }
 
   /** For each newly discovered poster, also marks earlier messages as read. */
-  async #takePosters(all: readonly Poster[]): Promise<void> {
+  async #updatePosters(all: readonly Poster[]): Promise<void> {
     const known = this.#posters;
     const places = new Map<string, Poster[]>();
     const marks: Promise<void>[] = [];
@@ -112,26 +112,26 @@ export class BotCourier implements Consumer {
       const key = hex(conversation);
       places.set(key, [...(places.get(key) ?? []), poster]);
       const isKnown = known.get(key)?.some((one) => sameBytes(one.user, user)) === true;
-      if (!isKnown) marks.push(this.#parts.chats.mark(user, conversation, ALL));
+      if (!isKnown) marks.push(this.#deps.chats.markRead(user, conversation, ALL));
     }
     this.#posters = places;
     await Promise.allSettled(marks);
   }
 
   /** Wakes the bot for newly discovered conversations, because it may have missed their first rows. */
-  async #look(bot: CalledBot, isAnew: boolean): Promise<void> {
-    const { chats, shards, shardOf } = this.#parts;
+  async #refreshBot(bot: CallbackBot, shardsChanged: boolean): Promise<void> {
+    const { chats, getShards, getShard } = this.#deps;
     const key = hex(bot.user);
-    const called = this.#called.get(key) ?? {
-      lane: new BotLane(bot, this.#parts),
+    const called = this.#bots.get(key) ?? {
+      lane: new BotLane(bot, this.#deps),
       chats: new Set(),
     };
     called.lane.bot = bot;
-    const before: ReadonlySet<string> = isAnew ? new Set() : called.chats;
-    const held = new Set(shards());
-    const mine = (await chats.of(bot.user)).filter((one) => held.has(shardOf(one)));
+    const before: ReadonlySet<string> = shardsChanged ? new Set() : called.chats;
+    const held = new Set(getShards());
+    const mine = (await chats.list(bot.user)).filter((one) => held.has(getShard(one)));
     called.chats = new Set(mine.map(hex));
-    this.#called.set(key, called);
+    this.#bots.set(key, called);
     for (const conversation of mine)
       if (!before.has(hex(conversation))) called.lane.wake(conversation);
   }

@@ -6,32 +6,32 @@
 import { hex } from '../../core/bytes.ts';
 import type { Timers } from '../../core/clock.ts';
 import { encodeId } from '../../core/ids.ts';
-import { codecOf, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Plain } from '../../proto/codec.ts';
 import { ServerFrameSchema } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import type { Row } from '../../proto/gen/parley/v1/types_pb.ts';
-import type { CalledBot, Post, UserChats } from './contract.ts';
+import type { CallbackBot, PostCallback, UserChats } from './contract.ts';
 
-interface LaneParts {
+interface LaneDependencies {
   readonly chats: UserChats;
-  readonly post: Post;
+  readonly post: PostCallback;
   readonly timers: Timers;
 }
 
-const FRAMES = codecOf(ServerFrameSchema);
+const FRAMES = getCodec(ServerFrameSchema);
 const AGAIN_MS = 1_000;
 const AGAIN_MS_MAX = 10 * 60_000;
 
 export class BotLane {
-  bot: CalledBot;
-  readonly #parts: LaneParts;
+  bot: CallbackBot;
+  readonly #deps: LaneDependencies;
   readonly #waiting = new Map<string, Uint8Array>();
   #isBusy = false;
   #isStopped = false;
   #failures = 0;
 
-  constructor(bot: CalledBot, parts: LaneParts) {
+  constructor(bot: CallbackBot, deps: LaneDependencies) {
     this.bot = bot;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   /** The number of conversations that may have pending rows for the bot. */
@@ -58,37 +58,38 @@ export class BotLane {
       const [key, conversation] = next;
       // Rows that arrive in the meantime wake the lane again.
       this.#waiting.delete(key);
-      if (await this.#tell(conversation).catch(() => false)) {
+      if (await this.#deliver(conversation).catch(() => false)) {
         this.#failures = 0;
         continue;
       }
       this.#waiting.set(key, conversation);
       const waitMs = Math.min(AGAIN_MS_MAX, AGAIN_MS * 2 ** this.#failures++);
-      this.#parts.timers.after(waitMs, () => void this.#run());
+      this.#deps.timers.after(waitMs, () => void this.#run());
       return;
     }
     this.#isBusy = false;
   }
 
   /** Returns false if the receiver did not accept all rows. */
-  async #tell(conversation: Uint8Array): Promise<boolean> {
-    const { chats } = this.#parts;
+  async #deliver(conversation: Uint8Array): Promise<boolean> {
+    const { chats } = this.#deps;
     const { user } = this.bot;
     for (;;) {
-      const standing = await chats.standing(user, conversation);
+      const standing = await chats.getDeliveryState(user, conversation);
       if (standing === undefined || standing.head <= standing.delivered) return true;
-      const { rows, through } = await chats.rows(user, conversation, standing);
-      const news = rows.filter((row) => this.#isNews(row));
-      if (news.length > 0 && !(await this.#post(conversation, standing, news))) return false;
+      const { rows, through } = await chats.readRows(user, conversation, standing);
+      const deliverable = rows.filter((row) => this.#shouldDeliver(row));
+      if (deliverable.length > 0 && !(await this.#post(conversation, standing, deliverable)))
+        return false;
       // The bot has no more readable rows.
       const isAtEnd = through <= standing.delivered;
-      await chats.mark(user, conversation, isAtEnd ? standing.head : through);
+      await chats.markRead(user, conversation, isAtEnd ? standing.head : through);
       if (isAtEnd) return true;
     }
   }
 
   /** The bot's own messages are skipped, except for events that carry users' requests to it. */
-  #isNews({ senderUserId, body }: Plain<Row>): boolean {
+  #shouldDeliver({ senderUserId, body }: Plain<Row>): boolean {
     return senderUserId !== encodeId('usr', this.bot.user) || body?.message?.event !== undefined;
   }
 
@@ -101,6 +102,6 @@ export class BotLane {
     const conversationId = encodeId('cnv', conversation);
     const frame = FRAMES.toJson({ rows: { items: [{ conversationId, epoch, head, rows }] } });
     const id = `${conversationId}.${rows[0]?.sequence ?? 0}`;
-    return this.#parts.post(this.bot, id, JSON.stringify(frame));
+    return this.#deps.post(this.bot, id, JSON.stringify(frame));
   }
 }

@@ -1,11 +1,11 @@
 /** Performs this node's share of the work of notifying bots that are not connected. Starts once the first such bot exists. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { untilRoundMs } from '../../core/clock.ts';
+import { msUntilNextPeriod } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
-import { BotCourier } from './bot-courier.ts';
-import type { CalledBot, Post, Poster, UserChats } from './contract.ts';
+import { BotDispatcher } from './bot-courier.ts';
+import type { CallbackBot, PostCallback, Poster, UserChats } from './contract.ts';
 import { JournalFollower } from '../consumers/journal-follower.ts';
 import { SharedPositions } from '../consumers/shared-positions.ts';
 import { Database } from '../database/database.ts';
@@ -13,18 +13,21 @@ import type { DatabaseTarget } from '../database/database-target.ts';
 import type { IdentityService } from '../identity/contract.ts';
 import { REAL_NETWORK } from '../outside/public-address.ts';
 import { PublicFetch } from '../outside/public-fetch.ts';
-import { secretIn, signedHeaders } from '../outside/signature.ts';
+import { parseSecret, buildSignedHeaders } from '../outside/signature.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import type { Journal } from '../consumers/contract.ts';
 
-interface BotsParts {
+interface BotsOptions {
   readonly target: DatabaseTarget;
   readonly identity: IdentityService;
   readonly broker: {
-    news(
+    createEventSource(
       shards: number,
-    ): Journal & { conversationsOf: UserChats['of']; shardOf(conversation: Uint8Array): number };
-    chats(of: UserChats['of']): UserChats;
+    ): Journal & {
+      listConversations: UserChats['list'];
+      getShard(conversation: Uint8Array): number;
+    };
+    createUserChats(of: UserChats['list']): UserChats;
   };
   readonly shards: number;
   /** Identifies this node across the cluster. */
@@ -36,75 +39,75 @@ interface BotsParts {
   readonly log: Logger;
 }
 
-const FIRST_ASKED_MS = 2_000;
+const POLL_MS = 2_000;
 const STOP_MS = 1_000;
 const DEADLINE_MS = 10_000;
 const ANSWER_BYTES_MAX = 64 * 1024;
 
 export class Bots {
-  readonly #parts: BotsParts;
-  readonly #outside: PublicFetch;
-  #asking: NodeJS.Timeout | undefined;
-  #courier: BotCourier | undefined;
+  readonly #options: BotsOptions;
+  readonly #publicFetch: PublicFetch;
+  #pollTimer: NodeJS.Timeout | undefined;
+  #dispatcher: BotDispatcher | undefined;
   #follower: JournalFollower | undefined;
   #isStopped = false;
   /** URLs that were rejected locally rather than by their hosts. Each is logged once. */
-  readonly #refused = new Set<string>();
+  readonly #rejectedUrls = new Set<string>();
 
   /** Most servers do not have any such bots. In that case the journal is not tailed, and only an occasional query runs. */
-  constructor(parts: BotsParts) {
-    const { allowsPrivate } = parts;
+  constructor(options: BotsOptions) {
+    const { allowsPrivate } = options;
     const setting = 'PARLEY_WEBHOOK_PRIVATE';
-    this.#parts = parts;
-    this.#outside = new PublicFetch({ ...REAL_NETWORK, allowsPrivate, setting });
-    this.#ask();
+    this.#options = options;
+    this.#publicFetch = new PublicFetch({ ...REAL_NETWORK, allowsPrivate, setting });
+    this.#schedulePoll();
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
-    clearTimeout(this.#asking);
-    this.#courier?.stop();
+    clearTimeout(this.#pollTimer);
+    this.#dispatcher?.stop();
     await Promise.race([this.#follower?.stop(), sleep(STOP_MS, undefined, { ref: false })]);
-    this.#outside.stop();
+    this.#publicFetch.stop();
   }
 
   metrics(): readonly MetricSample[] {
-    return this.#courier?.metrics() ?? [];
+    return this.#dispatcher?.metrics() ?? [];
   }
 
-  #ask(): void {
-    this.#asking = setTimeout(
+  #schedulePoll(): void {
+    this.#pollTimer = setTimeout(
       () => {
-        Promise.all([this.#posters(), this.#calledBots()]).then(
+        Promise.all([this.#listPosters(), this.#listCallbackBots()]).then(
           ([posters, called]) => {
             if (this.#isStopped) return;
             if (posters.length + called.length > 0) this.#start();
-            else this.#ask();
+            else this.#schedulePoll();
           },
           // The accounts service is unavailable.
           () => {
-            if (!this.#isStopped) this.#ask();
+            if (!this.#isStopped) this.#schedulePoll();
           },
         );
       },
-      untilRoundMs(REAL_CLOCK, FIRST_ASKED_MS),
+      msUntilNextPeriod(REAL_CLOCK, POLL_MS),
     ).unref();
   }
 
   #start(): void {
-    const { target, broker, shards, worker, isHelper, log } = this.#parts;
-    const news = broker.news(shards);
+    const { target, broker, shards, worker, isHelper, log } = this.#options;
+    const events = broker.createEventSource(shards);
     const database = new Database({ target, poolMax: 1 });
     const positions = new SharedPositions({ database, consumer: 'bots', worker, isHelper, shards });
     const follower: JournalFollower = new JournalFollower({
-      ...{ name: 'bot event delivery', journal: news, positions },
-      consumer: (this.#courier = new BotCourier({
-        chats: broker.chats((user) => news.conversationsOf(user)),
+      ...{ name: 'bot event delivery', journal: events, positions },
+      consumer: (this.#dispatcher = new BotDispatcher({
+        chats: broker.createUserChats((user) => events.listConversations(user)),
         post: this.#post,
-        posters: () => this.#posters(),
-        calledBots: () => this.#calledBots(),
-        shards: () => follower.shards,
-        shardOf: (conversation) => news.shardOf(conversation),
+        listPosters: () => this.#listPosters(),
+        listCallbackBots: () => this.#listCallbackBots(),
+        getShards: () => follower.shards,
+        getShard: (conversation) => events.getShard(conversation),
         ...{ clock: REAL_CLOCK, timers: REAL_TIMERS },
       })),
       ...{ clock: REAL_CLOCK, timers: REAL_TIMERS, log },
@@ -113,32 +116,34 @@ export class Bots {
     follower.start();
   }
 
-  async #posters(): Promise<readonly Poster[]> {
-    const places = await this.#parts.identity.hookPlaces();
+  async #listPosters(): Promise<readonly Poster[]> {
+    const places = await this.#options.identity.listHookTargets();
     return places.map(({ userId, conversationId }) => ({
       user: parseId('usr', userId, 'userId'),
       conversation: parseId('cnv', conversationId, 'conversationId'),
     }));
   }
 
-  async #calledBots(): Promise<readonly CalledBot[]> {
-    const urls = await this.#parts.identity.botUrls();
+  async #listCallbackBots(): Promise<readonly CallbackBot[]> {
+    const urls = await this.#options.identity.listBotUrls();
     return urls.map(({ userId, ...at }) => ({ user: parseId('usr', userId, 'userId'), ...at }));
   }
 
-  readonly #post: Post = async ({ user, url, secret }, id, body) => {
-    const signed = signedHeaders({ id, timeMs: REAL_CLOCK.nowMs(), body }, [secretIn(secret)]);
+  readonly #post: PostCallback = async ({ user, url, secret }, id, body) => {
+    const signed = buildSignedHeaders({ id, timeMs: REAL_CLOCK.nowMs(), body }, [
+      parseSecret(secret),
+    ]);
     try {
-      const { status } = await this.#outside.fetch({
+      const { status } = await this.#publicFetch.fetch({
         ...{ url, method: 'POST', body, bytesMax: ANSWER_BYTES_MAX, deadlineMs: DEADLINE_MS },
         headers: { 'content-type': 'application/json', ...signed },
       });
       return status >= 200 && status < 300;
     } catch (thrown) {
       const { reason, message: cause } = toParleyError(thrown);
-      if (reason === 'BAD_FIELD' && !this.#refused.has(url)) {
-        this.#refused.add(url);
-        this.#parts.log.warn('cannot deliver events to a bot', {
+      if (reason === 'BAD_FIELD' && !this.#rejectedUrls.has(url)) {
+        this.#rejectedUrls.add(url);
+        this.#options.log.warn('cannot deliver events to a bot', {
           bot: encodeId('usr', user),
           cause,
         });

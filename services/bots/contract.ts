@@ -3,7 +3,7 @@ import type { Plain } from '../../proto/codec.ts';
 import type { Row } from '../../proto/gen/parley/v1/types_pb.ts';
 
 /** A bot that receives updates as requests to a URL. */
-export interface CalledBot {
+export interface CallbackBot {
   readonly user: Uint8Array;
   readonly url: string;
   readonly secret: string;
@@ -15,7 +15,7 @@ export interface Poster {
   readonly conversation: Uint8Array;
 }
 
-export interface Standing {
+export interface DeliveryState {
   readonly epoch: number;
   readonly head: number;
   readonly delivered: number;
@@ -23,18 +23,18 @@ export interface Standing {
 
 /** Access to conversations with one user's read permissions. Each call rejects with a ParleyError while a shard has no leader. */
 export interface UserChats {
-  of(user: Uint8Array): Promise<readonly Uint8Array[]>;
+  list(user: Uint8Array): Promise<readonly Uint8Array[]>;
   /** Returns undefined if the user is not, or is no longer, a member. */
-  standing(user: Uint8Array, conversation: Uint8Array): Promise<Standing | undefined>;
+  getDeliveryState(user: Uint8Array, conversation: Uint8Array): Promise<DeliveryState | undefined>;
   /** `through` is the end of the range covered, including positions that do not contain readable rows. */
-  rows(
+  readRows(
     user: Uint8Array,
     conversation: Uint8Array,
-    behind: Pick<Standing, 'epoch' | 'delivered'>,
+    behind: Pick<DeliveryState, 'epoch' | 'delivered'>,
   ): Promise<{ readonly rows: readonly Plain<Row>[]; readonly through: number }>;
   /** Marks rows up to `through` as delivered and read for the user. A value past the end marks all rows. */
-  mark(user: Uint8Array, conversation: Uint8Array, through: number): Promise<void>;
+  markRead(user: Uint8Array, conversation: Uint8Array, through: number): Promise<void>;
 }
 
 /** Resolves to true if the receiver accepted the request. Never rejects. */
-export type Post = (bot: CalledBot, id: string, body: string) => Promise<boolean>;
+export type PostCallback = (bot: CallbackBot, id: string, body: string) => Promise<boolean>;

@@ -6,26 +6,29 @@ import type { Member, Row } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { Journal } from './contract.ts';
 
 /** The position up to which a conversation's rows have been copied (StandingQuery in link.proto). */
-export interface Reached {
+export interface CopyPosition {
   readonly through: number;
   readonly changesThrough: number;
 }
 
 export interface BrokerJournal extends Journal {
   /** Returns undefined if the conversation does not exist. */
-  standing(conversation: Uint8Array, reached: Reached): Promise<Plain<StandingAnswer> | undefined>;
+  standing(
+    conversation: Uint8Array,
+    reached: CopyPosition,
+  ): Promise<Plain<StandingAnswer> | undefined>;
 }
 
-export type Page<Req, Res> = (
+export type PageQuery<Req, Res> = (
   key: Uint8Array,
   request: Fields<Req>,
   user?: Uint8Array,
 ) => Promise<Plain<Res>>;
 
 export interface ConversationPages {
-  readonly messages: Page<messages.ListMessagesRequest, messages.ListMessagesResponse>;
-  readonly rows: Page<messages.ListRowsRequest, messages.ListRowsResponse>;
-  readonly reactions: Page<messages.ListReactionsRequest, messages.ListReactionsResponse>;
+  readonly messages: PageQuery<messages.ListMessagesRequest, messages.ListMessagesResponse>;
+  readonly rows: PageQuery<messages.ListRowsRequest, messages.ListRowsResponse>;
+  readonly reactions: PageQuery<messages.ListReactionsRequest, messages.ListReactionsResponse>;
 }
 
 export interface BrokerQueries {
@@ -37,11 +40,11 @@ export interface BrokerQueries {
    * Rejects with FEATURE_DISABLED while the cluster includes a node running an older version. `key` is any ID in the
    * shard that must support the level.
    */
-  mustKnow(key: Uint8Array, level?: number): Promise<void>;
+  requireLevel(key: Uint8Array, level?: number): Promise<void>;
   /** Returns the conversations that the user is or was a member of. */
-  placesOf(user: Uint8Array): Promise<readonly Uint8Array[]>;
+  listConversations(user: Uint8Array): Promise<readonly Uint8Array[]>;
   /** Returns the current members. */
-  membersOf(conversation: Uint8Array): Promise<readonly Plain<Member>[]>;
+  listMembers(conversation: Uint8Array): Promise<readonly Plain<Member>[]>;
   /** Yields the rows that were erased while under a hold, page by page. */
-  heldRows(conversation: Uint8Array): AsyncGenerator<Plain<Row>>;
+  listHeldRows(conversation: Uint8Array): AsyncGenerator<Plain<Row>>;
 }

@@ -8,13 +8,13 @@ import type { JournalAnswer, StoredAnswer } from '../../proto/gen/parley/broker/
 
 /** Each call rejects with a ParleyError while the shard has no leader. */
 export interface Journal {
-  changes(shard: number, after: number): Promise<Plain<JournalAnswer>>;
+  readChanges(shard: number, after: number): Promise<Plain<JournalAnswer>>;
   stored(shard: number, after: Uint8Array): Promise<Plain<StoredAnswer>>;
   /**
    * Calls `heard` soon after any shard may have changed, until the returned function is called. This is only a hint and
    * may be lost. If absent, changes are found only by polling.
    */
-  listen?(heard: () => void): () => void;
+  listen?(onChange: () => void): () => void;
 }
 
 export interface ShardPosition {
@@ -28,23 +28,23 @@ export interface ShardPosition {
 }
 
 /** One consumer's positions, which may be divided among several workers. */
-export interface Positions {
+export interface PositionStore {
   /** Creates anything that is missing. Safe to call from several workers at once. */
   prepare(): Promise<void>;
   /**
    * Acquires, renews and releases shards. Must be called again within RENEW_MS. Returns the position of each shard that
    * this worker holds, or just the shard number if the consumer has not started on that shard.
    */
-  hold(): Promise<readonly (ShardPosition | number)[]>;
+  acquire(): Promise<readonly (ShardPosition | number)[]>;
   /**
-   * A cheaper alternative to `hold`. If it returns true, there are no other workers and no position was reset, so
-   * `hold` can be skipped.
+   * A cheaper alternative to `acquire`. If it returns true, there are no other workers and no position was reset, so
+   * `acquire` can be skipped.
    */
-  holdAsBefore?(): Promise<boolean>;
-  /** Rejects with NotHeld, and saves nothing, if another worker now holds one of the shards. */
+  renewIfSettled?(): Promise<boolean>;
+  /** Rejects with LeaseLostError, and saves nothing, if another worker now holds one of the shards. */
   save(positions: readonly ShardPosition[]): Promise<void>;
   /** Renews this worker's leases while it is busy. */
-  keep?(): Promise<void>;
+  renew?(): Promise<void>;
   /** Releases the shards, so that other workers do not have to wait for the lease to expire. */
   release(): Promise<void>;
 }
@@ -75,21 +75,21 @@ export interface Consumer {
    * Processes the changes of several shards. Each change is delivered at least once. Returns the shards that could not
    * be fully processed, whose changes are redelivered. A rejection applies to all shards.
    */
-  take(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>>;
+  process(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>>;
   /**
    * Called at the end of a round. `isComplete` means that everything committed before `beganMs` has been processed.
    * Returns when to poll again.
    */
-  rested(isComplete: boolean, beganMs: number): Promise<number>;
+  onRoundEnd(isComplete: boolean, beganMs: number): Promise<number>;
   /**
    * Called when the shard's epoch differs from the epoch of the saved position, which means that data derived from the
    * shard may no longer be in the log.
    */
-  isVoid(shard: number): Promise<void>;
+  onEpochChange(shard: number): Promise<void>;
 }
 
 /** Another worker holds the shard, because this worker stalled and its lease expired. */
-export class NotHeld extends Error {}
+export class LeaseLostError extends Error {}
 
 /** Another worker takes over a dead worker's shards within LEASE_MS + RENEW_MS. */
 export const LEASE_MS = 7000;

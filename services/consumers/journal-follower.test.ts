@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import { JournalAnswerSchema } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import {
-  NotHeld,
+  LeaseLostError,
   type Consumer,
   type Journal,
-  type Positions,
+  type PositionStore,
   type ShardChanges,
   type ShardPosition,
 } from './contract.ts';
 import { JournalFollower } from './journal-follower.ts';
 
-const answers = codecOf(JournalAnswerSchema);
+const answers = getCodec(JournalAnswerSchema);
 
 /** Fake shards in which each index is one change to the conversation with that number. */
 class Counted implements Journal {
@@ -27,7 +27,7 @@ class Counted implements Journal {
     this.heads = heads;
   }
 
-  changes: Journal['changes'] = (shard, after) => {
+  readChanges: Journal['readChanges'] = (shard, after) => {
     // A shard without a leader never responds.
     if (this.away.has(shard)) return new Promise(() => undefined);
     const through = this.heads[shard] ?? 0;
@@ -43,26 +43,26 @@ class Counted implements Journal {
 }
 
 /** Notifies its listener of changes, as the broker does. */
-class Telling extends Counted {
+class NotifyingJournal extends Counted {
   asked = 0;
-  heard: (() => void) | undefined;
+  listener: (() => void) | undefined;
 
   constructor(...heads: number[]) {
     super(...heads);
-    const { changes } = this;
-    this.changes = (shard, after) => {
+    const { readChanges } = this;
+    this.readChanges = (shard, after) => {
       this.asked++;
-      return changes(shard, after);
+      return readChanges(shard, after);
     };
   }
 
   listen(heard: () => void): () => void {
-    this.heard = heard;
-    return () => (this.heard = undefined);
+    this.listener = heard;
+    return () => (this.listener = undefined);
   }
 }
 
-class Held implements Positions {
+class Held implements PositionStore {
   readonly saved = new Map<number, ShardPosition>();
   shards: readonly number[];
   isLost = false;
@@ -74,11 +74,11 @@ class Held implements Positions {
 
   prepare = (): Promise<void> => Promise.resolve();
   release = (): Promise<void> => Promise.resolve();
-  hold = (): Promise<readonly (ShardPosition | number)[]> =>
+  acquire = (): Promise<readonly (ShardPosition | number)[]> =>
     Promise.resolve(this.shards.map((shard) => this.saved.get(shard) ?? shard));
-  holdAsBefore = (): Promise<boolean> => Promise.resolve(this.isAsBefore);
+  renewIfSettled = (): Promise<boolean> => Promise.resolve(this.isAsBefore);
   save = (positions: readonly ShardPosition[]): Promise<void> => {
-    if (this.isLost) return Promise.reject(new NotHeld('another has it'));
+    if (this.isLost) return Promise.reject(new LeaseLostError('another has it'));
     for (const one of positions) this.saved.set(one.shard, one);
     return Promise.resolve();
   };
@@ -90,19 +90,19 @@ class Taker implements Consumer {
   readonly taken: string[] = [];
   readonly failing: Set<number> = new Set();
 
-  take = (changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> => {
+  process = (changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> => {
     for (const { shard, conversations } of changes)
       if (!this.failing.has(shard))
         this.taken.push(...conversations.map((id) => `${shard}:${id[15]}`));
     return Promise.resolve(this.failing);
   };
-  rested: Consumer['rested'] = () => Promise.resolve(100);
-  isVoid = (): Promise<void> => Promise.resolve();
+  onRoundEnd: Consumer['onRoundEnd'] = () => Promise.resolve(100);
+  onEpochChange = (): Promise<void> => Promise.resolve();
 }
 
-function follow(journal: Journal, positions: Positions, consumer: Consumer): VirtualTime {
+function follow(journal: Journal, positions: PositionStore, consumer: Consumer): VirtualTime {
   const time = new VirtualTime();
-  const parts = { journal, positions, consumer, clock: time, timers: time, log: SILENT };
+  const parts = { journal, positions, consumer, clock: time, timers: time, log: NOOP_LOGGER };
   new JournalFollower({ name: 'a test', ...parts }).start();
   return time;
 }
@@ -129,9 +129,9 @@ describe('the journal follower', () => {
     for (const [flags, expected] of cases) {
       const journal = new Counted(2);
       let isFirstPoll = true;
-      const { changes } = journal;
-      journal.changes = async (shard, after) => ({
-        ...(await changes(shard, after)),
+      const { readChanges } = journal;
+      journal.readChanges = async (shard, after) => ({
+        ...(await readChanges(shard, after)),
         ...(isFirstPoll ? flags(after) : {}),
       });
       const taker = Object.assign(new Taker(), { replaysShortJournal: true });
@@ -194,8 +194,8 @@ describe('the journal follower', () => {
 });
 
 describe('the journal follower when idle', () => {
-  async function calm(): Promise<readonly [Telling, Taker, Held, VirtualTime]> {
-    const [journal, taker, positions] = [new Telling(1, 1), new Taker(), new Held(0)];
+  async function calm(): Promise<readonly [NotifyingJournal, Taker, Held, VirtualTime]> {
+    const [journal, taker, positions] = [new NotifyingJournal(1, 1), new Taker(), new Held(0)];
     const time = follow(journal, positions, taker);
     await time.advance(3010);
     journal.asked = 0;
@@ -206,11 +206,11 @@ describe('the journal follower when idle', () => {
     const [journal, taker, positions, time] = await calm();
     const rounds: boolean[] = [];
     let renewed = 0;
-    taker.rested = (isComplete) => {
+    taker.onRoundEnd = (isComplete) => {
       rounds.push(isComplete);
       return Promise.resolve(500);
     };
-    positions.holdAsBefore = () => Promise.resolve(++renewed > 0);
+    positions.renewIfSettled = () => Promise.resolve(++renewed > 0);
     await time.advance(10_000);
     assert.equal(journal.asked, 0);
     assert.equal(renewed, 5);
@@ -220,7 +220,7 @@ describe('the journal follower when idle', () => {
   it('processes a change immediately after a hint, and later changes without one', async () => {
     const [journal, taker, , time] = await calm();
     journal.heads[0] = 2;
-    journal.heard?.();
+    journal.listener?.();
     await time.settle();
     assert.deepEqual(taker.taken, ['0:2']);
     journal.heads[0] = 3;
@@ -230,10 +230,10 @@ describe('the journal follower when idle', () => {
 
   it('also processes a change that is signaled while the consumer is busy', async () => {
     const [journal, taker, , time] = await calm();
-    taker.rested = () => {
-      taker.rested = () => Promise.resolve(60_000);
+    taker.onRoundEnd = () => {
+      taker.onRoundEnd = () => Promise.resolve(60_000);
       journal.heads[0] = 2;
-      journal.heard?.();
+      journal.listener?.();
       return Promise.resolve(60_000);
     };
     await time.advance(250);
@@ -260,7 +260,7 @@ describe('the journal follower when idle', () => {
     const [journal, taker, , time] = await calm();
     taker.failing.add(0);
     journal.heads[0] = 2;
-    journal.heard?.();
+    journal.listener?.();
     await time.advance(5000);
     taker.failing.clear();
     await time.advance(100);

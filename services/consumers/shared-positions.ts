@@ -6,7 +6,7 @@
 import { toParleyError } from '../../core/errors.ts';
 import type { Database, DatabaseSession, Row } from '../database/database.ts';
 import { inTransaction, migrate, type Migration } from '../database/migrate.ts';
-import { LEASE_MS, NotHeld, type Positions, type ShardPosition } from './contract.ts';
+import { LEASE_MS, LeaseLostError, type PositionStore, type ShardPosition } from './contract.ts';
 
 interface SharedPositionsOptions {
   readonly database: Database;
@@ -57,7 +57,7 @@ const LOCK_MS = 120_000;
 const SEEN_MS = LEASE_MS;
 const SAVE_MS_MAX = 30_000;
 
-export class SharedPositions implements Positions {
+export class SharedPositions implements PositionStore {
   readonly #options: SharedPositionsOptions;
 
   constructor(options: SharedPositionsOptions) {
@@ -77,9 +77,9 @@ export class SharedPositions implements Positions {
     );
   }
 
-  async hold(): Promise<readonly (ShardPosition | number)[]> {
+  async acquire(): Promise<readonly (ShardPosition | number)[]> {
     const rows = await this.#transaction(async (session) => {
-      const fair = await this.#fairPart(session);
+      const fair = await this.#computeFairShare(session);
       const { consumer, worker } = this.#options;
       const lease = `held_until = clock_timestamp() + interval '${LEASE_MS} ms'`;
       // Lock in shard order, so that two workers never deadlock.
@@ -103,7 +103,7 @@ export class SharedPositions implements Positions {
         [consumer, worker],
       );
     });
-    return rows.map(positionIn);
+    return rows.map(toPosition);
   }
 
   async save(positions: readonly ShardPosition[]): Promise<void> {
@@ -124,13 +124,15 @@ export class SharedPositions implements Positions {
         [consumer, worker, JSON.stringify(rows)],
       );
       isHeld = saved.length === rows.length;
-      if (!isHeld) throw new NotHeld();
+      if (!isHeld) throw new LeaseLostError();
     }).catch((thrown: unknown) => {
-      throw isHeld ? toParleyError(thrown) : new NotHeld('another worker holds the shard lease');
+      throw isHeld
+        ? toParleyError(thrown)
+        : new LeaseLostError('another worker holds the shard lease');
     });
   }
 
-  async keep(): Promise<void> {
+  async renew(): Promise<void> {
     const { consumer, worker } = this.#options;
     await this.#options.database.query(
       {
@@ -145,7 +147,7 @@ export class SharedPositions implements Positions {
     );
   }
 
-  async holdAsBefore(): Promise<boolean> {
+  async renewIfSettled(): Promise<boolean> {
     const { consumer, worker, shards } = this.#options;
     const [row] = await this.#options.database.query(
       {
@@ -164,11 +166,11 @@ export class SharedPositions implements Positions {
     return Number(row?.['begun']) === shards && Number(row?.['others']) === 0;
   }
 
-  /** Whether calling `hold` would leave this worker's set of shards unchanged. Intended for workers that stay busy for a long time. */
+  /** Whether calling `acquire` would leave this worker's set of shards unchanged. Intended for workers that stay busy for a long time. */
   async isSettled(held: number): Promise<boolean> {
     const { consumer, worker } = this.#options;
     return this.#transaction(async (session) => {
-      const fair = await this.#fairPart(session);
+      const fair = await this.#computeFairShare(session);
       const [row] = await session.run(
         `select count(*) filter (where holder = $2 and held_until > clock_timestamp()) as own,
            count(*) filter (where held_until < clock_timestamp()) as free
@@ -181,7 +183,7 @@ export class SharedPositions implements Positions {
   }
 
   /** Resets the consumer's position in one shard, or in all shards. A previous holder cannot save its old position again. */
-  async forget(shard?: number): Promise<void> {
+  async reset(shard?: number): Promise<void> {
     await this.#options.database.query(
       {
         name: 'consumer_forget',
@@ -223,7 +225,7 @@ export class SharedPositions implements Positions {
   }
 
   /** Records this worker's heartbeat and returns how many shards it may hold. */
-  async #fairPart(session: DatabaseSession): Promise<number> {
+  async #computeFairShare(session: DatabaseSession): Promise<number> {
     const { consumer, worker, isHelper, shards } = this.#options;
     await session.run(
       `insert into ${SCHEMA}.workers as w (consumer, worker, is_helper, seen_until)
@@ -250,7 +252,7 @@ export class SharedPositions implements Positions {
   }
 }
 
-function positionIn(row: Row): ShardPosition | number {
+function toPosition(row: Row): ShardPosition | number {
   const shard = Number(row['shard']);
   if (row['epoch'] === null) return shard;
   const [epoch, position] = [Number(row['epoch']), Number(row['position'])];

@@ -7,7 +7,7 @@ import { toParleyError } from '../../core/errors.ts';
 import type { LogFields, Logger } from '../../core/observe.ts';
 import { Tasks } from '../../core/tasks.ts';
 
-interface TurnsParts {
+interface WorkLoopsOptions {
   /** The name used in logs, such as "erasing accounts". */
   readonly name: string;
   /** Added to every log line. */
@@ -20,15 +20,15 @@ interface TurnsParts {
 
 const AGAIN_MS = 1_000;
 
-export class Turns {
-  readonly #parts: TurnsParts;
+export class WorkLoops {
+  readonly #options: WorkLoopsOptions;
   readonly #tasks: Tasks;
-  readonly #wakes = new Set<() => void>();
+  readonly #wakers = new Set<() => void>();
   #isStopped = false;
 
-  constructor(parts: TurnsParts) {
-    this.#parts = parts;
-    this.#tasks = new Tasks(parts);
+  constructor(options: WorkLoopsOptions) {
+    this.#options = options;
+    this.#tasks = new Tasks(options);
   }
 
   get isStopped(): boolean {
@@ -37,12 +37,12 @@ export class Turns {
 
   /** `turn` returns how long to wait before the next iteration. */
   repeat(turn: () => Promise<number>): void {
-    this.#tasks.run(this.#parts.name, () => this.#repeat(turn));
+    this.#tasks.run(this.#options.name, () => this.#runLoop(turn));
   }
 
   /** Interrupts all waits between iterations. */
   wake(): void {
-    for (const wake of this.#wakes) wake();
+    for (const wake of this.#wakers) wake();
   }
 
   /** Waits for the iterations in progress. The caller is responsible for a timeout. */
@@ -52,19 +52,19 @@ export class Turns {
     await this.#tasks.stop();
   }
 
-  async #repeat(turn: () => Promise<number>): Promise<void> {
-    const { name, fields, log } = this.#parts;
-    for (let trouble = ''; !this.#isStopped; ) {
+  async #runLoop(turn: () => Promise<number>): Promise<void> {
+    const { name, fields, log } = this.#options;
+    for (let lastError = ''; !this.#isStopped; ) {
       let waitMs = AGAIN_MS;
       try {
         waitMs = await turn();
-        if (trouble !== '') log.info(`${name} resumed`, fields);
-        trouble = '';
+        if (lastError !== '') log.info(`${name} resumed`, fields);
+        lastError = '';
       } catch (thrown) {
         const { message: cause } = toParleyError(thrown);
-        if (cause !== trouble && !this.#isStopped)
+        if (cause !== lastError && !this.#isStopped)
           log.warn(`${name} is delayed; messaging is not affected`, { ...fields, cause });
-        trouble = cause;
+        lastError = cause;
       }
       if (waitMs > 0 && !this.#isStopped) await this.#pause(waitMs);
     }
@@ -74,11 +74,11 @@ export class Turns {
     return new Promise((done) => {
       const wake = (): void => {
         timer.cancel();
-        this.#wakes.delete(wake);
+        this.#wakers.delete(wake);
         done();
       };
-      const timer = this.#parts.timers.after(ms, wake);
-      this.#wakes.add(wake);
+      const timer = this.#options.timers.after(ms, wake);
+      this.#wakers.add(wake);
     });
   }
 }

@@ -3,7 +3,7 @@ import type { DatabaseSession } from './database.ts';
 import type { Migration } from './migrate.ts';
 
 /** The schema of a component whose data cannot be rebuilt. '' means the connection's current schema. */
-export interface TablesOf {
+export interface ComponentSchema {
   readonly schema: string;
   readonly migrations: readonly Migration[];
 }
@@ -20,9 +20,9 @@ const CREATED = /create table (?:if not exists )?(?:\w+\.)?(\w+)/gi;
  * Returns the tables that these migrations created and that still exist, with referenced tables first. The database may
  * be shared with other programs, whose tables are ignored.
  */
-export async function tablesOf(
+export async function listTables(
   session: DatabaseSession,
-  { schema, migrations }: TablesOf,
+  { schema, migrations }: ComponentSchema,
 ): Promise<readonly string[]> {
   const own = new Set(
     migrations.flatMap(({ sql }) => Array.from(sql.matchAll(CREATED), ([, name]) => name)),

@@ -1,6 +1,6 @@
 /** Converts errors from PostgreSQL, connection poolers and the client library, and explains their causes. */
 import { diagnoseNetworkError, diagnoseTimeout, type Diagnosis } from '../../core/diagnosis.ts';
-import { codeOf, ParleyError } from '../../core/errors.ts';
+import { getErrorCode, ParleyError } from '../../core/errors.ts';
 
 const URL_SETTING = 'PARLEY_POSTGRES_URL';
 const TIMED_OUT = /timeout exceeded when trying to connect|connection timeout|Query read timeout/;
@@ -48,8 +48,8 @@ const POOLER_ERROR: Diagnosis = {
 
 /** Returns the error for any failure except a unique violation. */
 export function toDatabaseError(cause: unknown): ParleyError {
-  const code = codeOf(cause) ?? '';
-  const tls = tlsRefusal(cause, code);
+  const code = getErrorCode(cause) ?? '';
+  const tls = describeTlsError(cause, code);
   if (tls !== undefined)
     return new ParleyError('BACKEND_UNAVAILABLE', tls, {}, { cause, retryAfterMs: 1_000 });
   const isTransient = isConnectionLoss(cause) || isPassing(code);
@@ -82,7 +82,10 @@ export function diagnoseDatabaseError(error: unknown): Diagnosis {
   return (
     diagnoseServerError(error) ??
     diagnoseNetworkError(error, `add sslrootcert=<CA file> to ${URL_SETTING}`) ?? {
-      cause: codeOf(error) === undefined ? 'the connection was lost' : `error ${codeOf(error)}`,
+      cause:
+        getErrorCode(error) === undefined
+          ? 'the connection was lost'
+          : `error ${getErrorCode(error)}`,
       fix: 'read the log of the database server',
     }
   );
@@ -90,7 +93,7 @@ export function diagnoseDatabaseError(error: unknown): Diagnosis {
 
 function diagnoseServerError(error: unknown): Diagnosis | undefined {
   if (!(error instanceof Error)) return undefined;
-  const code = codeOf(error) ?? '';
+  const code = getErrorCode(error) ?? '';
   // PgBouncer reports all of its own errors under this code.
   if (code === '08P01')
     return {
@@ -109,7 +112,7 @@ export function diagnoseSqlState(code: string): Diagnosis | undefined {
 }
 
 /** Matches OpenSSL verification codes and Node's own codes. pg does not have an error code for a server without TLS. */
-function tlsRefusal(cause: unknown, code: string): string | undefined {
+function describeTlsError(cause: unknown, code: string): string | undefined {
   if (/CERT|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$|^HOSTNAME_MISMATCH$/.test(code))
     return `the certificate of the accounts database was rejected (${code}): add sslrootcert=<CA file> to PARLEY_POSTGRES_URL, and use the host name in the certificate`;
   if (/^ERR_SSL_|^EPROTO$/.test(code))
@@ -128,7 +131,7 @@ function isPassing(code: string): boolean {
 }
 
 export function isConnectionLoss(cause: unknown): boolean {
-  const code = codeOf(cause) ?? '';
+  const code = getErrorCode(cause) ?? '';
   if (/^(ECONN|ENOENT$|EPIPE$|ETIMEDOUT$|EHOSTUNREACH$|ENETUNREACH$|ENOTFOUND$|EAI_)/.test(code))
     return true;
   if (/^57P0[123]$|^25P03$|^08/.test(code)) return true;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { createSecureContext, TLSSocket } from 'node:tls';
 import { after, before, describe, it } from 'mocha';
 import { toParleyError } from '../../core/errors.ts';
-import { clientConfig, riskOf } from './database-target.ts';
+import { buildClientConfig, describeTlsRisk } from './database-target.ts';
 import { Database } from './database.ts';
 
 /** A self-signed certificate for `localhost`, valid until 2120. The key is only used in tests. */
@@ -132,7 +132,8 @@ describe('the connection to the accounts database', () => {
   });
 
   it('warns about a remote database that is unencrypted or unverified', () => {
-    const risk = (rest: string): string => riskOf({ url: `postgresql://a:secret@${rest}` }) ?? '';
+    const risk = (rest: string): string =>
+      describeTlsRisk({ url: `postgresql://a:secret@${rest}` }) ?? '';
     assert.match(
       risk('db:5432/parley'),
       /in cleartext to the database at db: .*sslmode=verify-full/,
@@ -171,7 +172,7 @@ describe('the connection to the accounts database', () => {
       await database.session(() => Promise.resolve());
       await database.stop();
       assert.deepEqual(without.seen, ['cleartext']);
-      assert.equal(clientConfig(own).options?.trim(), '');
+      assert.equal(buildClientConfig(own).options?.trim(), '');
     } finally {
       for (const name of Object.keys(others)) delete process.env[name];
       Object.assign(process.env, before);

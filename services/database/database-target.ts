@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import type { ConnectionOptions } from 'node:tls';
 import pg from 'pg';
-import { codeOf, ParleyError } from '../../core/errors.ts';
+import { getErrorCode, ParleyError } from '../../core/errors.ts';
 
 /** A URL, or separate connection parameters for the embedded server. The password is never exposed. */
 export type DatabaseTarget =
@@ -36,13 +36,13 @@ const ACCOUNTS: { readonly setting: string; readonly traffic: string } = {
 const HERE = /^$|^\/|^localhost$|^127\.|^::1$/;
 
 /** Builds the client library's connection config. `setting` appears in the error if a file in the URL cannot be read. */
-export function clientConfig(
+export function buildClientConfig(
   target: DatabaseTarget,
   setting = 'PARLEY_POSTGRES_URL',
 ): pg.ClientConfig {
   if (!('url' in target)) return { ...target, ...OWN };
-  const { address, parameters } = partsOf(target.url);
-  const ssl = tlsOf(parameters, setting);
+  const { address, parameters } = splitUrl(target.url);
+  const ssl = parseTlsOptions(parameters, setting);
   if (ssl === undefined) return { connectionString: target.url };
   const isDirect = parameters.get('sslnegotiation') === 'direct';
   for (const name of TLS_PARAMETERS) parameters.delete(name);
@@ -54,15 +54,15 @@ export function clientConfig(
  * Describes the risk if a man in the middle could read or modify the connection, unless the URL accepts that risk
  * (`disable`, `no-verify`). Returns undefined if there is no risk.
  */
-export function riskOf(
+export function describeTlsRisk(
   target: DatabaseTarget,
   { setting, traffic }: typeof ACCOUNTS = ACCOUNTS,
 ): string | undefined {
   if (!('url' in target)) return undefined;
-  const config = clientConfig(target);
+  const config = buildClientConfig(target);
   // Environment variables (PGSSLMODE, PGHOST) also apply, and only the library knows how to resolve them.
   const { host, ssl } = new pg.Client(config);
-  const mode = partsOf(target.url).parameters.get('sslmode');
+  const mode = splitUrl(target.url).parameters.get('sslmode');
   if (HERE.test(host) || mode === 'disable' || mode === 'no-verify') return undefined;
   const advice = `add ?sslmode=verify-full to ${setting}, and &sslrootcert=<file> if a private CA signed the certificate`;
   if (!ssl)
@@ -72,18 +72,18 @@ export function riskOf(
     : undefined;
 }
 
-function partsOf(url: string): { readonly address: string; readonly parameters: URLSearchParams } {
+function splitUrl(url: string): { readonly address: string; readonly parameters: URLSearchParams } {
   const [address = '', query = ''] = url.split(/\?(.*)/s);
   return { address, parameters: new URLSearchParams(query) };
 }
 
 /** Returns undefined if the URL has no TLS parameters. */
-function tlsOf(
+function parseTlsOptions(
   parameters: URLSearchParams,
   setting: string,
 ): boolean | ConnectionOptions | undefined {
   const ssl = parameters.get('ssl');
-  const files = filesOf(parameters, setting);
+  const files = readTlsFiles(parameters, setting);
   switch (parameters.get('sslmode')) {
     case 'disable':
       return false;
@@ -92,10 +92,12 @@ function tlsOf(
     case 'no-verify':
       return { ...files, rejectUnauthorized: false };
     case 'require':
-      return files.ca === undefined ? { ...files, rejectUnauthorized: false } : anyHost(files);
+      return files.ca === undefined
+        ? { ...files, rejectUnauthorized: false }
+        : withoutHostCheck(files);
     case 'verify-ca':
       // Public CAs issue certificates to anyone, so without a custom CA the host name is verified too.
-      return files.ca === undefined ? files : anyHost(files);
+      return files.ca === undefined ? files : withoutHostCheck(files);
     case null:
       if (ssl === '0' || ssl === 'false') return false;
       if (ssl === 'no-verify') return { ...files, rejectUnauthorized: false };
@@ -106,11 +108,11 @@ function tlsOf(
 }
 
 /** Accepts any host name in a certificate issued by the given CA. */
-function anyHost(files: ConnectionOptions): ConnectionOptions {
+function withoutHostCheck(files: ConnectionOptions): ConnectionOptions {
   return { ...files, checkServerIdentity: () => undefined };
 }
 
-function filesOf(parameters: URLSearchParams, setting: string): ConnectionOptions {
+function readTlsFiles(parameters: URLSearchParams, setting: string): ConnectionOptions {
   const read = (name: string): string | undefined => {
     const path = parameters.get(name) ?? '';
     // In libpq, `system` selects the system's trusted CAs, which is also the default without a file.
@@ -118,7 +120,7 @@ function filesOf(parameters: URLSearchParams, setting: string): ConnectionOption
     try {
       return readFileSync(path, 'utf8');
     } catch (cause) {
-      const code = codeOf(cause) ?? 'error';
+      const code = getErrorCode(cause) ?? 'error';
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
         `cannot read ${path}, set by ${name} in ${setting} (${code})`,

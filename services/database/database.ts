@@ -4,9 +4,9 @@
  * (their outcome is then unknown).
  */
 import pg from 'pg';
-import { codeOf, ParleyError } from '../../core/errors.ts';
+import { getErrorCode, ParleyError } from '../../core/errors.ts';
 import { isConnectionLoss, toDatabaseError } from './database-errors.ts';
-import { clientConfig, type DatabaseTarget } from './database-target.ts';
+import { buildClientConfig, type DatabaseTarget } from './database-target.ts';
 
 export interface DatabaseOptions {
   readonly target: DatabaseTarget;
@@ -51,7 +51,7 @@ export class Database {
     const { target, poolMax } = options;
     this.#queryDeadlineMs = options.queryDeadlineMs ?? QUERY_DEADLINE_MS;
     this.#pool = new pg.Pool({
-      ...clientConfig(target),
+      ...buildClientConfig(target),
       max: poolMax,
       idleTimeoutMillis: IDLE_MS,
       connectionTimeoutMillis: options.connectDeadlineMs ?? CONNECT_DEADLINE_MS,
@@ -87,10 +87,10 @@ export class Database {
     try {
       return await run();
     } catch (cause) {
-      if (statement.isRead !== true || !isConnectionLoss(cause)) throw converted(cause);
+      if (statement.isRead !== true || !isConnectionLoss(cause)) throw convertError(cause);
     }
     return run().catch((cause: unknown) => {
-      throw converted(cause);
+      throw convertError(cause);
     });
   }
 
@@ -99,21 +99,21 @@ export class Database {
    * the session mid-query, and uncommitted work is rolled back.
    */
   session<T>(work: (session: DatabaseSession) => Promise<T>, signal?: AbortSignal): Promise<T> {
-    return this.#lend(work, UNLIMITED_MS, signal);
+    return this.#withConnection(work, UNLIMITED_MS, signal);
   }
 
   /** Reserves a connection with a deadline on each statement. Use this unless the work grows with the amount of data. */
   shortSession<T>(work: (session: DatabaseSession) => Promise<T>): Promise<T> {
-    return this.#lend(work, SHORT_SESSION_FACTOR * this.#queryDeadlineMs);
+    return this.#withConnection(work, SHORT_SESSION_FACTOR * this.#queryDeadlineMs);
   }
 
-  async #lend<T>(
+  async #withConnection<T>(
     work: (session: DatabaseSession) => Promise<T>,
     statementDeadlineMs: number,
     signal?: AbortSignal,
   ): Promise<T> {
     const client = await this.#pool.connect().catch((cause: unknown) => {
-      throw converted(cause);
+      throw convertError(cause);
     });
     let failure: Error | undefined;
     // A checked-out connection emits an error when it breaks, even if no query is running. Without a listener, that
@@ -133,7 +133,7 @@ export class Database {
         },
       });
     } catch (cause) {
-      failure = converted(cause);
+      failure = convertError(cause);
       throw failure;
     } finally {
       signal?.removeEventListener('abort', abort);
@@ -157,7 +157,7 @@ export class UniqueViolation extends Error {
   }
 }
 
-function converted(cause: unknown): Error {
+function convertError(cause: unknown): Error {
   if (cause instanceof ParleyError || cause instanceof UniqueViolation) return cause;
-  return codeOf(cause) === '23505' ? new UniqueViolation(cause) : toDatabaseError(cause);
+  return getErrorCode(cause) === '23505' ? new UniqueViolation(cause) : toDatabaseError(cause);
 }

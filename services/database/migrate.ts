@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { codeOf, ParleyError } from '../../core/errors.ts';
+import { getErrorCode, ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { Database, DatabaseSession } from './database.ts';
 
@@ -40,7 +40,7 @@ export async function migrate(
     try {
       const applied = await database.session((session) =>
         inTransaction(session, async () => {
-          await lock(session, lockDeadlineMs);
+          await acquireLock(session, lockDeadlineMs);
           return applyNext(session, migrations, schema);
         }),
       );
@@ -48,19 +48,19 @@ export async function migrate(
       done.push(applied);
     } catch (thrown) {
       // A long-running query is using the table. Let the queries queued behind this migration run first.
-      if (!isLocked(thrown) || performance.now() > until) throw thrown;
+      if (!isLockUnavailable(thrown) || performance.now() > until) throw thrown;
       await sleep(TABLE_AGAIN_MS);
     }
 }
 
 /** PostgreSQL's lock_not_available. */
-function isLocked(thrown: unknown): boolean {
+function isLockUnavailable(thrown: unknown): boolean {
   if (!(thrown instanceof Error)) return false;
-  return ('code' in thrown && thrown.code === '55P03') || isLocked(thrown.cause);
+  return ('code' in thrown && thrown.code === '55P03') || isLockUnavailable(thrown.cause);
 }
 
 /** PostgreSQL's value for no timeout. Used for transactions in a database that is not yet in use by a server. */
-export const ANY_SILENCE = 0;
+export const NO_TIMEOUT = 0;
 const SILENCE_MS_MAX = 30_000;
 
 /**
@@ -83,13 +83,13 @@ export async function inTransaction<T>(
  * The lock is released when the transaction ends, whatever the outcome. A session-level lock could outlive the
  * transaction behind a pooler in transaction mode.
  */
-async function lock(session: DatabaseSession, deadlineMs: number): Promise<void> {
+async function acquireLock(session: DatabaseSession, deadlineMs: number): Promise<void> {
   await session.run(`set local lock_timeout = ${deadlineMs}`);
   try {
     await session.run('select pg_advisory_xact_lock($1)', [MIGRATION_LOCK]);
   } catch (cause) {
     // lock_not_available
-    if (codeOf(cause) !== '55P03') throw cause;
+    if (getErrorCode(cause) !== '55P03') throw cause;
     throw new ParleyError(
       'BACKEND_UNAVAILABLE',
       `timed out after ${deadlineMs / 1000} s waiting for the migration lock of the accounts database: if another server is starting, wait for it and start again; otherwise, terminate the connection that holds the lock (select pg_terminate_backend(pid) from pg_locks where locktype = 'advisory' and granted)`,
@@ -121,20 +121,20 @@ async function applyNext(
       await session.run(`insert into ${table} (number, name, checksum) values ($1, $2, $3)`, [
         migration.number,
         migration.name,
-        checksumOf(migration),
+        computeChecksum(migration),
       ]);
       return migration.number;
     }
-    if (known !== checksumOf(migration)) throw changed(migration);
+    if (known !== computeChecksum(migration)) throw checksumMismatch(migration);
   }
   return undefined;
 }
 
-function checksumOf(migration: Migration): string {
+function computeChecksum(migration: Migration): string {
   return createHash('sha256').update(migration.sql.replaceAll(/\s+/g, ' ').trim()).digest('hex');
 }
 
-function changed(migration: Migration): ParleyError {
+function checksumMismatch(migration: Migration): ParleyError {
   return new ParleyError(
     'BACKEND_UNAVAILABLE',
     `the database was migrated with a different version of migration ${migration.number} (${migration.name}): use the version of Parley that migrated it, or another database`,

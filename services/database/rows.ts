@@ -12,64 +12,64 @@ import {
 import { invariant } from '../../core/invariant.ts';
 import type { Row } from './database.ts';
 
-export function uuidOf(prefix: IdPrefix, id: string): string {
+export function toUuid(prefix: IdPrefix, id: string): string {
   const raw = decodeId(prefix, id);
   invariant(raw !== undefined, 'identity-rows.id', { prefix });
   return encodeUuid(raw);
 }
 
-export function userIdIn(row: Row, column = 'user_id'): UserId {
+export function readUserId(row: Row, column = 'user_id'): UserId {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- decode boundary
-  return idIn('usr', row, column) as UserId;
+  return readId('usr', row, column) as UserId;
 }
 
-export function deviceIdIn(row: Row): DeviceId {
+export function readDeviceId(row: Row): DeviceId {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- decode boundary
-  return idIn('dev', row, 'device_id') as DeviceId;
+  return readId('dev', row, 'device_id') as DeviceId;
 }
 
-export function sessionIdIn(row: Row): SessionId {
+export function readSessionId(row: Row): SessionId {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- decode boundary
-  return idIn('ses', row, 'session_id') as SessionId;
+  return readId('ses', row, 'session_id') as SessionId;
 }
 
-export function idIn(prefix: IdPrefix, row: Row, column: string): string {
-  const raw = decodeUuid(textIn(row, column));
+export function readId(prefix: IdPrefix, row: Row, column: string): string {
+  const raw = decodeUuid(readText(row, column));
   invariant(raw !== undefined, 'identity-rows.uuid', { column });
   return encodeId(prefix, raw);
 }
 
-export function textIn(row: Row, column: string): string {
+export function readText(row: Row, column: string): string {
   const value = row[column];
   invariant(typeof value === 'string', 'identity-rows.text', { column });
   return value;
 }
 
 /** Reads an enum value. An unknown value written by a newer version falls back to the first value, which is the default. */
-export function oneOfIn<T extends string>(row: Row, column: string, set: readonly [T, ...T[]]): T {
-  const value = textIn(row, column);
+export function readEnum<T extends string>(row: Row, column: string, set: readonly [T, ...T[]]): T {
+  const value = readText(row, column);
   return set.find((each) => each === value) ?? set[0];
 }
 
 /** Reads integers, including 64-bit integers returned as text. */
-export function numberIn(row: Row, column: string): number {
+export function readNumber(row: Row, column: string): number {
   const value = Number(row[column]);
   invariant(Number.isSafeInteger(value), 'identity-rows.number', { column });
   return value;
 }
 
-export function timeIn(row: Row, column: string): number {
-  const time = optionalTimeIn(row, column);
+export function readTime(row: Row, column: string): number {
+  const time = readOptionalTime(row, column);
   invariant(time !== undefined, 'identity-rows.time', { column });
   return time;
 }
 
-export function optionalTimeIn(row: Row, column: string): number | undefined {
+export function readOptionalTime(row: Row, column: string): number | undefined {
   const value = row[column];
   return value instanceof Date ? value.getTime() : undefined;
 }
 
-export function bytesIn(row: Row, column: string): Uint8Array {
+export function readBytes(row: Row, column: string): Uint8Array {
   const value = row[column];
   invariant(value instanceof Uint8Array, 'identity-rows.bytes', { column });
   return value;

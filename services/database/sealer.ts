@@ -19,11 +19,11 @@ interface Keys {
   readonly hashing: Uint8Array;
 }
 
-export class Sealer {
+export class FieldCipher {
   #keys: Keys | undefined;
 
   /** `secret` is 32 random bytes. Called once, before anything is encrypted or looked up. */
-  use(secret: Uint8Array): void {
+  setSecret(secret: Uint8Array): void {
     const derived = (info: string): Uint8Array =>
       new Uint8Array(hkdfSync('sha256', secret, '', info, 32));
     this.#keys = {
@@ -35,7 +35,7 @@ export class Sealer {
   /** `place` identifies the row and the kind of value, so a value that is moved to another row cannot be decrypted. */
   seal(place: string, value: unknown): Buffer {
     const nonce = randomBytes(NONCE_BYTES);
-    const cipher = createCipheriv('aes-256-gcm', this.#own.sealing, nonce);
+    const cipher = createCipheriv('aes-256-gcm', this.#requiredKeys.sealing, nonce);
     cipher.setAAD(Buffer.from(place));
     const sealed = [cipher.update(JSON.stringify(value), 'utf8'), cipher.final()];
     return Buffer.concat([Buffer.of(VERSION), nonce, ...sealed, cipher.getAuthTag()]);
@@ -47,7 +47,7 @@ export class Sealer {
     try {
       if (bytes[0] !== VERSION || end < HEAD_BYTES) throw new Error('unknown ciphertext format');
       const nonce = bytes.subarray(1, HEAD_BYTES);
-      const decipher = createDecipheriv('aes-256-gcm', this.#own.sealing, nonce);
+      const decipher = createDecipheriv('aes-256-gcm', this.#requiredKeys.sealing, nonce);
       decipher.setAAD(Buffer.from(place));
       decipher.setAuthTag(bytes.subarray(end));
       const opened = [decipher.update(bytes.subarray(HEAD_BYTES, end)), decipher.final()];
@@ -67,11 +67,11 @@ export class Sealer {
    * different kinds of values.
    */
   hash(domain: string, text: string): Buffer {
-    const mac = createHmac('sha256', this.#own.hashing).update(`${domain}\0${text}`);
+    const mac = createHmac('sha256', this.#requiredKeys.hashing).update(`${domain}\0${text}`);
     return mac.digest().subarray(0, HASH_BYTES);
   }
 
-  get #own(): Keys {
+  get #requiredKeys(): Keys {
     invariant(this.#keys !== undefined, 'sealer.has-its-key');
     return this.#keys;
   }

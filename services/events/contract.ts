@@ -49,14 +49,14 @@ export interface EventSource {
   readonly shards: number;
   read(topic: string, at: GroupPosition): Promise<SourcePage>;
   /** Returns the position after which new events will appear. */
-  end(shard: number): Promise<GroupPosition>;
+  getEnd(shard: number): Promise<GroupPosition>;
   /** Returns each shard's end after a short delay. All waiting readers share one query. */
-  ends(): Promise<ReadonlyMap<number, number>>;
+  pollEnds(): Promise<ReadonlyMap<number, number>>;
 }
 
 /** Reads the entries that a shard appended after an index (LoggedQuery in link.proto). */
 export interface ShardLogs {
-  logged(
+  readLogged(
     shard: number,
     range: {
       readonly after: number;
@@ -72,7 +72,7 @@ export interface TopicCalls {
   listTopics(serviceToken: string): Promise<readonly string[]>;
   readTopic(
     serviceToken: string,
-    asked: ReadOptions & {
+    request: ReadOptions & {
       readonly topic: string;
       readonly group: string;
       readonly waitMs: number;

@@ -4,7 +4,7 @@
  */
 import type { Database } from '../database/database.ts';
 import { migrate, type Migration } from '../database/migrate.ts';
-import { numberIn, textIn, timeIn } from '../database/rows.ts';
+import { readNumber, readText, readTime } from '../database/rows.ts';
 import type { GroupPosition } from './contract.ts';
 import { RECORDED_SQL } from './recorded-schema.ts';
 
@@ -17,7 +17,7 @@ export interface RecordedEvent {
   readonly timeMs: number;
 }
 
-export interface PersonStatus {
+export interface UserStatus {
   /** A UUID. */
   readonly user: string;
   /** One of: online, away, busy, offline. */
@@ -60,7 +60,7 @@ export class EventTables {
     this.#database = database;
   }
 
-  async positions(name: string): Promise<readonly GroupPosition[]> {
+  async getPositions(name: string): Promise<readonly GroupPosition[]> {
     await this.prepare();
     const text = `select shard, epoch, position, read_at < now() - ${DAY} as is_late
       from ${SCHEMA}.groups where name = $1 order by shard`;
@@ -70,25 +70,25 @@ export class EventTables {
       await this.#database.query({ name: 'group_seen', text: seen }, [name]);
     }
     return rows.map((row) => ({
-      shard: numberIn(row, 'shard'),
-      epoch: numberIn(row, 'epoch'),
-      position: numberIn(row, 'position'),
+      shard: readNumber(row, 'shard'),
+      epoch: readNumber(row, 'epoch'),
+      position: readNumber(row, 'position'),
     }));
   }
 
   /** The first caller determines the starting positions. */
-  async begin(name: string, positions: readonly GroupPosition[]): Promise<void> {
-    await this.#put('group_begin', name, positions, 'do nothing');
+  async initPositions(name: string, positions: readonly GroupPosition[]): Promise<void> {
+    await this.#upsertPositions('group_begin', name, positions, 'do nothing');
   }
 
   /** A position never decreases, except in a new epoch. */
   async save(name: string, positions: readonly GroupPosition[]): Promise<void> {
     const further = `do update set (epoch, position) = row(excluded.epoch, excluded.position)
       where (g.epoch, g.position) < (excluded.epoch, excluded.position)`;
-    await this.#put('group_save', name, positions, further);
+    await this.#upsertPositions('group_save', name, positions, further);
   }
 
-  async forget(name: string): Promise<void> {
+  async deleteGroup(name: string): Promise<void> {
     const text = `delete from ${SCHEMA}.groups where name = $1`;
     await this.#database.query({ name: 'group_forget', text }, [name]);
   }
@@ -103,34 +103,38 @@ export class EventTables {
   }
 
   /** Returns, in order, the events of a topic that is not backed by a log. */
-  async recorded(topic: string, after: number, limit: number): Promise<readonly RecordedEvent[]> {
+  async readRecorded(
+    topic: string,
+    after: number,
+    limit: number,
+  ): Promise<readonly RecordedEvent[]> {
     await this.prepare();
     const text = `select number, type, subject, data, happened_at from ${SCHEMA}.recorded
       where topic = $1 and number > $2 order by number limit $3`;
     const query = { name: 'recorded_read', text, isRead: true };
     const rows = await this.#database.query(query, [topic, after, limit]);
     return rows.map((row) => ({
-      number: numberIn(row, 'number'),
-      type: textIn(row, 'type'),
-      subject: textIn(row, 'subject'),
+      number: readNumber(row, 'number'),
+      type: readText(row, 'type'),
+      subject: readText(row, 'subject'),
       data: row['data'] as Readonly<Record<string, string | number>>,
-      timeMs: timeIn(row, 'happened_at'),
+      timeMs: readTime(row, 'happened_at'),
     }));
   }
 
   /** Returns the number of the last event across all topics. */
-  async recordedThrough(): Promise<number> {
+  async getLastRecorded(): Promise<number> {
     await this.prepare();
     const text = `select coalesce(max(number), 0) as last from ${SCHEMA}.recorded`;
     const [row] = await this.#database.query({ name: 'recorded_last', text, isRead: true }, []);
-    return numberIn(row ?? {}, 'last');
+    return readNumber(row ?? {}, 'last');
   }
 
   /**
    * Records an event for each user whose status differs from the last recorded one, at most once per minute per user.
    * Returns the users who were deferred.
    */
-  async recordStatuses(people: readonly PersonStatus[]): Promise<readonly string[]> {
+  async recordStatuses(people: readonly UserStatus[]): Promise<readonly string[]> {
     await this.prepare();
     const text = `with given as (
         select * from json_to_recordset($1::json) as r ("user" uuid, status varchar, "timeMs" bigint)),
@@ -150,18 +154,20 @@ export class EventTables {
       where t.user_id is not null or s.status <> g.status`;
     const query = { name: 'statuses_record', text };
     const rows = await this.#database.query(query, [JSON.stringify(people)]);
-    return rows.flatMap((row) => (row['waits'] === true ? [textIn(row, 'user')] : []));
+    return rows.flatMap((row) => (row['waits'] === true ? [readText(row, 'user')] : []));
   }
 
   /** Returns the next users after the `after` cursor whose last recorded status is not offline. */
-  async toldHere(after: string, limit: number): Promise<readonly string[]> {
+  async listRecordedOnline(after: string, limit: number): Promise<readonly string[]> {
     const text = `select user_id from ${SCHEMA}.statuses
       where status <> 'offline' and user_id > $1 order by user_id limit $2`;
     const query = { name: 'statuses_here', text, isRead: true };
-    return (await this.#database.query(query, [after, limit])).map((row) => textIn(row, 'user_id'));
+    return (await this.#database.query(query, [after, limit])).map((row) =>
+      readText(row, 'user_id'),
+    );
   }
 
-  async dropOld(): Promise<void> {
+  async deleteExpired(): Promise<void> {
     await this.prepare();
     const text = `delete from ${SCHEMA}.recorded where happened_at < now() - 7 * ${DAY}`;
     await this.#database.query({ name: 'recorded_drop', text }, []);
@@ -171,7 +177,7 @@ export class EventTables {
     await this.#database.stop();
   }
 
-  async #put(
+  async #upsertPositions(
     statement: string,
     name: string,
     positions: readonly GroupPosition[],

@@ -4,48 +4,48 @@
  */
 import { BoundedMap } from '../../core/bounded-map.ts';
 import type { Clock } from '../../core/clock.ts';
-import { RENEW_MS, type Positions } from '../consumers/contract.ts';
+import { RENEW_MS, type PositionStore } from '../consumers/contract.ts';
 
 interface Member {
-  readonly lease: Pick<Positions, 'prepare' | 'hold'>;
+  readonly lease: Pick<PositionStore, 'prepare' | 'acquire'>;
   shards: readonly number[];
   heldMs: number;
 }
 
-interface GroupMembersParts {
+interface GroupMembersDependencies {
   readonly clock: Clock;
   /** Returns this member's leases on the group's shards. */
-  readonly leaseOf: (
+  readonly createLease: (
     group: string,
     member: string,
     shards: number,
-  ) => Pick<Positions, 'prepare' | 'hold'>;
+  ) => Pick<PositionStore, 'prepare' | 'acquire'>;
 }
 
 const MEMBERS_MAX = 10_000;
 
 export class GroupMembers {
-  readonly #parts: GroupMembersParts;
+  readonly #deps: GroupMembersDependencies;
   /** Ordered by last request, most recent last. */
-  readonly #known = new BoundedMap<string, Member>(MEMBERS_MAX);
+  readonly #members = new BoundedMap<string, Member>(MEMBERS_MAX);
 
-  constructor(parts: GroupMembersParts) {
-    this.#parts = parts;
+  constructor(deps: GroupMembersDependencies) {
+    this.#deps = deps;
   }
 
   /** Returns the shards that this member currently reads. */
-  async shardsOf(group: string, member: string, shards: number): Promise<readonly number[]> {
+  async getShards(group: string, member: string, shards: number): Promise<readonly number[]> {
     const key = `${group} ${member}`;
-    const { clock, leaseOf } = this.#parts;
-    let known = this.#known.get(key);
+    const { clock, createLease } = this.#deps;
+    let known = this.#members.get(key);
     if (known === undefined) {
-      known = { lease: leaseOf(group, member, shards), shards: [], heldMs: -Infinity };
+      known = { lease: createLease(group, member, shards), shards: [], heldMs: -Infinity };
       await known.lease.prepare();
     }
-    this.#known.set(key, known);
+    this.#members.set(key, known);
     const nowMs = clock.monotonicMs();
     if (nowMs - known.heldMs < RENEW_MS) return known.shards;
-    const held = await known.lease.hold();
+    const held = await known.lease.acquire();
     known.shards = held.map((one) => (typeof one === 'number' ? one : one.shard));
     known.heldMs = nowMs;
     return known.shards;

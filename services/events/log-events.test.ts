@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { encodeId } from '../../core/ids.ts';
 import { BODY_KIND, encodeRow, ROW_FLAG, type BodyKind } from '../../core/row.ts';
-import { codecOf, type Sparse } from '../../proto/codec.ts';
+import { getCodec, type Sparse } from '../../proto/codec.ts';
 import { ContentSchema, type Content } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { TopicEvent } from './contract.ts';
-import { eventsOf } from './log-events.ts';
+import { buildEvents } from './log-events.ts';
 
-const contents = codecOf(ContentSchema);
+const contents = getCodec(ContentSchema);
 const NONE = new Uint8Array(0);
 const idOf = (n: number): Uint8Array => new Uint8Array(16).fill(n);
 const [ANA, BO] = [idOf(1), idOf(2)];
@@ -20,7 +20,7 @@ interface Written {
 }
 
 /** Returns the events for a conversation's rows, starting from the first row. Ana wrote all of them. */
-function told(
+function eventsFromRows(
   topic: string,
   isGroup: boolean,
   ...written: readonly Written[]
@@ -36,7 +36,7 @@ function told(
     }),
   );
   const peers = isGroup ? NONE : Buffer.concat([ANA, BO]);
-  return eventsOf(topic, {
+  return buildEvents(topic, {
     conversations: [{ conversation: idOf(9), group: isGroup, peers }],
     rows: Buffer.concat(rows),
     places: rows.map(() => 0),
@@ -51,7 +51,10 @@ describe('row events', () => {
     const text = { body: '@bo look', entities };
     const origin = { timeMs: 1_600_000_000_000 };
     const message = { text, attachments, replyTo: 3, origin };
-    const [event] = told('message-events', false, { kind: BODY_KIND.message, body: { message } });
+    const [event] = eventsFromRows('message-events', false, {
+      kind: BODY_KIND.message,
+      body: { message },
+    });
     const { messageId, attachments: files, ...data } = event?.data ?? {};
     assert.match(messageId ?? '', /^msg_/);
     assert.deepEqual(JSON.parse(files ?? ''), attachments);
@@ -69,7 +72,7 @@ describe('row events', () => {
 
   it('identify the message that a later row changed, and messages that expired', () => {
     const trim = { from: 4, through: 6, deleted: true };
-    const events = told(
+    const events = eventsFromRows(
       'message-events',
       true,
       { kind: BODY_KIND.message },
@@ -89,7 +92,7 @@ describe('row events', () => {
 
   it('report only that an encrypted message was sent, and nothing about reactions or keys', () => {
     const row = { kind: BODY_KIND.sealed, body: { sealed: { ciphertext: Uint8Array.of(7) } } };
-    const events = told('message-events', false, row, { ...row, isCounted: true });
+    const events = eventsFromRows('message-events', false, row, { ...row, isCounted: true });
     assert.deepEqual(
       events.map(({ type, data }) => [type, data['sequence'], data['content']]),
       [['message_sent', '2', undefined]],
@@ -98,7 +101,8 @@ describe('row events', () => {
 
   it('have the same ID on every delivery, and a different ID in each topic', () => {
     const row = { kind: BODY_KIND.message, body: { message: { text: { body: 'x' } } } };
-    const idsOf = (topic: string): string | undefined => told(topic, true, row)[0]?.eventId;
+    const idsOf = (topic: string): string | undefined =>
+      eventsFromRows(topic, true, row)[0]?.eventId;
     assert.equal(idsOf('message-events'), idsOf('message-events'));
     assert.notEqual(idsOf('message-events'), idsOf('conversation-events'));
   });

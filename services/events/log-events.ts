@@ -2,7 +2,7 @@
 import { encodeId, encodeUuid, messageIdRaw } from '../../core/ids.ts';
 import { isZero } from '../../core/bytes.ts';
 import { BODY_KIND, isMessage, ROW_FLAG, RowView, type BodyKind } from '../../core/row.ts';
-import { codecOf, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Plain } from '../../proto/codec.ts';
 import type { LoggedAnswer, LoggedConversation } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import {
   ContentSchema,
@@ -10,10 +10,10 @@ import {
   type TextMessage,
 } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { TopicEvent } from './contract.ts';
-import { eventIdOf, rowEventId } from './event-id.ts';
+import { deriveEventId, deriveRowEventId } from './event-id.ts';
 
-type Data = Readonly<Record<string, string | number | undefined>>;
-type Told = readonly [type: string, data: Data, part?: string];
+type EventData = Readonly<Record<string, string | number | undefined>>;
+type EventDraft = readonly [type: string, data: EventData, part?: string];
 
 interface LoggedRow {
   readonly raw: Uint8Array;
@@ -26,11 +26,11 @@ interface LoggedRow {
 
 interface LogTopic {
   readonly kinds: readonly BodyKind[];
-  readonly tell: (logged: LoggedRow) => readonly Told[];
+  readonly toEvents: (logged: LoggedRow) => readonly EventDraft[];
   readonly hasMarks?: boolean;
 }
 
-const contents = codecOf(ContentSchema);
+const contentCodec = getCodec(ContentSchema);
 const KIND_NAMES = new Map<number, string>(
   Object.entries(BODY_KIND).map(([name, kind]) => [kind, name]),
 );
@@ -38,61 +38,65 @@ const KIND_NAMES = new Map<number, string>(
 export const LOG_TOPICS: Readonly<Record<string, LogTopic>> = {
   'message-events': {
     kinds: [BODY_KIND.message, BODY_KIND.sealed, BODY_KIND.edit, BODY_KIND.delete, BODY_KIND.trim],
-    tell: messageEvents,
+    toEvents: toMessageEvents,
     hasMarks: true,
   },
-  'group-events': { kinds: [BODY_KIND.created, BODY_KIND.update], tell: groupEvents },
-  'group-member-events': { kinds: [BODY_KIND.created, BODY_KIND.member], tell: memberEvents },
-  'conversation-events': { kinds: Object.values(BODY_KIND), tell: conversationEvents },
+  'group-events': { kinds: [BODY_KIND.created, BODY_KIND.update], toEvents: toGroupEvents },
+  'group-member-events': { kinds: [BODY_KIND.created, BODY_KIND.member], toEvents: toMemberEvents },
+  'conversation-events': { kinds: Object.values(BODY_KIND), toEvents: toConversationEvents },
 };
 
 /** Returns a bitmask in which bit n is set if the topic has events for rows of body kind n. */
-export function kindsOf({ kinds }: Pick<LogTopic, 'kinds'>): number {
+export function toKindMask({ kinds }: Pick<LogTopic, 'kinds'>): number {
   return kinds.reduce((bits, kind) => bits | (1 << kind), 0);
 }
 
 /** Returns each row in the response, with its conversation. */
-export function rowsIn({ rows, places, conversations }: Plain<LoggedAnswer>): readonly LoggedRow[] {
-  const known = conversations.map(shapeOf);
+export function readRows({
+  rows,
+  places,
+  conversations,
+}: Plain<LoggedAnswer>): readonly LoggedRow[] {
+  const known = conversations.map(describeConversation);
   let at = 0;
   return places.flatMap((place) => {
     const row = new RowView(rows, at);
     at += row.bytes.length;
     const conversation = known[place];
     if (conversation === undefined) return [];
-    return [{ ...conversation, row, senderUserId: userIdOf(row.sender) }];
+    return [{ ...conversation, row, senderUserId: formatUserId(row.sender) }];
   });
 }
 
-export function eventsOf(topic: string, answer: Plain<LoggedAnswer>): readonly TopicEvent[] {
-  const told = LOG_TOPICS[topic];
-  if (told === undefined) return [];
-  const events = rowsIn(answer).flatMap((logged) =>
-    told.tell(logged).map(([type, data, part = '']): TopicEvent => {
+export function buildEvents(topic: string, answer: Plain<LoggedAnswer>): readonly TopicEvent[] {
+  const logTopic = LOG_TOPICS[topic];
+  if (logTopic === undefined) return [];
+  const events = readRows(answer).flatMap((logged) =>
+    logTopic.toEvents(logged).map(([type, data, part = '']): TopicEvent => {
       const { raw, conversationId: key, row } = logged;
       const { sequence, timeMs } = row;
       const eventId =
         part === ''
-          ? rowEventId(`${topic} ${type}`, row, raw)
-          : eventIdOf(topic, type, raw, sequence, part);
+          ? deriveRowEventId(`${topic} ${type}`, row, raw)
+          : deriveEventId(topic, type, raw, sequence, part);
       const where = { conversationId: key, sequence };
-      return { eventId, topic, type, key, timeMs, data: texts(where, data) };
+      return { eventId, topic, type, key, timeMs, data: toStringFields(where, data) };
     }),
   );
-  return told.hasMarks === true ? [...events, ...markEvents(topic, answer)] : events;
+  return logTopic.hasMarks === true ? [...events, ...toMarkerEvents(topic, answer)] : events;
 }
 
-function messageEvents(logged: LoggedRow): readonly Told[] {
+function toMessageEvents(logged: LoggedRow): readonly EventDraft[] {
   const { row, raw, senderUserId, peers } = logged;
   // Commits, reactions and other uncounted encrypted rows do not contain anything that a service could use.
   if (row.bodyKind === BODY_KIND.sealed && !row.has(ROW_FLAG.countable)) return [];
-  const content = contentOf(row);
+  const content = decodeContent(row);
   switch (row.bodyKind) {
     case BODY_KIND.edit:
       return [
         [
           'message_edited',
-          { sequence: row.target, senderUserId, ...shown(content?.edit?.message) },
+          { sequence: row.target, senderUserId, ...toMessageData(content?.edit?.message) },
         ],
       ];
     case BODY_KIND.delete:
@@ -110,9 +114,9 @@ function messageEvents(logged: LoggedRow): readonly Told[] {
             senderUserId,
             receiverUserId: peers.find((peer) => peer !== senderUserId) ?? peers[0],
             state: row.has(ROW_FLAG.redacted) ? 'deleted' : undefined,
-            clientMessageId: uuidOf(row.clientMessageId),
+            clientMessageId: formatUuid(row.clientMessageId),
             writtenTimeMs: content?.message?.origin?.timeMs,
-            ...shown(content?.message),
+            ...toMessageData(content?.message),
           },
         ],
       ];
@@ -120,7 +124,7 @@ function messageEvents(logged: LoggedRow): readonly Told[] {
 }
 
 /** Returns the parts of a message that go into an event: the text and attachment metadata. */
-function shown(message: Plain<TextMessage> | undefined): Data {
+function toMessageData(message: Plain<TextMessage> | undefined): EventData {
   if (message === undefined) return {};
   const { text, attachments, fallback, replyTo } = message;
   const files = attachments.map(({ mediaId, name, mimeType, sizeBytes }) => ({
@@ -140,8 +144,8 @@ function shown(message: Plain<TextMessage> | undefined): Data {
   };
 }
 
-function groupEvents({ row, isGroup, senderUserId: userId }: LoggedRow): readonly Told[] {
-  const { created, update } = contentOf(row) ?? {};
+function toGroupEvents({ row, isGroup, senderUserId: userId }: LoggedRow): readonly EventDraft[] {
+  const { created, update } = decodeContent(row) ?? {};
   if (!isGroup) return [];
   if (created !== undefined) return [['group_created', { userId, name: created.name }]];
   if (update === undefined) return [];
@@ -150,8 +154,8 @@ function groupEvents({ row, isGroup, senderUserId: userId }: LoggedRow): readonl
   return [['group_updated', { userId, fields: fields.join(' '), name, closed: closing }]];
 }
 
-function memberEvents({ row, senderUserId: by }: LoggedRow): readonly Told[] {
-  const { created, member } = contentOf(row) ?? {};
+function toMemberEvents({ row, senderUserId: by }: LoggedRow): readonly EventDraft[] {
+  const { created, member } = decodeContent(row) ?? {};
   if (created !== undefined)
     return created.userIds.map((userId) => {
       const role = userId === by ? 'owner' : 'member';
@@ -166,7 +170,12 @@ function memberEvents({ row, senderUserId: by }: LoggedRow): readonly Told[] {
   return userIds.map((userId) => [type, { userId, ...more }, userId]);
 }
 
-function conversationEvents({ row, raw, isGroup, senderUserId }: LoggedRow): readonly Told[] {
+function toConversationEvents({
+  row,
+  raw,
+  isGroup,
+  senderUserId,
+}: LoggedRow): readonly EventDraft[] {
   const change = KIND_NAMES.get(row.bodyKind);
   const messageId = isMessage(row)
     ? encodeId('msg', messageIdRaw(row.timeMs, row.sequence, raw))
@@ -177,52 +186,52 @@ function conversationEvents({ row, raw, isGroup, senderUserId }: LoggedRow): rea
 }
 
 /** Returns events for the current markers. Reading a message implies receiving it and all earlier messages. */
-function markEvents(topic: string, answer: Plain<LoggedAnswer>): readonly TopicEvent[] {
+function toMarkerEvents(topic: string, answer: Plain<LoggedAnswer>): readonly TopicEvent[] {
   return answer.marks.flatMap((mark) => {
     const conversation = answer.conversations[mark.place];
     if (conversation === undefined) return [];
     const raw = conversation.conversation;
     const { deliveredThrough, deliveredTimeMs, readThrough, readTimeMs, user } = mark;
-    const [key, userId] = [encodeId('cnv', raw), userIdOf(user)];
-    const told = (type: string, sequence: number, timeMs: number): TopicEvent => ({
-      eventId: eventIdOf(topic, type, raw, sequence, user),
+    const [key, userId] = [encodeId('cnv', raw), formatUserId(user)];
+    const logTopic = (type: string, sequence: number, timeMs: number): TopicEvent => ({
+      eventId: deriveEventId(topic, type, raw, sequence, user),
       topic,
       type,
       key,
       timeMs,
-      data: texts({ conversationId: key, sequence, userId }),
+      data: toStringFields({ conversationId: key, sequence, userId }),
     });
     const events: TopicEvent[] = [];
     if (deliveredThrough > readThrough)
-      events.push(told('message_delivered', deliveredThrough, deliveredTimeMs));
-    if (readThrough > 0) events.push(told('message_read', readThrough, readTimeMs));
+      events.push(logTopic('message_delivered', deliveredThrough, deliveredTimeMs));
+    if (readThrough > 0) events.push(logTopic('message_read', readThrough, readTimeMs));
     return events;
   });
 }
 
-function shapeOf({ conversation: raw, group, peers }: Plain<LoggedConversation>) {
+function describeConversation({ conversation: raw, group, peers }: Plain<LoggedConversation>) {
   const users = Array.from({ length: peers.length / 16 }, (_, i) =>
-    userIdOf(peers.subarray(16 * i, 16 * (i + 1))),
+    formatUserId(peers.subarray(16 * i, 16 * (i + 1))),
   );
   return { raw, conversationId: encodeId('cnv', raw), isGroup: group, peers: users };
 }
 
 /** Returns undefined if the row has since been deleted. */
-function contentOf(row: RowView): Plain<Content> | undefined {
-  return row.body.length === 0 ? undefined : contents.decode(row.body);
+function decodeContent(row: RowView): Plain<Content> | undefined {
+  return row.body.length === 0 ? undefined : contentCodec.decode(row.body);
 }
 
 /** Returns '' for the server itself. */
-function userIdOf(raw: Uint8Array): string {
+function formatUserId(raw: Uint8Array): string {
   return isZero(raw) ? '' : encodeId('usr', raw);
 }
 
-function uuidOf(raw: Uint8Array): string | undefined {
+function formatUuid(raw: Uint8Array): string | undefined {
   return isZero(raw) ? undefined : encodeUuid(raw);
 }
 
 /** Omits empty values. */
-function texts(...all: readonly Data[]): Record<string, string> {
+function toStringFields(...all: readonly EventData[]): Record<string, string> {
   const found: Record<string, string> = {};
   for (const data of all)
     for (const name in data) {

@@ -6,68 +6,68 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../../core/clock.ts';
 import type { Conversations } from '../push/contract.ts';
 import type { EventSource, GroupPosition, ShardLogs, SourcePage } from './contract.ts';
-import { eventsOf, kindsOf, LOG_TOPICS } from './log-events.ts';
-import { NOTIFICATIONS, notificationsOf, NOTIFYING } from './notification-events.ts';
+import { buildEvents, toKindMask, LOG_TOPICS } from './log-events.ts';
+import { NOTIFICATION_TOPIC, buildNotifications, NOTIFYING_ROWS } from './notification-events.ts';
 
-interface LogSourceParts {
+interface LogSourceOptions {
   readonly logs: ShardLogs;
-  readonly conversations: Pick<Conversations, 'notices'>;
+  readonly conversations: Pick<Conversations, 'queryNotices'>;
   readonly shards: number;
   readonly clock: Clock;
 }
 
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 const NOW = Number.MAX_SAFE_INTEGER;
 
 export class LogSource implements EventSource {
-  readonly topics: readonly string[] = [...Object.keys(LOG_TOPICS), NOTIFICATIONS];
-  readonly #parts: LogSourceParts;
+  readonly topics: readonly string[] = [...Object.keys(LOG_TOPICS), NOTIFICATION_TOPIC];
+  readonly #options: LogSourceOptions;
   #ends: Promise<ReadonlyMap<number, number>> | undefined;
 
-  constructor(parts: LogSourceParts) {
-    this.#parts = parts;
+  constructor(options: LogSourceOptions) {
+    this.#options = options;
   }
 
   get shards(): number {
-    return this.#parts.shards;
+    return this.#options.shards;
   }
 
   async read(topic: string, at: GroupPosition): Promise<SourcePage> {
-    const { logs, conversations, clock } = this.#parts;
+    const { logs, conversations, clock } = this.#options;
     const { shard, epoch, position: after } = at;
-    const told = LOG_TOPICS[topic];
-    const kinds = kindsOf(told ?? NOTIFYING);
-    const answer = await logs.logged(shard, {
+    const logTopic = LOG_TOPICS[topic];
+    const kinds = toKindMask(logTopic ?? NOTIFYING_ROWS);
+    const answer = await logs.readLogged(shard, {
       after,
       epoch,
       kinds,
-      marks: told?.hasMarks === true,
+      marks: logTopic?.hasMarks === true,
     });
     const events =
-      told === undefined
-        ? await notificationsOf(shard, answer, conversations, clock.nowMs())
-        : eventsOf(topic, answer);
+      logTopic === undefined
+        ? await buildNotifications(shard, answer, conversations, clock.nowMs())
+        : buildEvents(topic, answer);
     const next = { shard, epoch: answer.epoch, position: answer.through };
     return { events, next, hasMore: answer.hasMore };
   }
 
-  async end(shard: number): Promise<GroupPosition> {
+  async getEnd(shard: number): Promise<GroupPosition> {
     const range = { after: NOW, epoch: 0, kinds: 0, marks: false };
-    const { epoch, through: position } = await this.#parts.logs.logged(shard, range);
+    const { epoch, through: position } = await this.#options.logs.readLogged(shard, range);
     return { shard, epoch, position };
   }
 
-  ends(): Promise<ReadonlyMap<number, number>> {
-    this.#ends ??= sleep(LOOK_MS)
-      .then(() => this.#look())
+  pollEnds(): Promise<ReadonlyMap<number, number>> {
+    this.#ends ??= sleep(POLL_INTERVAL_MS)
+      .then(() => this.#fetchEnds())
       .finally(() => (this.#ends = undefined));
     return this.#ends;
   }
 
   /** Omits shards that currently have no leader. */
-  async #look(): Promise<ReadonlyMap<number, number>> {
+  async #fetchEnds(): Promise<ReadonlyMap<number, number>> {
     const found = await Promise.allSettled(
-      Array.from({ length: this.shards }, (_, shard) => this.end(shard)),
+      Array.from({ length: this.shards }, (_, shard) => this.getEnd(shard)),
     );
     return new Map(
       found.flatMap((one) =>

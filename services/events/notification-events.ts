@@ -4,29 +4,29 @@ import { hex } from '../../core/bytes.ts';
 import { BODY_KIND, type BodyKind } from '../../core/row.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { LoggedAnswer, Notice } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { Conversations, NoticeQuestion } from '../push/contract.ts';
-import { levelOf } from '../push/decision.ts';
+import type { Conversations, NoticeQuery } from '../push/contract.ts';
+import { getNotifyLevel } from '../push/decision.ts';
 import { isMentioned } from '../push/wording.ts';
 import type { TopicEvent } from './contract.ts';
-import { eventIdOf } from './event-id.ts';
-import { rowsIn } from './log-events.ts';
+import { deriveEventId } from './event-id.ts';
+import { readRows } from './log-events.ts';
 
-export const NOTIFICATIONS = 'notification-events';
-export const NOTIFYING: { readonly kinds: readonly BodyKind[] } = {
+export const NOTIFICATION_TOPIC = 'notification-events';
+export const NOTIFYING_ROWS: { readonly kinds: readonly BodyKind[] } = {
   kinds: [BODY_KIND.message, BODY_KIND.sealed],
 };
 const QUESTIONS_AT_ONCE = 256;
 
-export async function notificationsOf(
+export async function buildNotifications(
   shard: number,
   answer: Plain<LoggedAnswer>,
-  conversations: Pick<Conversations, 'notices'>,
+  conversations: Pick<Conversations, 'queryNotices'>,
   nowMs: number,
 ): Promise<readonly TopicEvent[]> {
   /** The messages on this page, by conversation. */
   const wanted = new Map<string, Set<number>>();
-  const questions: NoticeQuestion[] = [];
-  for (const { raw, row } of rowsIn(answer)) {
+  const questions: NoticeQuery[] = [];
+  for (const { raw, row } of readRows(answer)) {
     const key = hex(raw);
     const known = wanted.get(key);
     if (known !== undefined) known.add(row.sequence);
@@ -36,17 +36,17 @@ export async function notificationsOf(
     }
   }
   const events: TopicEvent[] = [];
-  for (let asked = 0; asked < questions.length; ) {
-    const some = questions.slice(asked, asked + QUESTIONS_AT_ONCE);
-    const { notices, answered } = await conversations.notices(shard, some);
+  for (let offset = 0; offset < questions.length; ) {
+    const some = questions.slice(offset, offset + QUESTIONS_AT_ONCE);
+    const { notices, answered } = await conversations.queryNotices(shard, some);
     for (const notice of notices)
-      events.push(...eventsOf(notice, wanted.get(hex(notice.conversation)), nowMs));
-    asked += Math.max(1, answered);
+      events.push(...noticeToEvents(notice, wanted.get(hex(notice.conversation)), nowMs));
+    offset += Math.max(1, answered);
   }
   return events;
 }
 
-function eventsOf(
+function noticeToEvents(
   notice: Plain<Notice>,
   wanted: ReadonlySet<number> | undefined,
   nowMs: number,
@@ -57,14 +57,14 @@ function eventsOf(
       const userId = encodeId('usr', member.user);
       const { sequence, timeMs, senderUserId, messageId } = message;
       const isMention = isMentioned(message, userId);
-      const level = levelOf(member, nowMs);
+      const level = getNotifyLevel(member, nowMs);
       const isWanted = level === 'all' || (level === 'mentions' && isMention);
       if (wanted?.has(sequence) !== true || senderUserId === userId) return [];
       if (member.readThrough >= sequence || !isWanted) return [];
       return [
         {
-          eventId: eventIdOf(NOTIFICATIONS, userId, messageId),
-          topic: NOTIFICATIONS,
+          eventId: deriveEventId(NOTIFICATION_TOPIC, userId, messageId),
+          topic: NOTIFICATION_TOPIC,
           type: isMention ? 'mention' : 'message',
           key: userId,
           timeMs,

@@ -2,35 +2,38 @@
  * Records presence changes as long as at least one group follows the presence topic. One server at a time polls the
  * leaders of the users' shards for changes, and records each user at most once per minute.
  */
-import { untilRoundMs, type Clock, type Timers } from '../../core/clock.ts';
+import { msUntilNextPeriod, type Clock, type Timers } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
-import type { Positions } from '../consumers/contract.ts';
-import { Turns } from '../consumers/turns.ts';
-import type { EventTables, PersonStatus } from './event-tables.ts';
-import { STATUSES } from './recorded-source.ts';
+import type { PositionStore } from '../consumers/contract.ts';
+import { WorkLoops } from '../consumers/turns.ts';
+import type { EventTables, UserStatus } from './event-tables.ts';
+import { STATUS_TOPIC } from './recorded-source.ts';
 
 /** The leaders of all users' shards, which track presence. */
-export interface StatusBoard {
+export interface StatusSource {
   /**
    * Returns the users whose status has changed since the last call. `isAnew` means that a leader could not resume from
    * that point and returned what it still knows, so other users may have gone offline unnoticed.
    */
-  changes(): Promise<{ readonly isAnew: boolean; readonly people: readonly PersonStatus[] }>;
+  pollChanges(): Promise<{ readonly isAnew: boolean; readonly people: readonly UserStatus[] }>;
   /** Takes user UUIDs and returns the ones that are online. */
-  here(users: readonly string[]): Promise<ReadonlySet<string>>;
+  filterOnline(users: readonly string[]): Promise<ReadonlySet<string>>;
 }
 
-interface StatusRecorderParts {
-  readonly tables: Pick<EventTables, 'isFollowed' | 'recordStatuses' | 'toldHere' | 'dropOld'>;
+interface StatusRecorderDependencies {
+  readonly tables: Pick<
+    EventTables,
+    'isFollowed' | 'recordStatuses' | 'listRecordedOnline' | 'deleteExpired'
+  >;
   /** There is a single shard, and the server that holds its lease does the recording. */
-  readonly lease: Pick<Positions, 'prepare' | 'hold' | 'release'>;
-  readonly board: StatusBoard;
+  readonly lease: Pick<PositionStore, 'prepare' | 'acquire' | 'release'>;
+  readonly board: StatusSource;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
 }
 
-interface Pending extends PersonStatus {
+interface PendingStatus extends UserStatus {
   /** Based on the monotonic clock. */
   readonly dueMs: number;
 }
@@ -42,61 +45,61 @@ const AGAIN_MS = 60_000;
 /** After this long, the gateways have reported all online users to a new leader. */
 const SETTLED_MS = 70_000;
 const DROP_MS = 3_600_000;
-const NOBODY = '00000000-0000-0000-0000-000000000000';
+const NIL_UUID = '00000000-0000-0000-0000-000000000000';
 
 export class StatusRecorder {
-  readonly #parts: StatusRecorderParts;
-  readonly #turns: Turns;
-  readonly #pending = new Map<string, Pending>();
+  readonly #deps: StatusRecorderDependencies;
+  readonly #loops: WorkLoops;
+  readonly #pending = new Map<string, PendingStatus>();
   #isPrepared = false;
   #isRecording = false;
   /** When to check for users who went offline while recording was interrupted. Infinity if nothing was missed. */
-  #compareMs = Infinity;
-  #dropMs = 0;
+  #reconcileMs = Infinity;
+  #cleanupMs = 0;
 
-  constructor(parts: StatusRecorderParts) {
-    const { timers, log } = parts;
-    this.#parts = parts;
-    this.#turns = new Turns({ name: 'publishing status events', max: 1, timers, log });
+  constructor(deps: StatusRecorderDependencies) {
+    const { timers, log } = deps;
+    this.#deps = deps;
+    this.#loops = new WorkLoops({ name: 'publishing status events', max: 1, timers, log });
   }
 
   start(): void {
-    this.#turns.repeat(async () => {
-      await this.round();
-      return untilRoundMs(this.#parts.clock, ROUND_MS);
+    this.#loops.repeat(async () => {
+      await this.runRound();
+      return msUntilNextPeriod(this.#deps.clock, ROUND_MS);
     });
   }
 
   async stop(): Promise<void> {
-    await this.#turns.stop();
-    if (this.#isRecording) await this.#parts.lease.release().catch(() => undefined);
+    await this.#loops.stop();
+    if (this.#isRecording) await this.#deps.lease.release().catch(() => undefined);
   }
 
-  async round(): Promise<void> {
-    const { tables, clock, board } = this.#parts;
+  async runRound(): Promise<void> {
+    const { tables, clock, board } = this.#deps;
     const nowMs = clock.monotonicMs();
-    if (nowMs >= this.#dropMs) {
-      await tables.dropOld();
-      this.#dropMs = nowMs + DROP_MS;
+    if (nowMs >= this.#cleanupMs) {
+      await tables.deleteExpired();
+      this.#cleanupMs = nowMs + DROP_MS;
     }
     const wasRecording = this.#isRecording;
-    this.#isRecording = (await tables.isFollowed(STATUSES)) && (await this.#holds());
+    this.#isRecording = (await tables.isFollowed(STATUS_TOPIC)) && (await this.#acquireLease());
     if (!this.#isRecording) return this.#pending.clear();
-    const { isAnew, people } = await board.changes();
-    if (isAnew || !wasRecording) this.#compareMs = nowMs + SETTLED_MS;
-    for (const person of people) this.#expect(person, nowMs);
-    if (nowMs >= this.#compareMs) await this.#compare(nowMs);
+    const { isAnew: isReset, people } = await board.pollChanges();
+    if (isReset || !wasRecording) this.#reconcileMs = nowMs + SETTLED_MS;
+    for (const person of people) this.#enqueue(person, nowMs);
+    if (nowMs >= this.#reconcileMs) await this.#reconcile(nowMs);
     await this.#record(nowMs);
   }
 
-  async #holds(): Promise<boolean> {
-    const { lease } = this.#parts;
+  async #acquireLease(): Promise<boolean> {
+    const { lease } = this.#deps;
     if (!this.#isPrepared) await lease.prepare();
     this.#isPrepared = true;
-    return (await lease.hold()).length > 0;
+    return (await lease.acquire()).length > 0;
   }
 
-  #expect(person: PersonStatus, dueMs: number): void {
+  #enqueue(person: UserStatus, dueMs: number): void {
     if (this.#pending.size >= PENDING_MAX) return;
     const known = this.#pending.get(person.user);
     this.#pending.set(person.user, { ...person, dueMs: known?.dueMs ?? dueMs });
@@ -107,7 +110,7 @@ export class StatusRecorder {
     for (let at = 0; at < due.length; at += PEOPLE_AT_ONCE) {
       const some = due.slice(at, at + PEOPLE_AT_ONCE);
       const given = some.map(({ user, status, timeMs }) => ({ user, status, timeMs }));
-      const waiting = new Set(await this.#parts.tables.recordStatuses(given));
+      const waiting = new Set(await this.#deps.tables.recordStatuses(given));
       for (const person of some)
         if (waiting.has(person.user))
           this.#pending.set(person.user, { ...person, dueMs: nowMs + AGAIN_MS });
@@ -116,17 +119,17 @@ export class StatusRecorder {
   }
 
   /** Finds users who were recorded as online but have gone offline unnoticed. */
-  async #compare(nowMs: number): Promise<void> {
-    const { tables, board, clock } = this.#parts;
-    for (let after = NOBODY; ; ) {
-      const users = await tables.toldHere(after, PEOPLE_AT_ONCE);
-      const here = users.length === 0 ? new Set<string>() : await board.here(users);
+  async #reconcile(nowMs: number): Promise<void> {
+    const { tables, board, clock } = this.#deps;
+    for (let after = NIL_UUID; ; ) {
+      const users = await tables.listRecordedOnline(after, PEOPLE_AT_ONCE);
+      const here = users.length === 0 ? new Set<string>() : await board.filterOnline(users);
       for (const user of users)
         if (!here.has(user) && !this.#pending.has(user))
-          this.#expect({ user, status: 'offline', timeMs: clock.nowMs() }, nowMs);
+          this.#enqueue({ user, status: 'offline', timeMs: clock.nowMs() }, nowMs);
       after = users.at(-1) ?? after;
       if (users.length < PEOPLE_AT_ONCE) break;
     }
-    this.#compareMs = Infinity;
+    this.#reconcileMs = Infinity;
   }
 }

@@ -2,30 +2,30 @@
 import type { TopicEvent } from './contract.ts';
 import type { Topics } from './topics.ts';
 
-interface FollowerParts {
+interface FollowerOptions {
   readonly topics: Pick<Topics, 'read' | 'commit'>;
   readonly topic: string;
   /** Identifies the reader. */
   readonly group: string;
-  readonly take: (events: readonly TopicEvent[]) => Promise<void>;
+  readonly onEvents: (events: readonly TopicEvent[]) => Promise<void>;
 }
 
 /** The long-poll duration. Shutdown waits for a pending poll only as long as the server's deadline allows. */
 const READ_MS = 2_000;
 
 export class TopicFollower {
-  readonly #parts: FollowerParts;
+  readonly #options: FollowerOptions;
   #committed = '';
 
-  constructor(parts: FollowerParts) {
-    this.#parts = parts;
+  constructor(options: FollowerOptions) {
+    this.#options = options;
   }
 
   /** Performs one read. Returns the number of events processed. */
-  async turn(): Promise<number> {
-    const { topics, topic, group, take } = this.#parts;
+  async poll(): Promise<number> {
+    const { topics, topic, group, onEvents } = this.#options;
     const { events, position } = await topics.read(topic, group, READ_MS);
-    if (events.length > 0) await take(events);
+    if (events.length > 0) await onEvents(events);
     // The position may advance even without events. Commit it so that the same range is not scanned again.
     if (position !== this.#committed) await topics.commit(topic, group, position);
     this.#committed = position;

@@ -9,19 +9,19 @@ import { EventTables } from './event-tables.ts';
 import { GroupMembers } from './group-members.ts';
 import { LogSource } from './log-source.ts';
 import { RecordedSource } from './recorded-source.ts';
-import { StatusRecorder, type StatusBoard } from './status-recorder.ts';
+import { StatusRecorder, type StatusSource } from './status-recorder.ts';
 import { Topics } from './topics.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
-import { mustHaveScope } from '../identity/service-scope.ts';
+import { requireScope } from '../identity/service-scope.ts';
 import type { Journal } from '../consumers/contract.ts';
 import type { Conversations } from '../push/contract.ts';
 
-interface ServiceTopicsParts {
+interface ServiceTopicsOptions {
   readonly target: DatabaseTarget;
   readonly broker: {
     readonly logs: ShardLogs;
-    news(shards: number): Journal & Conversations;
-    board(shards: number): StatusBoard;
+    createEventSource(shards: number): Journal & Conversations;
+    createPresenceBoard(shards: number): StatusSource;
   };
   readonly shards: number;
   readonly identity: Pick<IdentityService, 'verifyServiceToken'>;
@@ -31,13 +31,13 @@ interface ServiceTopicsParts {
 }
 
 export class ServiceTopics implements TopicCalls {
-  readonly #identity: ServiceTopicsParts['identity'];
+  readonly #identity: ServiceTopicsOptions['identity'];
   readonly #tables: EventTables;
   readonly #recorder: StatusRecorder;
   /** For internal server components, which do not need a token. */
   readonly topics: Topics;
 
-  constructor({ target, broker, shards, identity, worker, log }: ServiceTopicsParts) {
+  constructor({ target, broker, shards, identity, worker, log }: ServiceTopicsOptions) {
     const database = new Database({ target, poolMax: 3 });
     const tables = new EventTables(database);
     const lease = { database, isHelper: false };
@@ -45,7 +45,7 @@ export class ServiceTopics implements TopicCalls {
     this.#tables = tables;
     const logs = new LogSource({
       logs: broker.logs,
-      conversations: broker.news(shards),
+      conversations: broker.createEventSource(shards),
       shards,
       clock: REAL_CLOCK,
     });
@@ -54,7 +54,7 @@ export class ServiceTopics implements TopicCalls {
       sources: [logs, new RecordedSource(tables)],
       members: new GroupMembers({
         clock: REAL_CLOCK,
-        leaseOf: (group, member, count) =>
+        createLease: (group, member, count) =>
           new SharedPositions({
             ...lease,
             consumer: `events ${group}`,
@@ -67,7 +67,7 @@ export class ServiceTopics implements TopicCalls {
     this.#recorder = new StatusRecorder({
       tables,
       lease: new SharedPositions({ ...lease, consumer: 'statuses', worker, shards: 1 }),
-      board: broker.board(shards),
+      board: broker.createPresenceBoard(shards),
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,
       log,
@@ -81,22 +81,22 @@ export class ServiceTopics implements TopicCalls {
   }
 
   listTopics: TopicCalls['listTopics'] = async (serviceToken) => {
-    await this.#mayRead(serviceToken);
+    await this.#authorizeRead(serviceToken);
     return this.topics.list();
   };
 
-  readTopic: TopicCalls['readTopic'] = async (serviceToken, asked) => {
-    await this.#mayRead(serviceToken);
-    const { topic, group, waitMs, ...options } = asked;
+  readTopic: TopicCalls['readTopic'] = async (serviceToken, request) => {
+    await this.#authorizeRead(serviceToken);
+    const { topic, group, waitMs, ...options } = request;
     return this.topics.read(topic, group, waitMs, options);
   };
 
   commitTopic: TopicCalls['commitTopic'] = async (serviceToken, { topic, group, position }) => {
-    await this.#mayRead(serviceToken);
+    await this.#authorizeRead(serviceToken);
     await this.topics.commit(topic, group, position);
   };
 
-  async #mayRead(serviceToken: string): Promise<void> {
-    await mustHaveScope(this.#identity, serviceToken, 'events:read');
+  async #authorizeRead(serviceToken: string): Promise<void> {
+    await requireScope(this.#identity, serviceToken, 'events:read');
   }
 }

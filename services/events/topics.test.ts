@@ -29,8 +29,8 @@ function sourceOf(counts: number[]): EventSource {
       );
       return { events, next: { shard, epoch: 1, position: through }, hasMore: through < count };
     },
-    end: async (shard) => ({ shard, epoch: 1, position: Math.max(0, counts[shard] ?? 0) }),
-    ends: async () => {
+    getEnd: async (shard) => ({ shard, epoch: 1, position: Math.max(0, counts[shard] ?? 0) }),
+    pollEnds: async () => {
       clock.nowAtMs += 100;
       return new Map(counts.map((count, shard) => [shard, count]));
     },
@@ -42,12 +42,12 @@ const clock = { nowAtMs: 0, nowMs: () => clock.nowAtMs, monotonicMs: () => clock
 class MemoryTables {
   readonly #groups = new Map<string, Map<number, GroupPosition>>();
 
-  positions = async (name: string): Promise<readonly GroupPosition[]> => [
+  getPositions = async (name: string): Promise<readonly GroupPosition[]> => [
     ...(this.#groups.get(name)?.values() ?? []),
   ];
-  begin = (name: string, positions: readonly GroupPosition[]): Promise<void> =>
+  initPositions = (name: string, positions: readonly GroupPosition[]): Promise<void> =>
     this.save(name, positions);
-  forget = async (name: string): Promise<void> => void this.#groups.delete(name);
+  deleteGroup = async (name: string): Promise<void> => void this.#groups.delete(name);
   save = async (name: string, positions: readonly GroupPosition[]): Promise<void> => {
     const group = this.#groups.get(name) ?? new Map<number, GroupPosition>();
     this.#groups.set(name, group);
@@ -60,7 +60,7 @@ function topicsOf(counts: number[], shardsOf = (_member: string): readonly numbe
   return new Topics({
     tables: new MemoryTables(),
     sources: [sourceOf(counts)],
-    members: { shardsOf: async (_group, member) => shardsOf(member) },
+    members: { getShards: async (_group, member) => shardsOf(member) },
     clock,
   });
 }
@@ -92,7 +92,7 @@ describe('topics', () => {
     const topics = topicsOf(counts);
     await topics.read(TOPIC, 'gone', 0);
     counts[0] = 3;
-    await topics.forget(TOPIC, 'gone');
+    await topics.deleteGroup(TOPIC, 'gone');
     assert.deepEqual(contentsOf(await topics.read(TOPIC, 'gone', 0)), []);
   });
 

@@ -15,15 +15,15 @@ import type {
 import type { EventTables } from './event-tables.ts';
 import type { GroupMembers } from './group-members.ts';
 
-interface TopicsParts {
-  readonly tables: Pick<EventTables, 'positions' | 'save' | 'begin' | 'forget'>;
+interface TopicsDependencies {
+  readonly tables: Pick<EventTables, 'getPositions' | 'save' | 'initPositions' | 'deleteGroup'>;
   readonly sources: readonly EventSource[];
-  readonly members: Pick<GroupMembers, 'shardsOf'>;
+  readonly members: Pick<GroupMembers, 'getShards'>;
   readonly clock: Clock;
 }
 
 /** A read in progress. */
-interface Reading {
+interface ReadState {
   readonly topic: string;
   readonly source: EventSource;
   readonly at: Map<number, GroupPosition>;
@@ -44,16 +44,16 @@ const SHARDS_AT_ONCE = 4;
 const SKIPPED_ENOUGH = 10_000;
 
 export class Topics {
-  readonly #parts: TopicsParts;
+  readonly #deps: TopicsDependencies;
   /** Rotates which shard is read first, so that a busy shard does not starve the others. */
-  #turn = 0;
+  #rotation = 0;
 
-  constructor(parts: TopicsParts) {
-    this.#parts = parts;
+  constructor(deps: TopicsDependencies) {
+    this.#deps = deps;
   }
 
   list(): readonly string[] {
-    return this.#parts.sources.flatMap(({ topics }) => topics).toSorted();
+    return this.#deps.sources.flatMap(({ topics }) => topics).toSorted();
   }
 
   /** Returns as soon as there are events, or returns an empty result after `waitMs` (at most 25 s, or 2 s for a member). */
@@ -63,21 +63,21 @@ export class Topics {
     waitMs: number,
     options: ReadOptions = {},
   ): Promise<TopicPage> {
-    const { clock, tables } = this.#parts;
-    const source = this.#sourceOf(topic);
-    const name = nameOf(topic, group);
+    const { clock, tables } = this.#deps;
+    const source = this.#getSource(topic);
+    const name = toGroupKey(topic, group);
     const beganMs = clock.monotonicMs();
     const waitMsMax = options.member ? MEMBER_WAIT_MS_MAX : WAIT_MS_MAX;
     const untilMs = beganMs + Math.min(Math.max(0, waitMs), waitMsMax);
-    const begun = await this.#begun(name, source, options);
+    const begun = await this.#loadPositions(name, source, options);
     const reading = { topic, source, at: new Map(begun), events: [] };
     for (let due = [...begun.keys()]; ; ) {
-      due = await this.#look(reading, due);
+      due = await this.#readShards(reading, due);
       if (reading.events.length > 0) break;
       const isLate = clock.monotonicMs() >= untilMs;
       if (due.length > 0 && (!isLate || clock.monotonicMs() < beganMs + SCAN_MS)) continue;
       if (isLate) break;
-      const ends = await source.ends();
+      const ends = await source.pollEnds();
       due = [...reading.at.values()]
         .filter(({ shard, position }) => (ends.get(shard) ?? 0) > position)
         .map(({ shard }) => shard);
@@ -95,52 +95,55 @@ export class Topics {
 
   /** Marks everything up to the position as processed. */
   async commit(topic: string, group: string, position: string): Promise<void> {
-    this.#sourceOf(topic);
-    await this.#parts.tables.save(nameOf(topic, group), positionsIn(position));
+    this.#getSource(topic);
+    await this.#deps.tables.save(toGroupKey(topic, group), decodePositions(position));
   }
 
   /** Removes a group that will not read the topic again. */
-  async forget(topic: string, group: string): Promise<void> {
-    await this.#parts.tables.forget(nameOf(topic, group));
+  async deleteGroup(topic: string, group: string): Promise<void> {
+    await this.#deps.tables.deleteGroup(toGroupKey(topic, group));
   }
 
-  #sourceOf(topic: string): EventSource {
-    const source = this.#parts.sources.find(({ topics }) => topics.includes(topic));
+  #getSource(topic: string): EventSource {
+    const source = this.#deps.sources.find(({ topics }) => topics.includes(topic));
     if (source !== undefined) return source;
     throw new ParleyError('TOPIC_UNKNOWN', `valid topics are ${this.list().join(', ')}`, { topic });
   }
 
   /** Returns the group's positions, creating them for a new group. */
-  async #begun(
+  async #loadPositions(
     name: string,
     source: EventSource,
     { after = '', from = '', member = '' }: ReadOptions,
   ): Promise<ReadonlyMap<number, GroupPosition>> {
     if (from !== '' && from !== 'earliest')
       throw new ParleyError('BAD_FIELD', 'from must be earliest or omitted', { field: 'from' });
-    const { tables, members } = this.#parts;
-    const given = after === '' ? [] : positionsIn(after);
+    const { tables, members } = this.#deps;
+    const given = after === '' ? [] : decodePositions(after);
     const all = Array.from({ length: source.shards }, (_, shard) => shard);
-    if (member !== '') mustBeName(member, 'member');
-    const own = new Set(member === '' ? all : await members.shardsOf(name, member, source.shards));
-    let known = byShard(await tables.positions(name));
+    if (member !== '') assertName(member, 'member');
+    const own = new Set(member === '' ? all : await members.getShards(name, member, source.shards));
+    let known = indexByShard(await tables.getPositions(name));
     const missing = all.filter((shard) => !known.has(shard));
     if (missing.length > 0) {
       const begun = await Promise.all(
         missing.map(async (shard) =>
-          from === 'earliest' ? { shard, epoch: 0, position: 0 } : source.end(shard),
+          from === 'earliest' ? { shard, epoch: 0, position: 0 } : source.getEnd(shard),
         ),
       );
-      await tables.begin(name, begun);
-      known = byShard(await tables.positions(name));
+      await tables.initPositions(name, begun);
+      known = indexByShard(await tables.getPositions(name));
     }
     for (const position of given) known.set(position.shard, position);
     return new Map([...known].filter(([shard]) => own.has(shard)));
   }
 
   /** Reads these shards until there are enough events. Returns the shards that have more events. */
-  async #look({ topic, source, at, events }: Reading, due: readonly number[]): Promise<number[]> {
-    const first = this.#turn++ % Math.max(1, due.length);
+  async #readShards(
+    { topic, source, at, events }: ReadState,
+    due: readonly number[],
+  ): Promise<number[]> {
+    const first = this.#rotation++ % Math.max(1, due.length);
     const shards = [...due.slice(first), ...due.slice(0, first)];
     const more: number[] = [];
     let characters = 0;
@@ -162,7 +165,7 @@ export class Topics {
         const { next, hasMore } = page.value;
         at.set(next.shard, next);
         if (hasMore) more.push(next.shard);
-        characters += take(page.value, events);
+        characters += appendEvents(page.value, events);
       }
     }
     // A shard without a leader does not block the others.
@@ -171,7 +174,7 @@ export class Topics {
   }
 }
 
-function take(page: SourcePage, events: TopicEvent[]): number {
+function appendEvents(page: SourcePage, events: TopicEvent[]): number {
   let characters = 0;
   for (const event of page.events) {
     events.push(event);
@@ -180,16 +183,16 @@ function take(page: SourcePage, events: TopicEvent[]): number {
   return characters;
 }
 
-function byShard(positions: readonly GroupPosition[]): Map<number, GroupPosition> {
+function indexByShard(positions: readonly GroupPosition[]): Map<number, GroupPosition> {
   return new Map(positions.map((one) => [one.shard, one]));
 }
 
-function nameOf(topic: string, group: string): string {
-  mustBeName(group, 'group');
+function toGroupKey(topic: string, group: string): string {
+  assertName(group, 'group');
   return `${topic} ${group}`;
 }
 
-function mustBeName(given: string, field: string): void {
+function assertName(given: string, field: string): void {
   if (!NAME.test(given))
     throw new ParleyError('BAD_FIELD', `${field} must have 1 to 50 characters from a-z 0-9 . _ -`, {
       field,
@@ -201,7 +204,7 @@ function encodePositions(positions: readonly GroupPosition[]): string {
   return Buffer.from(JSON.stringify(numbers)).toString('base64url');
 }
 
-function positionsIn(text: string): readonly GroupPosition[] {
+function decodePositions(text: string): readonly GroupPosition[] {
   try {
     const read: unknown = JSON.parse(Buffer.from(text, 'base64url').toString('utf8'));
     if (Array.isArray(read) && read.every(isPosition))

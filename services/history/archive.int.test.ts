@@ -15,7 +15,7 @@ import { after, describe, it } from 'mocha';
 import { ZipFile } from 'yazl';
 import { ParleyError } from '../../core/errors.ts';
 import { openArchive, type Archive } from './archive.ts';
-import { wholeText } from './file-text.ts';
+import { readText } from './file-text.ts';
 
 describe('an archive', () => {
   const folder = mkdtempSync(join(tmpdir(), 'parley-archive-'));
@@ -54,7 +54,7 @@ describe('an archive', () => {
           ['general/2020-01-01.json', 3],
         ],
       );
-      assert.equal(await wholeText(await archive.open('general/2020-01-01.json')), '[1]');
+      assert.equal(await readText(await archive.open('general/2020-01-01.json')), '[1]');
       await assert.rejects(archive.open('missing.json'));
       archive.close();
     }

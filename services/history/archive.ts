@@ -51,12 +51,14 @@ async function openPath(
 ): Promise<Archive> {
   const found = await stat(path);
   if (!found.isDirectory())
-    return (await isZip(path)) ? rooted(await openZip(path, leftOut)) : oneFile(path, found.size);
-  const files = await filesBelow(path);
+    return (await isZip(path))
+      ? stripRoot(await openZip(path, leftOut))
+      : openSingleFile(path, found.size);
+  const files = await listFiles(path);
   const [only, ...others] = [...files.keys()];
   if (only !== undefined && others.length === 0 && (await isZip(join(path, only))))
     return openArchive(join(path, only), leftOut);
-  return rooted({
+  return stripRoot({
     files,
     open: async (name) => createReadStream(join(path, name)),
     close: () => undefined,
@@ -67,11 +69,11 @@ async function openPath(
 export function findFile(archive: Archive, path: string): string | undefined {
   if (archive.files.has(path)) return path;
   const plain = path.replaceAll('\\', '/').replace(/^\.?\//, '');
-  return spellingsOf(plain).find((each) => archive.files.has(each));
+  return getNameVariants(plain).find((each) => archive.files.has(each));
 }
 
 /** Returns the forms that a name can take after passing through file systems and tools that misread UTF-8 as CP437 or Latin-1. */
-export function spellingsOf(name: string): readonly string[] {
+export function getNameVariants(name: string): readonly string[] {
   const forms = [name, name.normalize('NFC'), name.normalize('NFD')];
   const misread = forms.flatMap((form) => {
     const bytes = Buffer.from(form);
@@ -80,7 +82,7 @@ export function spellingsOf(name: string): readonly string[] {
   return [...new Set([...forms, ...misread])];
 }
 
-function oneFile(path: string, size: number): Archive {
+function openSingleFile(path: string, size: number): Archive {
   return {
     files: new Map([[basename(path), size]]),
     open: async () => createReadStream(path),
@@ -98,7 +100,7 @@ async function isZip(path: string): Promise<boolean> {
   }
 }
 
-async function filesBelow(root: string): Promise<ReadonlyMap<string, number>> {
+async function listFiles(root: string): Promise<ReadonlyMap<string, number>> {
   const files = new Map<string, number>();
   const folders = [''];
   for (let folder = folders.pop(); folder !== undefined; folder = folders.pop()) {
@@ -108,7 +110,7 @@ async function filesBelow(root: string): Promise<ReadonlyMap<string, number>> {
       // Symlinks are not followed, because they may point anywhere.
       if (entry.isDirectory()) folders.push(path);
       else if (entry.isFile()) files.set(path, (await stat(join(root, path))).size);
-      if (files.size > FILES_MAX) throw tooMany();
+      if (files.size > FILES_MAX) throw tooManyFilesError();
     }
   }
   return files;
@@ -120,7 +122,7 @@ async function openZip(
 ): Promise<Archive> {
   const options = { lazyEntries: true, autoClose: false, decodeStrings: false };
   const zip = await openPromise(path, options).catch((thrown: unknown) => {
-    throw damaged(path, thrown);
+    throw damagedZipError(path, thrown);
   });
   const entries = new Map<string, Entry>();
   const files = new Map<string, number>();
@@ -144,11 +146,11 @@ async function openZip(
         );
       entries.set(name, entry);
       files.set(name, uncompressedSize);
-      if (files.size > FILES_MAX) throw tooMany();
+      if (files.size > FILES_MAX) throw tooManyFilesError();
     }
   } catch (thrown) {
     zip.close();
-    throw thrown instanceof ParleyError ? thrown : damaged(path, thrown);
+    throw thrown instanceof ParleyError ? thrown : damagedZipError(path, thrown);
   }
   return {
     files,
@@ -163,33 +165,33 @@ async function openZip(
 }
 
 /** Users often zip the folder that contains the export, so this strips that folder from all paths. */
-function rooted(archive: Archive): Archive {
-  const root = rootOf([...archive.files.keys()]);
+function stripRoot(archive: Archive): Archive {
+  const root = findRoot([...archive.files.keys()]);
   if (root === '') return archive;
   const files = new Map([...archive.files].map(([path, size]) => [path.slice(root.length), size]));
   return { files, open: (path) => archive.open(root + path), close: () => archive.close() };
 }
 
-function rootOf(paths: readonly string[]): string {
+function findRoot(paths: readonly string[]): string {
   const [first = ''] = paths;
   const root = first.slice(0, first.indexOf('/') + 1);
   if (root === '' || !paths.every((path) => path.startsWith(root))) return '';
   const inside = paths.map((path) => path.slice(root.length));
   // A single channel's folder contains only its daily files.
   const isWhole = inside.some((path) => /^[^/]+\.jsonl?$/.test(path) && !DAY_FILE.test(path));
-  return isWhole ? root : deeper(root, inside);
+  return isWhole ? root : extendRoot(root, inside);
 }
 
-function deeper(root: string, inside: readonly string[]): string {
-  const further = rootOf(inside);
+function extendRoot(root: string, inside: readonly string[]): string {
+  const further = findRoot(inside);
   return further === '' ? '' : root + further;
 }
 
-function damaged(path: string, cause: unknown): ParleyError {
+function damagedZipError(path: string, cause: unknown): ParleyError {
   const why = cause instanceof Error ? `: ${cause.message}` : '';
   return new ParleyError('BAD_FIELD', `${path} is a damaged zip${why}`, {}, { cause });
 }
 
-function tooMany(): ParleyError {
+function tooManyFilesError(): ParleyError {
   return new ParleyError('PAYLOAD_TOO_LARGE', `the export has more than ${FILES_MAX} files`);
 }

@@ -1,6 +1,6 @@
 /** The common format for imported history, which all readers produce and the importer consumes. */
 
-export interface PastPerson {
+export interface SourceUser {
   /** Identifies the user in the source. */
   readonly key: string;
   readonly username: string;
@@ -12,7 +12,7 @@ export interface PastPerson {
   readonly isGuest?: boolean;
 }
 
-export interface PastMember {
+export interface SourceMember {
   readonly person: string;
   readonly role: 'owner' | 'admin' | 'member' | 'guest';
   /** The member can read only messages after this time. If absent, they can read all messages. */
@@ -20,7 +20,7 @@ export interface PastMember {
 }
 
 /** As in `ImportConversationRequest`. */
-export interface PastSettings {
+export interface SourceSettings {
   readonly historyFromJoin: boolean;
   readonly sendAdminsOnly: boolean;
   readonly membersCanAdd: boolean;
@@ -29,7 +29,7 @@ export interface PastSettings {
   readonly keptByOperator: boolean;
 }
 
-export interface PastConversation {
+export interface SourceConversation {
   readonly key: string;
   readonly kind: 'direct' | 'group';
   readonly name: string;
@@ -38,17 +38,17 @@ export interface PastConversation {
    * The current members. If undefined, the authors become members, so leave it undefined only if all authors are
    * allowed to read the whole conversation.
    */
-  readonly members: readonly PastMember[] | undefined;
+  readonly members: readonly SourceMember[] | undefined;
   /** '' if unknown. */
   readonly creator: string;
   /** 0 if unknown. */
   readonly timeMs: number;
   readonly isClosed: boolean;
-  readonly settings?: PastSettings;
+  readonly settings?: SourceSettings;
 }
 
 /** Like an entity in a message's content, except that a mention refers to a user's key. */
-export interface PastEntity {
+export interface SourceEntity {
   readonly type: string;
   readonly offset: number;
   readonly length: number;
@@ -56,12 +56,12 @@ export interface PastEntity {
   readonly url?: string;
 }
 
-export interface PastText {
+export interface SourceText {
   readonly body: string;
-  readonly entities: readonly PastEntity[];
+  readonly entities: readonly SourceEntity[];
 }
 
-export interface PastFile {
+export interface SourceFile {
   /** The path in the archive. */
   readonly path: string;
   readonly name: string;
@@ -74,12 +74,12 @@ export interface PastFile {
   readonly waveform?: string;
 }
 
-export interface PastReaction {
+export interface SourceReaction {
   readonly emoji: string;
   readonly people: readonly string[];
 }
 
-export interface PastMessage {
+export interface SourceMessage {
   /** Microseconds since 1970. */
   readonly timeUs: number;
   /** The ID that replies refer to. Two messages with the same ID are the same message. */
@@ -87,13 +87,13 @@ export interface PastMessage {
   readonly sender: string;
   /** The author's name if the account represents several people, otherwise ''. */
   readonly senderName: string;
-  readonly text: PastText;
+  readonly text: SourceText;
   /** The ID of the message being replied to, or '' if this is not a reply. */
   readonly replyTo: string;
   readonly editTimeMs: number;
   readonly isPinned: boolean;
-  readonly reactions: readonly PastReaction[];
-  readonly files: readonly PastFile[];
+  readonly reactions: readonly SourceReaction[];
+  readonly files: readonly SourceFile[];
   /** The message expires this long after it was written. 0 means that it never expires. */
   readonly expireAfterMs: number;
   /** Content from other applications, in base64. */
@@ -112,7 +112,7 @@ export const ITEM_KINDS = [
 ] as const;
 export type ItemKind = (typeof ITEM_KINDS)[number];
 
-export interface Loss {
+export interface SkipInfo {
   /** The kind of the skipped items. Absent if something was only modified, or if the loss cannot be counted. */
   readonly kind?: ItemKind;
   /** Defaults to 1. */
@@ -127,16 +127,16 @@ export function joinDescriptions(purpose: string, topic: string): string {
 }
 
 /** Counts a message and the items that belong to it. */
-export function itemsOf(message: PastMessage): Partial<Record<ItemKind, number>> {
+export function countItems(message: SourceMessage): Partial<Record<ItemKind, number>> {
   const reactions = message.reactions.reduce((sum, { people }) => sum + people.length, 0);
   return { messages: 1, files: message.files.length, reactions, pins: message.isPinned ? 1 : 0 };
 }
 
 /** Receives the items that a reader finds, in any order. */
-export interface PastSink {
-  person(person: PastPerson): void;
-  conversation(conversation: PastConversation): void;
-  message(conversation: string, message: PastMessage): void;
+export interface HistorySink {
+  person(user: SourceUser): void;
+  conversation(conversation: SourceConversation): void;
+  message(conversation: string, message: SourceMessage): void;
   /** Reports an item that cannot be imported, and its location. */
-  leftOut(what: string, where: string, loss?: Loss): void;
+  reportSkipped(what: string, where: string, loss?: SkipInfo): void;
 }

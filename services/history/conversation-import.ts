@@ -1,10 +1,10 @@
 /** Sends the messages of one conversation in batches, and accounts for every message, file, reaction and pin. */
 import { compareBytes } from '../../core/bytes.ts';
-import { ITEM_KINDS, itemsOf, type ItemKind, type Loss } from './contract.ts';
-import { uploadFile, type Upload, type UploadOptions } from './file-upload.ts';
-import type { ReadHistory } from './read-history.ts';
-import { conversationTag, rowName } from './row-names.ts';
-import { rowsOf, type Row } from './rows-of-message.ts';
+import { ITEM_KINDS, countItems, type ItemKind, type SkipInfo } from './contract.ts';
+import { uploadFile, type UploadResult, type UploadOptions } from './file-upload.ts';
+import type { ParsedHistory } from './read-history.ts';
+import { deriveConversationTag, buildRowName } from './row-names.ts';
+import { buildRows, type Row } from './rows-of-message.ts';
 import type { PlacedMessage } from './spool.ts';
 
 export interface JoiningMember {
@@ -17,10 +17,10 @@ export interface JoiningMember {
 }
 
 interface ConversationImportOptions extends UploadOptions {
-  readonly history: ReadHistory;
+  readonly history: ParsedHistory;
   readonly key: string;
-  readonly userIdOf: (person: string) => Promise<string | undefined>;
-  readonly progress: (messages: number) => void;
+  readonly resolveUserId: (person: string) => Promise<string | undefined>;
+  readonly onProgress: (messages: number) => void;
 }
 
 interface Destination {
@@ -47,14 +47,14 @@ const QUOTAS: Readonly<Record<string, string>> = {
 export class ConversationImport {
   readonly #options: ConversationImportOptions;
   /** Items that have not been imported or skipped yet. */
-  readonly #open: Partial<Record<ItemKind, number>>;
+  readonly #remaining: Partial<Record<ItemKind, number>>;
   #batch: PendingMessage[] = [];
   #batchRows = 0;
   #batchChars = 0;
 
   constructor(options: ConversationImportOptions) {
     this.#options = options;
-    this.#open = { ...options.history.spool.itemsOf(options.key) };
+    this.#remaining = { ...options.history.spool.getItemCounts(options.key) };
   }
 
   /** Returns the time of the last message. `joining` is sorted by time. */
@@ -64,24 +64,24 @@ export class ConversationImport {
     joining: readonly JoiningMember[],
   ): Promise<number> {
     const { history, source, key } = this.#options;
-    const tag = conversationTag(source, key);
+    const tag = deriveConversationTag(source, key);
     const waiting = [...joining];
     let lastMs = 0;
     for (const message of history.spool.messages(key)) {
       lastMs = Math.floor(message.timeUs / 1000);
-      const name = rowName(tag, message.place);
+      const name = buildRowName(tag, message.place);
       if (message.duplicate !== undefined) this.#skipDuplicate(message);
       else if (resumeAt.length > 0 && compareBytes(name.subarray(8), resumeAt.subarray(8)) < 0) {
         const what =
           'messages that an earlier run processed (counted as imported, not checked again)';
         history.report.note(what, message.where, { isExpected: true });
-        this.#imported(itemsOf(message));
+        this.#recordImported(countItems(message));
       } else {
-        await this.#join(to, waiting, lastMs);
+        await this.#addMembers(to, waiting, lastMs);
         await this.#add(to, await this.#prepare(message, tag));
       }
     }
-    await this.#join(to, waiting, Infinity);
+    await this.#addMembers(to, waiting, Infinity);
     await this.#send(to);
     return lastMs;
   }
@@ -89,7 +89,10 @@ export class ConversationImport {
   /** Accounts for everything that was not sent, after the server rejected the conversation. */
   skipRest(where: string): void {
     for (const kind of ITEM_KINDS)
-      this.#skip(`${kind} in skipped conversations`, where, { kind, count: this.#open[kind] ?? 0 });
+      this.#skip(`${kind} in skipped conversations`, where, {
+        kind,
+        count: this.#remaining[kind] ?? 0,
+      });
   }
 
   #skipDuplicate(message: PlacedMessage): void {
@@ -97,7 +100,7 @@ export class ConversationImport {
     const what = isExpected
       ? 'that the export contains twice (imported once)'
       : 'with the id and time of a different message';
-    const items = itemsOf(message);
+    const items = countItems(message);
     for (const kind of ITEM_KINDS) {
       const prefix = kind === 'messages' ? kind : `${kind} of messages`;
       this.#skip(`${prefix} ${what}`, message.where, { kind, count: items[kind] ?? 0, isExpected });
@@ -105,7 +108,7 @@ export class ConversationImport {
   }
 
   /** Adds the members who joined before `timeMs`, once all earlier messages are stored. */
-  async #join(to: Destination, waiting: JoiningMember[], timeMs: number): Promise<void> {
+  async #addMembers(to: Destination, waiting: JoiningMember[], timeMs: number): Promise<void> {
     while ((waiting[0]?.joinTimeMs ?? Infinity) < timeMs) {
       await this.#send(to);
       const due = waiting.slice(0, ROWS_MAX).filter(({ joinTimeMs }) => joinTimeMs < timeMs);
@@ -115,10 +118,10 @@ export class ConversationImport {
   }
 
   async #prepare(message: PlacedMessage, tag: Uint8Array): Promise<PendingMessage> {
-    const { userIdOf } = this.#options;
+    const { resolveUserId } = this.#options;
     const { where } = message;
-    const sender = (await userIdOf(message.sender)) ?? '';
-    const uploads: Upload[] = [];
+    const sender = (await resolveUserId(message.sender)) ?? '';
+    const uploads: UploadResult[] = [];
     for (const file of message.files) {
       const upload = await uploadFile(this.#options, sender, file);
       uploads.push(upload);
@@ -128,11 +131,11 @@ export class ConversationImport {
     const users = new Map<string, string>();
     const named = message.text.entities.flatMap(({ person }) => person ?? []);
     for (const key of [...named, ...message.reactions.flatMap(({ people }) => people)]) {
-      const userId = users.has(key) ? undefined : await userIdOf(key);
+      const userId = users.has(key) ? undefined : await resolveUserId(key);
       if (userId !== undefined) users.set(key, userId);
     }
-    const leftOut = (what: string, loss: Loss): void => this.#skip(what, where, loss);
-    const rows = rowsOf(message, { tag, sender, uploads, users, leftOut });
+    const reportSkipped = (what: string, loss: SkipInfo): void => this.#skip(what, where, loss);
+    const rows = buildRows(message, { tag, sender, uploads, users, reportSkipped });
     return { rows, where, files: uploads.filter((upload) => 'mediaId' in upload).length };
   }
 
@@ -175,7 +178,7 @@ export class ConversationImport {
     const problem = problems.get(
       rows.find((row) => row.what === 'messages' && problems.has(row)) ?? rows[0],
     );
-    if (problem === undefined) this.#imported({ messages: 1, files });
+    if (problem === undefined) this.#recordImported({ messages: 1, files });
     else {
       this.#skip(`messages ${problem}`, where, { kind: 'messages' });
       this.#skip('files of skipped messages', where, { kind: 'files', count: files });
@@ -187,23 +190,23 @@ export class ConversationImport {
       const cause = problems.has(rows[0]) ? 'of skipped messages' : own;
       if (own !== undefined)
         this.#skip(`${what} ${cause}`, where, what === 'edits' ? {} : { kind: what });
-      else if (what !== 'edits') this.#imported({ [what]: 1 });
+      else if (what !== 'edits') this.#recordImported({ [what]: 1 });
     }
   }
 
-  #imported(items: Readonly<Partial<Record<ItemKind, number>>>): void {
+  #recordImported(items: Readonly<Partial<Record<ItemKind, number>>>): void {
     this.#options.history.report.add('imported', items);
-    for (const kind of ITEM_KINDS) this.#close(kind, items[kind] ?? 0);
+    for (const kind of ITEM_KINDS) this.#markDone(kind, items[kind] ?? 0);
   }
 
-  #skip(what: string, where: string, loss: Loss): void {
+  #skip(what: string, where: string, loss: SkipInfo): void {
     this.#options.history.report.note(what, where, loss);
-    if (loss.kind !== undefined) this.#close(loss.kind, loss.count ?? 1);
+    if (loss.kind !== undefined) this.#markDone(loss.kind, loss.count ?? 1);
   }
 
-  #close(kind: ItemKind, count: number): void {
+  #markDone(kind: ItemKind, count: number): void {
     if (count === 0) return;
-    this.#open[kind] = (this.#open[kind] ?? 0) - count;
-    if (kind === 'messages') this.#options.progress(count);
+    this.#remaining[kind] = (this.#remaining[kind] ?? 0) - count;
+    if (kind === 'messages') this.#options.onProgress(count);
   }
 }

@@ -17,7 +17,7 @@ export interface ExportedFile {
 }
 
 /** The users and files referenced by the exported lines so far. */
-export interface Named {
+export interface ExportReferences {
   readonly people: Set<string>;
   readonly files: ExportedFile[];
 }
@@ -28,10 +28,10 @@ const FILE_NAME_BYTES_MAX = 240;
 const WINDOWS_DEVICE = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i;
 
 /** Yields the conversation as visible to `reader`, or in full if there is no reader. */
-export async function* conversationLines(
+export async function* exportConversation(
   broker: BrokerQueries,
   { raw, reader }: { readonly raw: Uint8Array; readonly reader: Uint8Array | undefined },
-  named: Named,
+  named: ExportReferences,
 ): AsyncGenerator<string> {
   const conversationId = encodeId('cnv', raw);
   const standing = await broker.standing.standing(raw, { through: 0, changesThrough: 0 });
@@ -63,20 +63,28 @@ export async function* conversationLines(
     encrypted,
     ...(kind === 'group' ? { settings, keepMs, keptByOperator } : {}),
   };
-  yield line({ type: 'conversation', id: conversationId, ...about, members });
+  yield formatLine({ type: 'conversation', id: conversationId, ...about, members });
   const { pages } = broker;
   for (let after = 0; ; ) {
-    const asked = { conversationId, after, limit: PAGE };
-    const { messages } = await pages.messages(raw, asked, reader);
+    const request = { conversationId, after, limit: PAGE };
+    const { messages } = await pages.messages(raw, request, reader);
     for (const message of messages) {
       const { content, sequence } = message;
       if (message.deleted || content?.message === undefined) continue;
       const reactions =
-        message.reactions.length === 0 ? [] : await reactionsTo(broker, { raw, reader, sequence });
+        message.reactions.length === 0
+          ? []
+          : await fetchReactions(broker, { raw, reader, sequence });
       for (const { people } of reactions) for (const id of people) named.people.add(id);
-      const shape = messageShape(message, content.message, named);
+      const shape = toExportedMessage(message, content.message, named);
       const pinned = pins.has(sequence);
-      yield line({ type: 'message', conversation: conversationId, ...shape, pinned, reactions });
+      yield formatLine({
+        type: 'message',
+        conversation: conversationId,
+        ...shape,
+        pinned,
+        reactions,
+      });
     }
     const last = messages.at(-1);
     if (last === undefined) return;
@@ -86,10 +94,10 @@ export async function* conversationLines(
 
 type TextMessage = NonNullable<NonNullable<Plain<Message>['content']>['message']>;
 
-function messageShape(
+function toExportedMessage(
   { sequence, senderUserId, timeMs, editTimeMs }: Plain<Message>,
   { text: written, origin, replyTo, custom, expireAfterMs, attachments }: TextMessage,
-  named: Named,
+  named: ExportReferences,
 ): object {
   named.people.add(senderUserId);
   const entities = written?.entities.map(({ userId, ...entity }) => {
@@ -102,24 +110,24 @@ function messageShape(
     senderName: origin?.sender,
     timeMs: origin?.timeMs ?? timeMs,
     text: written?.body,
-    entities: entities?.map(given),
+    entities: entities?.map(omitEmpty),
     replyTo: replyTo === 0 ? '' : String(replyTo),
     ...{ editTimeMs, expireAfterMs },
     custom: custom && { schema: custom.schema, data: base64(custom.data) },
-    files: attachments.map((attachment) => fileShape(attachment, named)),
+    files: attachments.map((attachment) => toExportedFile(attachment, named)),
   };
 }
 
-function fileShape(attachment: Plain<Attachment>, named: Named): object {
+function toExportedFile(attachment: Plain<Attachment>, named: ExportReferences): object {
   const { mediaId, name, mimeType, width, height, durationMs, key } = attachment;
-  const path = `files/${mediaId}/${fileName(name)}`;
+  const path = `files/${mediaId}/${sanitizeFileName(name)}`;
   named.files.push({ path, mediaId, key });
   const [preview, waveform] = [attachment.preview, attachment.waveform].map(base64);
-  return given({ path, name, mimeType, width, height, durationMs, preview, waveform });
+  return omitEmpty({ path, name, mimeType, width, height, durationMs, preview, waveform });
 }
 
 /** Returns a file name that is safe to extract on any operating system. */
-export function fileName(name: string): string {
+export function sanitizeFileName(name: string): string {
   const plain = text(utf8(name)).replace(/[\p{Cc}\p{Cf}<>:"/\\|?*]+/gu, '_');
   const characters = Array.from(plain.replace(/^[. ]+|[. ]+$/g, '')).slice(-80);
   while (utf8(characters.join('')).length > FILE_NAME_BYTES_MAX) characters.shift();
@@ -127,7 +135,7 @@ export function fileName(name: string): string {
   return WINDOWS_DEVICE.test(kept) ? `_${kept}` : kept;
 }
 
-async function reactionsTo(
+async function fetchReactions(
   { pages }: BrokerQueries,
   at: {
     readonly raw: Uint8Array;
@@ -139,8 +147,8 @@ async function reactionsTo(
   const found = new Map<string, string[]>();
   const conversationId = encodeId('cnv', raw);
   for (let pageToken = ''; ; ) {
-    const asked = { conversationId, sequence, pageSize: PAGE, pageToken };
-    const page = await pages.reactions(raw, asked, reader);
+    const request = { conversationId, sequence, pageSize: PAGE, pageToken };
+    const page = await pages.reactions(raw, request, reader);
     for (const { userId, emojis } of page.reactors)
       for (const emoji of emojis) found.set(emoji, [...(found.get(emoji) ?? []), userId]);
     pageToken = page.nextPageToken;
@@ -148,13 +156,13 @@ async function reactionsTo(
   }
 }
 
-export function line(fields: object): string {
-  return `${JSON.stringify(given(fields))}\n`;
+export function formatLine(fields: object): string {
+  return `${JSON.stringify(omitEmpty(fields))}\n`;
 }
 
 /** Omits empty fields. */
-function given(fields: object): object {
-  const said = Object.entries(fields).filter(
+function omitEmpty(fields: object): object {
+  const nonEmpty = Object.entries(fields).filter(
     ([, value]: [string, unknown]) =>
       value !== undefined &&
       value !== '' &&
@@ -162,7 +170,7 @@ function given(fields: object): object {
       value !== false &&
       !(Array.isArray(value) && value.length === 0),
   );
-  return Object.fromEntries(said);
+  return Object.fromEntries(nonEmpty);
 }
 
 function base64(bytes: Uint8Array): string {

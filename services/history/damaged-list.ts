@@ -2,7 +2,7 @@
  * Salvages a JSON array that was truncated or edited by hand. Each entry that starts on its own line, at the same
  * indentation as the first, is parsed separately, so that one damaged entry does not lose the other messages.
  */
-export interface ListPart {
+export interface ListEntry {
   /** 1-based. */
   readonly line: number;
   /** Undefined if this entry is damaged. */
@@ -12,24 +12,24 @@ export interface ListPart {
 const FIRST = /^\s*\[\s*\n([ \t]*)\{/;
 
 /** Returns an empty list if the array is on a single line. */
-export function partsOfList(text: string): readonly ListPart[] {
+export function salvageEntries(text: string): readonly ListEntry[] {
   const found = FIRST.exec(text);
   if (found === null) return [];
   const start = `\n${found[1]}{`;
-  const parts: ListPart[] = [];
-  let line = 1 + linesIn(text.slice(0, found[0].length));
+  const parts: ListEntry[] = [];
+  let line = 1 + countNewlines(text.slice(0, found[0].length));
   for (let at = found[0].length - 1; at < text.length; ) {
     const next = text.indexOf(start, at);
     const end = next < 0 ? text.length : next;
     const entry = text.slice(at, end);
-    parts.push({ line, value: parsed(entry) });
-    line += linesIn(entry) + 1;
+    parts.push({ line, value: parseEntry(entry) });
+    line += countNewlines(entry) + 1;
     at = next < 0 ? end : next + start.length - 1;
   }
   return parts;
 }
 
-function parsed(entry: string): unknown {
+function parseEntry(entry: string): unknown {
   try {
     return JSON.parse(entry.slice(0, entry.lastIndexOf('}') + 1));
   } catch {
@@ -37,6 +37,6 @@ function parsed(entry: string): unknown {
   }
 }
 
-function linesIn(text: string): number {
+function countNewlines(text: string): number {
   return text.split('\n').length - 1;
 }

@@ -1,13 +1,13 @@
 /** Tests complete exports, from the reader through the importer to the server's validation. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { ImportPort } from './import-port.ts';
 import { ImportReport } from './import-report.ts';
-import { Importer, type ImporterParts } from './importer.ts';
+import { Importer, type ImporterOptions } from './importer.ts';
 import { readHistory } from './read-history.ts';
-import { memoryArchive } from './testing/memory-archive.ts';
+import { createMemoryArchive } from './testing/memory-archive.ts';
 import { DryRunPort } from './dry-run-port.ts';
 
 const LIMITS = {
@@ -30,7 +30,7 @@ class Recorder {
     importFile: (request) => this.#server.importFile(request),
     endImport: (request) => this.#server.endImport(request),
     importPeople: async (fields) => {
-      const codec = codecOf(admin.ImportPeopleRequestSchema);
+      const codec = getCodec(admin.ImportPeopleRequestSchema);
       const answer = await this.#server.importPeople(fields);
       for (const [i, { username, gone }] of codec.decode(codec.encode(fields)).people.entries()) {
         this.#usernames.set(answer.accounts[i]?.userId ?? '', username);
@@ -39,7 +39,7 @@ class Recorder {
       return answer;
     },
     importConversation: (fields) => {
-      const codec = codecOf(admin.ImportConversationRequestSchema);
+      const codec = getCodec(admin.ImportConversationRequestSchema);
       const { name, members } = codec.decode(codec.encode(fields));
       this.members[name] = members.map(
         ({ userId, role }) => `${this.#usernames.get(userId)} ${role}`,
@@ -47,7 +47,7 @@ class Recorder {
       return this.#server.importConversation(fields);
     },
     importRows: (fields) => {
-      const codec = codecOf(admin.ImportRowsRequestSchema);
+      const codec = getCodec(admin.ImportRowsRequestSchema);
       this.requestBytes.push(codec.encode(fields).length);
       for (const { body } of codec.decode(codec.encode(fields)).rows) {
         if (body?.message === undefined) continue;
@@ -65,14 +65,14 @@ class Recorder {
 
 async function run(
   files: Record<string, unknown>,
-  options: Partial<ImporterParts> = {},
+  options: Partial<ImporterOptions> = {},
 ): Promise<Recorder> {
   const recorder = new Recorder();
-  const archive = memoryArchive(files);
+  const archive = createMemoryArchive(files);
   const { kind: source, history } = await readHistory(archive, undefined, recorder.report);
   const importer = new Importer({
     ...{ port: recorder.port, archive, history, source, existing: 'new', ...options },
-    ...{ pause: async () => undefined, progress: () => undefined },
+    ...{ pause: async () => undefined, onProgress: () => undefined },
   });
   await importer.run().finally(() => history.spool.close());
   for (const [kind, { read, imported, skipped }] of Object.entries(recorder.report.counts))

@@ -12,12 +12,12 @@ import {
   parseId,
 } from '../../core/ids.ts';
 import { FEATURES } from '../../gateways/api/offered.ts';
-import { codecOf, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Plain } from '../../proto/codec.ts';
 import * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { ImportPort } from './import-port.ts';
-import { usernameFrom } from '../identity/imported-people.ts';
-import { isAllowed, mimeTypeOf } from '../media/media-types.ts';
+import { deriveUsername } from '../identity/imported-people.ts';
+import { isAllowed, parseMimeType } from '../media/media-types.ts';
 import { checkGroupSettings } from './imported-groups.ts';
 import { prepareRow } from './imported-row.ts';
 
@@ -30,8 +30,8 @@ export interface ImportLimits {
 }
 
 const SURROUNDINGS: Parameters<typeof prepareRow>[3] = {
-  contentBytes: (content) => codecOf(ContentSchema).encode(content),
-  payloadHash: (clientMessageId) => clientMessageId,
+  encodeContent: (content) => getCodec(ContentSchema).encode(content),
+  hashPayload: (clientMessageId) => clientMessageId,
   newUuid: () => newRawId(1),
   features: FEATURES,
 };
@@ -53,14 +53,14 @@ export class DryRunPort implements ImportPort {
   readonly importPeople: ImportPort['importPeople'] = async ({ people = [] }) => ({
     accounts: Array.from(people, (person) => ({
       userId: encodeId('usr', newRawId(1)),
-      username: usernameFrom(person instanceof Uint8Array ? '' : (person.username ?? '')),
+      username: deriveUsername(person instanceof Uint8Array ? '' : (person.username ?? '')),
       made: false,
     })),
     taken: [],
   });
 
   readonly importConversation: ImportPort['importConversation'] = async (fields) => {
-    const codec = codecOf(admin.ImportConversationRequestSchema);
+    const codec = getCodec(admin.ImportConversationRequestSchema);
     const request = codec.decode(codec.encode(fields));
     checkGroupSettings(request);
     const [one = newRawId(1), other = one] = request.members
@@ -76,7 +76,7 @@ export class DryRunPort implements ImportPort {
   };
 
   readonly importRows: ImportPort['importRows'] = async (fields) => {
-    const codec = codecOf(admin.ImportRowsRequestSchema);
+    const codec = getCodec(admin.ImportRowsRequestSchema);
     const request = codec.decode(codec.encode(fields));
     this.#countMembers(request.conversationId, request.joined.length);
     // All rows of a message are in one request.
@@ -101,7 +101,7 @@ export class DryRunPort implements ImportPort {
   readonly importFile: ImportPort['importFile'] = async (request) => {
     const { ownerUserId = '', requestId = '', mimeType = '', sizeBytes = 0 } = request;
     const { mediaTypes, mediaFileBytesMax, mediaUserBytesMax } = this.#limits;
-    if (!isAllowed(mimeTypeOf(mimeType), mediaTypes))
+    if (!isAllowed(parseMimeType(mimeType), mediaTypes))
       throw new ParleyError('MEDIA_TYPE', 'the file type is not allowed');
     if (sizeBytes > mediaFileBytesMax)
       throw new ParleyError('PAYLOAD_TOO_LARGE', 'the file is too large');

@@ -9,9 +9,9 @@ export interface ExportOwner {
 /** The calls that gateways make for users who want to export their data. */
 export interface ExportCalls {
   /** Returns a single-use link that is valid on any node while the session is active. */
-  exportLink(owner: ExportOwner): Promise<string>;
+  createExportLink(owner: ExportOwner): Promise<string>;
   /** Opens an export using the query string of such a link. Returns the ID for reading it. */
   openExport(query: string): Promise<string>;
   /** Returns an empty array at the end of the export. */
-  nextOfExport(id: string): Promise<Uint8Array>;
+  readExportChunk(id: string): Promise<Uint8Array>;
 }

@@ -4,7 +4,7 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId } from '../../core/ids.ts';
 import type { Database, Statement } from '../database/database.ts';
-import { uuidOf } from '../database/rows.ts';
+import { toUuid } from '../database/rows.ts';
 import { SignedLinks } from '../media/signed-links.ts';
 import { EXPORT_PATH, type ExportOwner } from './export-calls.ts';
 
@@ -46,7 +46,7 @@ export class ExportLinks {
   /** Redeems the link with this query string. Rejects with TOKEN_INVALID or TOKEN_EXPIRED. */
   async redeem(queryString: string): Promise<ExportOwner> {
     const query = new URLSearchParams(queryString);
-    this.#links.check('GET', EXPORT_PATH, query, this.#clock.nowMs());
+    this.#links.verify('GET', EXPORT_PATH, query, this.#clock.nowMs());
     const sessionId = query.get('sessionId') ?? '';
     await this.#requireRow(REDEEM, sessionId, new Date(Number(query.get('expires'))));
     return { userId: query.get('userId') ?? '', sessionId };
@@ -60,7 +60,7 @@ export class ExportLinks {
   async #requireRow(statement: Statement, sessionId: string, ...more: Date[]): Promise<void> {
     // Links issued by older nodes do not include a session.
     if (decodeId('ses', sessionId) !== undefined) {
-      const values = [uuidOf('ses', sessionId), new Date(this.#clock.nowMs()), ...more];
+      const values = [toUuid('ses', sessionId), new Date(this.#clock.nowMs()), ...more];
       if ((await this.#database.query(statement, values)).length > 0) return;
     }
     throw new ParleyError(

@@ -9,16 +9,16 @@ describe('a user’s own export', () => {
     const linkFor = async (scopes: readonly string[]): Promise<unknown> => {
       const pages = new ExportPages(
         {
-          signedIn: async () => ({ userId: 'usr_a', scopes }) as unknown as Caller,
-          signedLink: (_, check) => check(),
+          admitUser: async () => ({ userId: 'usr_a', scopes }) as unknown as Caller,
+          admitSignedLink: (_, check) => check(),
         },
         {
-          exportLink: async ({ userId }) => `/v1/export?${userId}`,
+          createExportLink: async ({ userId }) => `/v1/export?${userId}`,
           openExport: async () => '',
-          nextOfExport: async () => new Uint8Array(0),
+          readExportChunk: async () => new Uint8Array(0),
         },
       );
-      return (await pages.answer({ verb: 'POST' } as unknown as HttpExchange)).body;
+      return (await pages.handle({ verb: 'POST' } as unknown as HttpExchange)).body;
     };
     for (const scopes of [['chat'], ['chat', 'bot']])
       assert.equal(await linkFor(scopes), '{"url":"/v1/export?usr_a"}');
@@ -29,10 +29,10 @@ describe('a user’s own export', () => {
   it('is not started by a HEAD request', async () => {
     const unexpected = (): never => assert.fail('the link was used');
     const pages = new ExportPages(
-      { signedIn: unexpected, signedLink: unexpected },
-      { exportLink: unexpected, openExport: unexpected, nextOfExport: unexpected },
+      { admitUser: unexpected, admitSignedLink: unexpected },
+      { createExportLink: unexpected, openExport: unexpected, readExportChunk: unexpected },
     );
     const head = { verb: 'GET', request: { method: 'HEAD', query: '' } };
-    assert.equal((await pages.answer(head as unknown as HttpExchange)).status, 200);
+    assert.equal((await pages.handle(head as unknown as HttpExchange)).status, 200);
   });
 });

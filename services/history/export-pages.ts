@@ -4,7 +4,7 @@
  */
 import type { Admission } from '../../gateways/http/admission.ts';
 import type { HttpExchange, HttpResponse, HttpService } from '../../gateways/http/exchange.ts';
-import { mayRead } from '../../gateways/api/bots.ts';
+import { authorizeRead } from '../../gateways/api/bots.ts';
 import { EXPORT_PATH, type ExportCalls } from './export-calls.ts';
 
 const ZIP_HEADERS = {
@@ -14,28 +14,28 @@ const ZIP_HEADERS = {
 };
 
 export class ExportPages implements HttpService {
-  readonly #admission: Pick<Admission, 'signedIn' | 'signedLink'>;
+  readonly #admission: Pick<Admission, 'admitUser' | 'admitSignedLink'>;
   readonly #calls: ExportCalls;
 
-  constructor(admission: Pick<Admission, 'signedIn' | 'signedLink'>, calls: ExportCalls) {
+  constructor(admission: Pick<Admission, 'admitUser' | 'admitSignedLink'>, calls: ExportCalls) {
     this.#admission = admission;
     this.#calls = calls;
   }
 
-  methods(path: string): readonly string[] {
+  getMethods(path: string): readonly string[] {
     return path === EXPORT_PATH ? ['GET', 'POST'] : [];
   }
 
-  route(): string {
+  getRoute(): string {
     return EXPORT_PATH;
   }
 
-  async answer(exchange: HttpExchange): Promise<HttpResponse> {
+  async handle(exchange: HttpExchange): Promise<HttpResponse> {
     if (exchange.verb === 'POST') {
-      const caller = await this.#admission.signedIn(exchange);
-      mayRead(caller, 'export');
+      const caller = await this.#admission.admitUser(exchange);
+      authorizeRead(caller, 'export');
       const { userId, sessionId } = caller;
-      const url = await this.#calls.exportLink({ userId, sessionId });
+      const url = await this.#calls.createExportLink({ userId, sessionId });
       return {
         status: 200,
         headers: { 'content-type': 'application/json', 'cache-control': 'no-store' },
@@ -44,15 +44,19 @@ export class ExportPages implements HttpService {
     }
     // Download managers probe with HEAD first, which must not use up the single-use link.
     if (exchange.request.method === 'HEAD') return { status: 200, headers: ZIP_HEADERS };
-    const id = await this.#admission.signedLink(exchange, () =>
+    const id = await this.#admission.admitSignedLink(exchange, () =>
       this.#calls.openExport(exchange.request.query.toString()),
     );
-    return { status: 200, headers: ZIP_HEADERS, body: this.#chunks(id, exchange.request.signal) };
+    return {
+      status: 200,
+      headers: ZIP_HEADERS,
+      body: this.#readChunks(id, exchange.request.signal),
+    };
   }
 
-  async *#chunks(id: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+  async *#readChunks(id: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     while (!signal.aborted) {
-      const chunk = await this.#calls.nextOfExport(id);
+      const chunk = await this.#calls.readExportChunk(id);
       if (chunk.length === 0) return;
       yield chunk;
     }

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { openArchive } from './archive.ts';
-import { wholeText } from './file-text.ts';
-import type { MediaReading } from '../media/contract.ts';
-import { Exports, type Wanted } from './exports.ts';
-import type { OwnAccount } from './own-account.ts';
-import { ownPage } from './own-page.ts';
+import { readText } from './file-text.ts';
+import type { MediaReader } from '../media/contract.ts';
+import { Exports, type ExportSelection } from './exports.ts';
+import type { AccountExport } from './own-account.ts';
+import { renderExportPage } from './own-page.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
 const ANA = new Uint8Array(16).fill(1);
@@ -47,12 +47,16 @@ function exportsWith(key: Uint8Array): Exports {
   };
   return new Exports({
     broker: broker as unknown as BrokerQueries,
-    files: files as unknown as MediaReading,
-    ...{ server: 'here', log: SILENT },
+    files: files as unknown as MediaReader,
+    ...{ server: 'here', log: NOOP_LOGGER },
   });
 }
 
-const wanted: Wanted = { reader: ANA, conversations: () => [TALK], people: async () => [] };
+const wanted: ExportSelection = {
+  reader: ANA,
+  conversations: () => [TALK],
+  getUsers: async () => [],
+};
 
 async function whole(exports: Exports, id: string): Promise<string> {
   const chunks: Uint8Array[] = [];
@@ -83,17 +87,17 @@ describe('an export', () => {
 
   it('marks webhooks as bots and guests as gone, so that an import gives neither a sign-in link', async () => {
     const exports = exportsWith(new Uint8Array(0));
-    const people = async (): ReturnType<Wanted['people']> =>
+    const getUsers = async (): ReturnType<ExportSelection['getUsers']> =>
       ['person', 'bot', 'service', 'guest'].map((kind) => {
         return { userId: kind, username: kind, displayName: '', kind };
       });
     const folder = mkdtempSync(join(tmpdir(), 'parley-export-'));
     try {
       const path = join(folder, 'all.zip');
-      const zip = await whole(exports, exports.start({ ...wanted, people }));
+      const zip = await whole(exports, exports.start({ ...wanted, getUsers }));
       writeFileSync(path, zip, 'latin1');
       const archive = await openArchive(path, () => undefined);
-      const lines = (await wholeText(await archive.open('people.jsonl')))?.trim().split('\n') ?? [];
+      const lines = (await readText(await archive.open('people.jsonl')))?.trim().split('\n') ?? [];
       archive.close();
       const told = lines.map((text) => JSON.parse(text) as Record<string, unknown>);
       assert.deepEqual(
@@ -120,7 +124,7 @@ describe('an export', () => {
           contacts: [{ userId: 'usr_b', state: 'friend', updateTimeMs: 1 }],
         },
         log: [{ timeMs: 2, act: 'sign-in', outcome: 'done', from: '203.0.113.7' }],
-      } as unknown as OwnAccount,
+      } as unknown as AccountExport,
       lines: (async function* () {
         yield '{"type":"conversation","id":"cnv_1","kind":"direct","members":[{"id":"usr_b"}]}';
         const file = { path: 'files/med_1/a "b".png', name: 'a', mimeType: 'image/png' };
@@ -134,11 +138,11 @@ describe('an export', () => {
           files: [file, gone],
         });
       })(),
-      nameOf: (id: string) => (id === 'usr_b' ? 'Bo & Co' : id),
+      getName: (id: string) => (id === 'usr_b' ? 'Bo & Co' : id),
       hasFile: (path: string) => path.includes('med_1'),
     };
     let page = '';
-    for await (const part of ownPage(own)) page += part;
+    for await (const part of renderExportPage(own)) page += part;
     assert.match(page, /<h1>&lt;b&gt;Ana&lt;\/b&gt;<\/h1>/);
     assert.match(page, /<summary>Bo &amp; Co<\/summary>/);
     assert.match(page, /<p>&lt;script&gt;alert\(1\)&lt;\/script&gt;<\/p>/);

@@ -9,16 +9,21 @@ import { ZipFile } from 'yazl';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
-import { OWN_VERSION } from './own-lines.ts';
-import { unsealed } from './unsealed.ts';
-import type { MediaReading } from '../media/contract.ts';
-import { conversationLines, line, type ExportedFile, type Named } from './conversation-lines.ts';
-import { heldLines } from './held-lines.ts';
-import type { OwnAccount } from './own-account.ts';
-import { ownPage } from './own-page.ts';
+import { FORMAT_VERSION } from './own-lines.ts';
+import { decryptFile } from './unsealed.ts';
+import type { MediaReader } from '../media/contract.ts';
+import {
+  exportConversation,
+  formatLine,
+  type ExportedFile,
+  type ExportReferences,
+} from './conversation-lines.ts';
+import { exportHeldRows } from './held-lines.ts';
+import type { AccountExport } from './own-account.ts';
+import { renderExportPage } from './own-page.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
-export interface ExportedPerson {
+export interface ExportedUser {
   readonly userId: string;
   readonly username: string;
   readonly displayName: string;
@@ -26,31 +31,31 @@ export interface ExportedPerson {
   readonly isGone?: boolean;
 }
 
-export interface Wanted {
+export interface ExportSelection {
   readonly conversations: () => AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
   /** Limits the export to the data that this user can read. If undefined, everything is exported. */
   readonly reader?: Uint8Array;
   /** For a user's own export, returns the data that the server has about them. */
-  readonly account?: () => Promise<OwnAccount>;
+  readonly account?: () => Promise<AccountExport>;
   /** Also exports deleted content that is on hold. */
   readonly held?: boolean;
   /** Called before each chunk is returned. A rejection ends the export. */
   readonly authorize?: () => Promise<void>;
-  readonly people: (ids: readonly string[]) => Promise<readonly ExportedPerson[]>;
+  readonly getUsers: (ids: readonly string[]) => Promise<readonly ExportedUser[]>;
 }
 
-interface ExportsParts {
+interface ExportsOptions {
   readonly broker: BrokerQueries;
-  readonly files: MediaReading;
+  readonly files: MediaReader;
   /** Identifies this server. */
   readonly server: string;
   readonly log: Logger;
 }
 
-interface Running {
+interface RunningExport {
   /** The user who requested the export, or '' for an operator. */
   readonly by: string;
-  readonly authorize: Wanted['authorize'];
+  readonly authorize: ExportSelection['authorize'];
   readonly chunks: AsyncIterator<Uint8Array>;
   readonly ending: AbortController;
   idle: NodeJS.Timeout;
@@ -62,11 +67,11 @@ const CHUNK_BYTES: number = 256 * 1024;
 const PEOPLE_AT_ONCE = 200;
 
 export class Exports {
-  readonly #parts: ExportsParts;
-  readonly #running = new Map<string, Running>();
+  readonly #options: ExportsOptions;
+  readonly #running = new Map<string, RunningExport>();
 
-  constructor(parts: ExportsParts) {
-    this.#parts = parts;
+  constructor(options: ExportsOptions) {
+    this.#options = options;
   }
 
   /**
@@ -74,7 +79,7 @@ export class Exports {
    * `by` can have only one export at a time, so starting a new one aborts the previous one. This limit does not apply
    * to operators.
    */
-  start(wanted: Wanted, by = ''): string {
+  start(wanted: ExportSelection, by = ''): string {
     for (const [id, running] of this.#running) if (by !== '' && running.by === by) this.end(id);
     if (this.#running.size >= RUNNING_MAX)
       throw new ParleyError(
@@ -89,7 +94,9 @@ export class Exports {
     const out = new PassThrough({ highWaterMark: CHUNK_BYTES });
     const fail = (thrown: unknown): void => {
       if (!ending.signal.aborted)
-        this.#parts.log.warn('an export was interrupted', { reason: toParleyError(thrown).reason });
+        this.#options.log.warn('an export was interrupted', {
+          reason: toParleyError(thrown).reason,
+        });
       out.destroy(toParleyError(thrown));
     };
     // Errors are reported to the reader. Without this handler, an error that occurs before there is a reader would
@@ -98,10 +105,10 @@ export class Exports {
     zip.on('error', fail);
     zip.outputStream.pipe(out);
     ending.signal.addEventListener('abort', () => out.destroy());
-    this.#fill(zip, wanted, ending.signal).catch(fail);
+    this.#writeZip(zip, wanted, ending.signal).catch(fail);
     const chunks = out[Symbol.asyncIterator]();
     const { authorize } = wanted;
-    this.#running.set(id, { by, authorize, chunks, ending, idle: this.#idle(id) });
+    this.#running.set(id, { by, authorize, chunks, ending, idle: this.#startIdleTimer(id) });
     return id;
   }
 
@@ -117,7 +124,7 @@ export class Exports {
       const next = await running.chunks.next();
       if (next.done !== true) {
         await running.authorize?.();
-        running.idle = this.#idle(id);
+        running.idle = this.#startIdleTimer(id);
         return next.value;
       }
     } catch (thrown) {
@@ -139,12 +146,12 @@ export class Exports {
     for (const id of [...this.#running.keys()]) this.end(id);
   }
 
-  #idle(id: string): NodeJS.Timeout {
+  #startIdleTimer(id: string): NodeJS.Timeout {
     return setTimeout(() => this.end(id), IDLE_MS).unref();
   }
 
-  async #fill(zip: ZipFile, wanted: Wanted, signal: AbortSignal): Promise<void> {
-    const { broker, server } = this.#parts;
+  async #writeZip(zip: ZipFile, wanted: ExportSelection, signal: AbortSignal): Promise<void> {
+    const { broker, server } = this.#options;
     const add = async (path: string, source: AsyncIterable<unknown>): Promise<void> => {
       const stream = Readable.from(source, { objectMode: false });
       // Images and videos are already compressed.
@@ -156,16 +163,16 @@ export class Exports {
         stream.destroy();
       }
     };
-    const head = { type: 'history', version: OWN_VERSION, server };
-    zip.addBuffer(Buffer.from(line(head)), 'history.jsonl');
+    const head = { type: 'history', version: FORMAT_VERSION, server };
+    zip.addBuffer(Buffer.from(formatLine(head)), 'history.jsonl');
     const { reader } = wanted;
     const account = await wanted.account?.();
     if (account !== undefined)
       zip.addBuffer(Buffer.from(`${JSON.stringify(account, null, 2)}\n`), 'account.json');
     const people = new Set<string>(account?.contacts.map(({ userId }) => userId));
-    const told: Uint8Array[] = [];
+    const pageConversations: Uint8Array[] = [];
     const kept = new Set<string>();
-    const addFiles = async ({ files }: Named): Promise<void> => {
+    const addFiles = async ({ files }: ExportReferences): Promise<void> => {
       for (const file of new Map(files.map((one) => [one.path, one])).values()) {
         const bytes = await this.#open(file);
         if (bytes === undefined) continue;
@@ -174,27 +181,27 @@ export class Exports {
       }
     };
     for await (const raw of wanted.conversations()) {
-      const named: Named = { people, files: [] };
+      const named: ExportReferences = { people, files: [] };
       const name = encodeId('cnv', raw);
-      await add(`conversations/${name}.jsonl`, conversationLines(broker, { raw, reader }, named));
+      await add(`conversations/${name}.jsonl`, exportConversation(broker, { raw, reader }, named));
       await addFiles(named);
-      if (account !== undefined) told.push(raw);
+      if (account !== undefined) pageConversations.push(raw);
       if (wanted.held !== true) continue;
-      const erased: Named = { people, files: [] };
-      const lines = heldLines(broker, raw, erased);
+      const erased: ExportReferences = { people, files: [] };
+      const lines = exportHeldRows(broker, raw, erased);
       const first = await lines.next();
       if (first.done === true) continue;
-      await add(`held/${name}.ndjson`, followed(first.value, lines));
+      await add(`held/${name}.ndjson`, prepend(first.value, lines));
       await addFiles(erased);
     }
     const names = new Map<string, string>();
-    await add('people.jsonl', peopleLines(wanted, [...people], names));
+    await add('people.jsonl', exportUsers(wanted, [...people], names));
     if (account !== undefined) {
       // Read the lines again, because they are not kept in memory.
-      const lines = linesOf(broker, told, reader);
-      const nameOf = (id: string): string => names.get(id) ?? id;
+      const lines = exportConversations(broker, pageConversations, reader);
+      const getName = (id: string): string => names.get(id) ?? id;
       const hasFile = (path: string): boolean => kept.has(path);
-      await add('index.html', ownPage({ account, lines, nameOf, hasFile }));
+      await add('index.html', renderExportPage({ account, lines, getName, hasFile }));
     }
     zip.end();
   }
@@ -202,10 +209,10 @@ export class Exports {
   /** Returns undefined if the file is no longer stored. */
   async #open(file: ExportedFile): Promise<AsyncIterable<Uint8Array> | undefined> {
     const { mediaId, key, isHeld = false } = file;
-    const { files } = this.#parts;
+    const { files } = this.#options;
     try {
       const bytes = await (isHeld ? files.readHeldMedia(mediaId) : files.readMedia(mediaId));
-      return key.length === 0 ? bytes : asFarAsItOpens(unsealed(bytes, key));
+      return key.length === 0 ? bytes : readUntilCorrupt(decryptFile(bytes, key));
     } catch (thrown) {
       if (toParleyError(thrown).reason === 'MEDIA_UNKNOWN') return undefined;
       throw thrown;
@@ -214,7 +221,7 @@ export class Exports {
 }
 
 /** Senders encrypt their own files and may do so incorrectly. A decryption failure must not abort the export. */
-async function* asFarAsItOpens(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* readUntilCorrupt(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   try {
     yield* bytes;
   } catch (thrown) {
@@ -223,33 +230,33 @@ async function* asFarAsItOpens(bytes: AsyncIterable<Uint8Array>): AsyncGenerator
   }
 }
 
-async function* followed(first: string, rest: AsyncIterable<string>): AsyncGenerator<string> {
+async function* prepend(first: string, rest: AsyncIterable<string>): AsyncGenerator<string> {
   yield first;
   yield* rest;
 }
 
-async function* linesOf(
+async function* exportConversations(
   broker: BrokerQueries,
   conversations: readonly Uint8Array[],
   reader: Uint8Array | undefined,
 ): AsyncGenerator<string> {
   for (const raw of conversations)
-    yield* conversationLines(broker, { raw, reader }, { people: new Set(), files: [] });
+    yield* exportConversation(broker, { raw, reader }, { people: new Set(), files: [] });
 }
 
-async function* peopleLines(
-  { people }: Wanted,
+async function* exportUsers(
+  { getUsers }: ExportSelection,
   ids: readonly string[],
   names: Map<string, string>,
 ): AsyncGenerator<string> {
   for (let i = 0; i < ids.length; i += PEOPLE_AT_ONCE)
-    for (const user of await people(ids.slice(i, i + PEOPLE_AT_ONCE))) {
+    for (const user of await getUsers(ids.slice(i, i + PEOPLE_AT_ONCE))) {
       const { userId: id, username, displayName: name, kind, isGone } = user;
       names.set(id, name || username);
       // Webhooks never sign in and guests never return, so an import must not create accounts with sign-in links for
       // them.
       const bot = kind === 'bot' || kind === 'service';
       const gone = isGone === true || kind === 'guest';
-      yield line({ type: 'person', id, username, name, bot, gone });
+      yield formatLine({ type: 'person', id, username, name, bot, gone });
     }
 }

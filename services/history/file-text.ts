@@ -18,14 +18,14 @@ export const WHOLE_BYTES_MAX: number = 128 * 1024 * 1024;
 const LF = 10;
 const CR = 13;
 
-export function textOf(bytes: Uint8Array): string {
-  const encoding = markedEncoding(bytes);
+export function decodeText(bytes: Uint8Array): string {
+  const encoding = detectBomEncoding(bytes);
   if (encoding !== undefined) return new TextDecoder(encoding).decode(bytes);
   return decodeUtf8OrWindows1252(bytes);
 }
 
 /** Returns undefined if the file is too large. */
-export async function wholeText(chunks: AsyncIterable<Uint8Array>): Promise<string | undefined> {
+export async function readText(chunks: AsyncIterable<Uint8Array>): Promise<string | undefined> {
   const all: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of chunks) {
@@ -33,10 +33,10 @@ export async function wholeText(chunks: AsyncIterable<Uint8Array>): Promise<stri
     if (bytes > WHOLE_BYTES_MAX) return undefined;
     all.push(chunk);
   }
-  return textOf(Buffer.concat(all));
+  return decodeText(Buffer.concat(all));
 }
 
-export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<FileLine> {
+export async function* readLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<FileLine> {
   let number = 0;
   let held: Uint8Array[] = [];
   let heldBytes = 0;
@@ -45,9 +45,9 @@ export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
     const line = held.length === 0 ? last : Buffer.concat([...held, last]);
     [held, heldBytes] = [[], 0];
     number += 1;
-    return { number, text: isTooLong ? undefined : textOf(line) };
+    return { number, text: isTooLong ? undefined : decodeText(line) };
   };
-  for await (const chunk of withLineFeeds(inUtf8(chunks))) {
+  for await (const chunk of normalizeNewlines(toUtf8(chunks))) {
     let from = 0;
     for (let at = chunk.indexOf(LF); at >= 0; at = chunk.indexOf(LF, from)) {
       yield end(chunk.subarray(from, at));
@@ -62,7 +62,7 @@ export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
 }
 
 /** Converts CRLF and lone CR to LF. */
-async function* withLineFeeds(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* normalizeNewlines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let isAfterReturn = false;
   for await (const chunk of chunks) {
     if (chunk.length === 0) continue;
@@ -74,18 +74,18 @@ async function* withLineFeeds(chunks: AsyncIterable<Uint8Array>): AsyncGenerator
   }
 }
 
-async function* inUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* toUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   let isFirst = true;
   for await (const chunk of chunks) {
-    const encoding = isFirst ? markedEncoding(chunk) : undefined;
+    const encoding = isFirst ? detectBomEncoding(chunk) : undefined;
     if (encoding === 'utf-16le' || encoding === 'utf-16be') decoder = new TextDecoder(encoding);
     isFirst = false;
     yield decoder === undefined ? chunk : Buffer.from(decoder.decode(chunk, { stream: true }));
   }
 }
 
-function markedEncoding(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' | undefined {
+function detectBomEncoding(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' | undefined {
   const [a, b, c] = bytes;
   if (a === 0xff && b === 0xfe) return 'utf-16le';
   if (a === 0xfe && b === 0xff) return 'utf-16be';

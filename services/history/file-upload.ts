@@ -3,9 +3,9 @@ import { toParleyError } from '../../core/errors.ts';
 import { normalizeFileName } from '../../core/file-name.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { findFile, type Archive } from './archive.ts';
-import type { PastFile } from './contract.ts';
+import type { SourceFile } from './contract.ts';
 import { isTemporary, type ImportPort } from './import-port.ts';
-import { fileRequestId } from './row-names.ts';
+import { deriveFileRequestId } from './row-names.ts';
 
 export interface UploadOptions {
   readonly port: ImportPort;
@@ -14,9 +14,9 @@ export interface UploadOptions {
 }
 
 /** `file` has the name and type under which it is stored. `problem` completes the phrase "files …". */
-export type Upload =
-  | { readonly file: PastFile; readonly mediaId: string }
-  | { readonly file: PastFile; readonly problem: string };
+export type UploadResult =
+  | { readonly file: SourceFile; readonly mediaId: string }
+  | { readonly file: SourceFile; readonly problem: string };
 
 const MIME_TYPE = /^[a-z]+\/[a-z0-9][a-z0-9.+_-]{0,79}$/;
 const LIMITS: Readonly<Record<string, string>> = {
@@ -37,21 +37,21 @@ const TYPES: Readonly<Record<string, string>> = {
 export async function uploadFile(
   { port, archive, source }: UploadOptions,
   ownerUserId: string,
-  given: PastFile,
-): Promise<Upload> {
+  given: SourceFile,
+): Promise<UploadResult> {
   const name = normalizeFileName(given.name) || 'file';
-  const mimeType = mimeTypeOf(given);
+  const mimeType = getMimeType(given);
   const file = { ...given, name, mimeType };
   const path = findFile(archive, file.path);
   if (path === undefined) return { file, problem: 'that are not in the export' };
   const sizeBytes = archive.files.get(path) ?? 0;
   if (sizeBytes === 0) return { file, problem: 'that are empty' };
-  const requestId = encodeUuid(fileRequestId(source, `${ownerUserId} ${file.path}`));
+  const requestId = encodeUuid(deriveFileRequestId(source, `${ownerUserId} ${file.path}`));
   const request = { ownerUserId, requestId, name, mimeType, sizeBytes };
   try {
     const { mediaId, partBytes, missing } = await port.importFile(request);
     if (missing.length > 0)
-      for await (const { part, data } of partsOf(await archive.open(path), partBytes))
+      for await (const { part, data } of splitParts(await archive.open(path), partBytes))
         if (missing.includes(part)) await port.importFile({ ...request, part, data });
     return { file, mediaId };
   } catch (thrown) {
@@ -62,14 +62,14 @@ export async function uploadFile(
   }
 }
 
-function mimeTypeOf({ mimeType, name }: PastFile): string {
+function getMimeType({ mimeType, name }: SourceFile): string {
   const type = (mimeType.split(';')[0] ?? '').trim().toLowerCase();
   if (MIME_TYPE.test(type)) return type;
   const extension = name.slice(name.lastIndexOf('.') + 1).toLowerCase();
   return Object.hasOwn(TYPES, extension) ? (TYPES[extension] ?? '') : '';
 }
 
-async function* partsOf(
+async function* splitParts(
   chunks: AsyncIterable<Uint8Array>,
   partBytes: number,
 ): AsyncGenerator<{ readonly part: number; readonly data: Uint8Array }> {

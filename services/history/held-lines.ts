@@ -3,33 +3,35 @@
  * that cannot be imported. Available only to operators.
  */
 import { encodeId } from '../../core/ids.ts';
-import { fileName, type Named } from './conversation-lines.ts';
+import { sanitizeFileName, type ExportReferences } from './conversation-lines.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
-export async function* heldLines(
-  broker: Pick<BrokerQueries, 'heldRows'>,
+export async function* exportHeldRows(
+  broker: Pick<BrokerQueries, 'listHeldRows'>,
   raw: Uint8Array,
-  named: Named,
+  named: ExportReferences,
 ): AsyncGenerator<string> {
   const conversation = encodeId('cnv', raw);
-  for await (const { sequence, senderUserId: sender, timeMs, body } of broker.heldRows(raw)) {
+  for await (const { sequence, senderUserId: sender, timeMs, body } of broker.listHeldRows(raw)) {
     if (sender !== '') named.people.add(sender);
     const message = body?.message;
     const files = (message?.attachments ?? []).map(({ mediaId, name, key }) => {
-      const path = `held/files/${mediaId}/${fileName(name)}`;
+      const path = `held/files/${mediaId}/${sanitizeFileName(name)}`;
       named.files.push({ path, mediaId, key, isHeld: true });
       return path;
     });
     const text = message?.text?.body;
-    const told = { conversation, sequence, sender, timeMs, text, files, body };
-    yield `${JSON.stringify(inText(told))}\n`;
+    const record = { conversation, sequence, sender, timeMs, text, files, body };
+    yield `${JSON.stringify(toJsonValue(record))}\n`;
   }
 }
 
 /** The content of encrypted conversations is exported as bytes, which only their members' devices can read. */
-function inText(value: unknown): unknown {
+function toJsonValue(value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('base64');
-  if (Array.isArray(value)) return value.map(inText);
+  if (Array.isArray(value)) return value.map(toJsonValue);
   if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, inText(inner)]));
+  return Object.fromEntries(
+    Object.entries(value).map(([name, inner]) => [name, toJsonValue(inner)]),
+  );
 }

@@ -2,19 +2,19 @@
  * A hold export includes the names of erased users if a legal hold has preserved them. Everywhere else, these users
  * appear as "Deleted user".
  */
-import type { Wanted } from './exports.ts';
+import type { ExportSelection } from './exports.ts';
 import type { Administration } from '../identity/administration.ts';
 
-export type HeldNames = Administration['privacy']['heldNames'];
+export type HeldNames = Administration['privacy']['findHeldNames'];
 
-export function withHeldNames(wanted: Wanted, heldNames: HeldNames): Wanted {
+export function withHeldNames(wanted: ExportSelection, heldNames: HeldNames): ExportSelection {
   if (wanted.held !== true) return wanted;
-  const people: Wanted['people'] = async (ids) => {
+  const getUsers: ExportSelection['getUsers'] = async (ids) => {
     const names = await heldNames(ids);
-    return (await wanted.people(ids)).map((person) => {
+    return (await wanted.getUsers(ids)).map((person) => {
       const name = names.find(({ userId }) => userId === person.userId);
       return name === undefined ? person : { ...person, ...name, isGone: true };
     });
   };
-  return { ...wanted, people };
+  return { ...wanted, getUsers };
 }

@@ -6,7 +6,7 @@ import {
   parseId,
   type DeviceId,
   type SessionId,
-  rawIdsIn,
+  splitRawIds,
 } from '../../core/ids.ts';
 import { hex } from '../../core/bytes.ts';
 import type { Logger } from '../../core/observe.ts';
@@ -15,18 +15,18 @@ import type { AuditLog, AuditStore } from '../audit/contract.ts';
 import { Database } from '../database/database.ts';
 import type { DatabaseTarget } from '../database/database-target.ts';
 import type { Caller, IdentityService } from '../identity/contract.ts';
-import { userIdOf } from '../identity/new-ids.ts';
-import type { MediaReading, MediaService } from '../media/contract.ts';
+import { parseUserId } from '../identity/new-ids.ts';
+import type { MediaReader, MediaService } from '../media/contract.ts';
 import { REAL_CLOCK } from '../system/real-time.ts';
 import type { ExportCalls, ExportOwner } from './export-calls.ts';
 import { ExportLinks } from './export-links.ts';
-import { Exports, type Wanted } from './exports.ts';
+import { Exports, type ExportSelection } from './exports.ts';
 import { withHeldNames, type HeldNames } from './held-names.ts';
 import { Imports, type ImportHandlers } from './imports.ts';
-import { ownAccount } from './own-account.ts';
+import { exportAccount } from './own-account.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
-import type { PublishParts } from '../../gateways/grpc/publish.ts';
+import type { PublishDependencies } from '../../gateways/grpc/publish.ts';
 
 export interface HistoryHandlers extends ImportHandlers, Pick<AdminHandlers, 'readExport'> {
   /** `gone` returns the disabled accounts. */
@@ -37,21 +37,23 @@ export interface HistoryHandlers extends ImportHandlers, Pick<AdminHandlers, 're
   ): ReturnType<AdminHandlers['startExport']>;
 }
 
-interface HistoryParts {
+interface HistoryOptions {
   readonly target: DatabaseTarget;
   /** Identifies this server in exports. */
   readonly server: string;
   readonly shards: number;
-  readonly surroundings: PublishParts['surroundings'];
+  readonly surroundings: PublishDependencies['surroundings'];
   readonly stores: Stores;
   readonly broker: BrokerQueries & {
-    news(shards: number): { conversationsOf(user: Uint8Array): Promise<readonly Uint8Array[]> };
+    createEventSource(shards: number): {
+      listConversations(user: Uint8Array): Promise<readonly Uint8Array[]>;
+    };
   };
   readonly identity: IdentityService;
-  readonly files: MediaService & MediaReading;
+  readonly files: MediaService & MediaReader;
   /** The secret that export links are derived from. */
   readonly secret: Uint8Array;
-  readonly audit: Pick<AuditLog, 'note'> & Pick<AuditStore, 'list'>;
+  readonly audit: Pick<AuditLog, 'enqueue'> & Pick<AuditStore, 'list'>;
   readonly log: Logger;
 }
 
@@ -59,18 +61,18 @@ const NO_DEVICE = '' as DeviceId;
 const NO_SESSION = '' as SessionId;
 
 export class History implements HistoryHandlers, ExportCalls {
-  readonly #parts: HistoryParts;
+  readonly #options: HistoryOptions;
   readonly #imports: Imports;
   readonly #exports: Exports;
   readonly #database: Database;
   readonly #links: ExportLinks;
 
-  constructor(parts: HistoryParts) {
-    this.#parts = parts;
-    const { broker, stores, identity, files, surroundings, server, log, secret } = parts;
+  constructor(options: HistoryOptions) {
+    this.#options = options;
+    const { broker, stores, identity, files, surroundings, server, log, secret } = options;
     this.#imports = new Imports({ broker, stores, identity, media: files, surroundings });
     this.#exports = new Exports({ broker, files, server, log });
-    this.#database = new Database({ target: parts.target, poolMax: 1 });
+    this.#database = new Database({ target: options.target, poolMax: 1 });
     this.#links = new ExportLinks(this.#database, secret, REAL_CLOCK);
   }
 
@@ -90,16 +92,16 @@ export class History implements HistoryHandlers, ExportCalls {
   readonly startExport: HistoryHandlers['startExport'] = async (request, gone, heldNames) => {
     const { conversationId, user, held } = request;
     if (user !== '') {
-      const own = held ? this.#heldOf(user) : this.#of(user);
-      const people = withGone(own.people, gone);
-      return { exportId: this.#exports.start(withHeldNames({ ...own, people }, heldNames)) };
+      const own = held ? this.#selectHeldData(user) : this.#selectUserData(user);
+      const getUsers = markDisabled(own.getUsers, gone);
+      return { exportId: this.#exports.start(withHeldNames({ ...own, getUsers }, heldNames)) };
     }
     const one =
       conversationId === '' ? undefined : parseId('cnv', conversationId, 'conversationId');
-    if (one !== undefined && (await this.#standing(one)) === undefined)
+    if (one !== undefined && (await this.#readCurrentState(one)) === undefined)
       throw new ParleyError('CONVERSATION_UNKNOWN', 'conversation not found');
-    const conversations = one === undefined ? () => this.#all() : () => [one];
-    const wanted = { conversations, people: this.#people(gone), held };
+    const conversations = one === undefined ? () => this.#listAllConversations() : () => [one];
+    const wanted = { conversations, getUsers: this.#createUserLookup(gone), held };
     return { exportId: this.#exports.start(withHeldNames(wanted, heldNames)) };
   };
 
@@ -107,9 +109,9 @@ export class History implements HistoryHandlers, ExportCalls {
     data: await this.#exports.read(exportId),
   });
 
-  async exportLink(owner: ExportOwner): Promise<string> {
+  async createExportLink(owner: ExportOwner): Promise<string> {
     const { userId } = owner;
-    this.#parts.audit.note({
+    this.#options.audit.enqueue({
       ...{ act: 'export.own', by: userId, from: '', about: userId, outcome: 'done' },
     });
     return this.#links.create(owner);
@@ -118,57 +120,57 @@ export class History implements HistoryHandlers, ExportCalls {
   async openExport(query: string): Promise<string> {
     const owner = await this.#links.redeem(query);
     const authorize = (): Promise<void> => this.#links.checkSession(owner);
-    return this.#exports.start({ ...this.#of(owner.userId), authorize }, owner.userId);
+    return this.#exports.start({ ...this.#selectUserData(owner.userId), authorize }, owner.userId);
   }
 
-  nextOfExport(id: string): Promise<Uint8Array> {
+  readExportChunk(id: string): Promise<Uint8Array> {
     return this.#exports.read(id);
   }
 
   /** Selects everything that the user can read, plus the user's own data. */
-  #of(userId: string): Wanted {
-    const { identity, broker, shards, audit } = this.#parts;
+  #selectUserData(userId: string): ExportSelection {
+    const { identity, broker, shards, audit } = this.#options;
     const reader = parseId('usr', userId, 'user');
     const caller: Caller = {
-      userId: userIdOf(userId, 'user'),
+      userId: parseUserId(userId, 'user'),
       deviceId: NO_DEVICE,
       sessionId: NO_SESSION,
     };
-    const news = broker.news(shards);
+    const changes = broker.createEventSource(shards);
     return {
       reader,
       conversations: async function* () {
-        yield* await news.conversationsOf(reader);
+        yield* await changes.listConversations(reader);
       },
-      account: () => ownAccount(identity, audit, caller),
-      people: (ids) => identity.getUsers(caller, ids),
+      account: () => exportAccount(identity, audit, caller),
+      getUsers: (ids) => identity.getUsers(caller, ids),
     };
   }
 
   /** Selects all content from conversations that the user is or was a member of, whether or not the user could read it. */
-  #heldOf(user: string): Wanted {
+  #selectHeldData(user: string): ExportSelection {
     const raw = parseId('usr', user, 'user');
-    const { people } = this.#of(user);
-    const { broker } = this.#parts;
+    const { getUsers } = this.#selectUserData(user);
+    const { broker } = this.#options;
     const conversations = async function* (): AsyncGenerator<Uint8Array> {
-      yield* await broker.placesOf(raw);
+      yield* await broker.listConversations(raw);
     };
-    return { held: true, people, conversations };
+    return { held: true, getUsers, conversations };
   }
 
-  #people(gone: () => Promise<ReadonlySet<string>>): Wanted['people'] {
+  #createUserLookup(gone: () => Promise<ReadonlySet<string>>): ExportSelection['getUsers'] {
     // Use a placeholder caller, because only names are requested.
-    const caller = { userId: NOBODY, deviceId: NO_DEVICE, sessionId: NO_SESSION };
-    return withGone((ids) => this.#parts.identity.getUsers(caller, ids), gone);
+    const caller = { userId: PLACEHOLDER_USER, deviceId: NO_DEVICE, sessionId: NO_SESSION };
+    return markDisabled((ids) => this.#options.identity.getUsers(caller, ids), gone);
   }
 
-  #standing(raw: Uint8Array): ReturnType<BrokerQueries['standing']['standing']> {
-    return this.#parts.broker.standing.standing(raw, { through: 0, changesThrough: 0 });
+  #readCurrentState(raw: Uint8Array): ReturnType<BrokerQueries['standing']['standing']> {
+    return this.#options.broker.standing.standing(raw, { through: 0, changesThrough: 0 });
   }
 
   /** Yields the stored conversations first, then those that have changed since. */
-  async *#all(): AsyncGenerator<Uint8Array> {
-    const { broker, shards } = this.#parts;
+  async *#listAllConversations(): AsyncGenerator<Uint8Array> {
+    const { broker, shards } = this.#options;
     const journal = broker.standing;
     for (let shard = 0; shard < shards; shard++) {
       const seen = new Set<string>();
@@ -177,12 +179,12 @@ export class History implements HistoryHandlers, ExportCalls {
       for (let last: Uint8Array | undefined = after; last !== undefined; after = last ?? after) {
         const { conversations, through } = await journal.stored(shard, after);
         position = Math.min(position, through);
-        yield* unseen(conversations, seen);
-        last = rawIdsIn(conversations).at(-1);
+        yield* filterUnseen(conversations, seen);
+        last = splitRawIds(conversations).at(-1);
       }
       for (let hasMore = true; hasMore; ) {
-        const changed = await journal.changes(shard, position);
-        yield* unseen(changed.conversations, seen);
+        const changed = await journal.readChanges(shard, position);
+        yield* filterUnseen(changed.conversations, seen);
         ({ through: position, hasMore } = changed);
       }
     }
@@ -190,10 +192,10 @@ export class History implements HistoryHandlers, ExportCalls {
 }
 
 /** Marks disabled users in operator exports. A user's own export does not reveal this. */
-function withGone(
-  people: Wanted['people'],
+function markDisabled(
+  people: ExportSelection['getUsers'],
   gone: () => Promise<ReadonlySet<string>>,
-): Wanted['people'] {
+): ExportSelection['getUsers'] {
   let disabled: Promise<ReadonlySet<string>> | undefined;
   return async (ids) => {
     disabled ??= gone();
@@ -204,7 +206,7 @@ function withGone(
 }
 
 /** An ID that does not belong to any account: a version 7 UUID that is all zeros except for its version and variant bits. */
-const NOBODY = userIdOf(
+const PLACEHOLDER_USER = parseUserId(
   encodeId(
     'usr',
     Uint8Array.from({ length: ID_BYTES }, (_, i) => ({ 6: 0x70, 8: 0x80 })[i] ?? 0),
@@ -212,8 +214,8 @@ const NOBODY = userIdOf(
   'user',
 );
 
-function* unseen(bytes: Uint8Array, seen: Set<string>): Generator<Uint8Array> {
-  for (const id of rawIdsIn(bytes)) {
+function* filterUnseen(bytes: Uint8Array, seen: Set<string>): Generator<Uint8Array> {
+  for (const id of splitRawIds(bytes)) {
     const name = hex(id);
     if (!seen.has(name)) yield id;
     seen.add(name);

@@ -1,5 +1,5 @@
 /** The server's import methods, with retries. */
-import { ParleyError, ruleOf } from '../../core/errors.ts';
+import { ParleyError, getReasonRule } from '../../core/errors.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 
@@ -50,6 +50,6 @@ export function withRetries(port: ImportPort, pause: (ms: number) => Promise<voi
 
 export function isTemporary(thrown: unknown): boolean {
   if (!(thrown instanceof ParleyError)) return false;
-  const { retry } = ruleOf(thrown.reason);
+  const { retry } = getReasonRule(thrown.reason);
   return retry === 'backoff' || retry === 'wait';
 }

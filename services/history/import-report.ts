@@ -2,7 +2,7 @@
  * Counts the items that an import read, imported and skipped, and records each reason along with the first few places
  * where it occurred.
  */
-import { ITEM_KINDS, type ItemKind, type Loss } from './contract.ts';
+import { ITEM_KINDS, type ItemKind, type SkipInfo } from './contract.ts';
 
 export interface ItemCounts {
   read: number;
@@ -24,13 +24,13 @@ const ENTRIES_MAX = 200;
 
 export class ImportReport {
   readonly counts: Readonly<Record<ItemKind, ItemCounts>> = {
-    ...{ people: noItems(), conversations: noItems(), messages: noItems() },
-    ...{ files: noItems(), reactions: noItems(), pins: noItems() },
+    ...{ people: zeroCounts(), conversations: zeroCounts(), messages: zeroCounts() },
+    ...{ files: zeroCounts(), reactions: zeroCounts(), pins: zeroCounts() },
   };
   readonly #entries = new Map<string, { count: number; places: string[]; expected: boolean }>();
 
   /** Records a problem, and counts the items as skipped if `loss` specifies their kind. */
-  note(what: string, where: string, { kind, count = 1, isExpected = false }: Loss = {}): void {
+  note(what: string, where: string, { kind, count = 1, isExpected = false }: SkipInfo = {}): void {
     if (count === 0) return;
     if (kind !== undefined) this.counts[kind].skipped += count;
     // Warnings may use only half of the entries, to leave room for errors.
@@ -58,6 +58,6 @@ export class ImportReport {
   }
 }
 
-function noItems(): ItemCounts {
+function zeroCounts(): ItemCounts {
   return { read: 0, imported: 0, skipped: 0 };
 }

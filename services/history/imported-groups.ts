@@ -5,17 +5,17 @@ import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
 import { ROLE, ROLES } from '../../core/facts.ts';
 import { decodeId, groupConversationRaw, parseId } from '../../core/ids.ts';
-import { KEEP_MS_MAX, SLOW_MODE_MS_MAX } from '../../gateways/api/limits.ts';
+import { RETENTION_MS_MAX, SLOW_MODE_MS_MAX } from '../../gateways/api/limits.ts';
 import { badField } from '../../gateways/api/refusals.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
-import { groupRequestId } from './row-names.ts';
+import { deriveGroupRequestId } from './row-names.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
 type GroupRequest = Plain<admin.ImportConversationRequest>;
 
 interface ImportedGroupsOptions {
-  readonly broker: Pick<BrokerQueries, 'standing' | 'mustKnow'>;
+  readonly broker: Pick<BrokerQueries, 'standing' | 'requireLevel'>;
   /** Commits a command with `timeMs` as its original time. */
   readonly propose: (command: Uint8Array, timeMs: number) => Promise<unknown>;
 }
@@ -36,27 +36,27 @@ export class ImportedGroups {
     checkGroupSettings(request);
     const { name, timeMs, slowModeMs, sendAdminsOnly, membersCanAdd: addMembersToo } = request;
     const members = request.members.map(({ userId }) => parseId('usr', userId, 'members'));
-    if (members.length === 0) await broker.mustKnow(key, FEATURE_LEVEL.hardening);
+    if (members.length === 0) await broker.requireLevel(key, FEATURE_LEVEL.hardening);
     const before = await broker.standing.standing(key, WITH_MEMBERS);
     const isNew = !hasImportedRows && (before?.conversation?.messageCount ?? 0) === 0;
     const create = encodeCommand({
       ...{ kind: COMMAND_KIND.createGroup, timeMs: 0, key, name, members },
       caller: parseId('usr', request.creatorUserId, 'creatorUserId'),
-      requestId: groupRequestId(request.source, request.key),
+      requestId: deriveGroupRequestId(request.source, request.key),
       settings: { historyAll: !request.historyFromJoin, sendAdminsOnly, addMembersToo, slowModeMs },
     });
     await propose(create, timeMs);
     const after = await broker.standing.standing(key, WITH_MEMBERS);
     if (after?.conversation?.closed !== false) return;
     const owner = after.members.find(({ role }) => role === 'owner')?.user;
-    if (isNew) await this.#describe(key, request, owner ?? NO_ID);
+    if (isNew) await this.#applyDetails(key, request, owner ?? NO_ID);
     if (owner === undefined) return;
     const unassigned = new Set(
       after.members.filter(({ role }) => role === 'member').map(({ user }) => hex(user)),
     );
     if (!isNew) for (const { user } of before?.members ?? []) unassigned.delete(hex(user));
     for (const [i, user] of members.entries()) {
-      const role = roleOf(request.members[i]?.role);
+      const role = parseRole(request.members[i]?.role);
       if (role === ROLE.member || !unassigned.has(hex(user))) continue;
       const header = { timeMs: 0, key, caller: owner };
       await propose(encodeCommand({ kind: COMMAND_KIND.setRole, ...header, user, role }), timeMs);
@@ -64,30 +64,30 @@ export class ImportedGroups {
   }
 
   /** Adds members who cannot read the existing rows. Rejects a group that was not created by an import. */
-  async join(key: Uint8Array, request: Plain<admin.ImportRowsRequest>): Promise<void> {
+  async addLateMembers(key: Uint8Array, request: Plain<admin.ImportRowsRequest>): Promise<void> {
     const { broker, propose } = this.#options;
     const { joined: members, source } = request;
     if (members.length === 0) return;
     const before = await broker.standing.standing(key, WITH_MEMBERS);
     const creator = decodeId('usr', before?.conversation?.creatorUserId ?? '') ?? NO_ID;
-    if (!sameBytes(groupConversationRaw(creator, groupRequestId(source, request.key)), key))
+    if (!sameBytes(groupConversationRaw(creator, deriveGroupRequestId(source, request.key)), key))
       throw badField(
         'joined',
         'is allowed only for a group that was imported with this source and key',
       );
-    await broker.mustKnow(key, FEATURE_LEVEL.hardening);
+    await broker.requireLevel(key, FEATURE_LEVEL.hardening);
     const hadOwner = before?.members.some(({ role }) => role === 'owner') === true;
     for (const { userId, role, joinTimeMs, keepMs } of members) {
       checkGroupSettings({ slowModeMs: 0, keepMs });
       const caller = parseId('usr', userId, 'joined');
-      const added = { timeMs: 0, key, caller, users: [caller], role: roleOf(role) };
+      const added = { timeMs: 0, key, caller, users: [caller], role: parseRole(role) };
       await propose(encodeCommand({ kind: COMMAND_KIND.addMembers, ...added }), joinTimeMs);
       if (keepMs > 0 && !hadOwner)
         await propose(encodeCommand({ ...UPDATE, key, caller, keepMs }), joinTimeMs);
     }
   }
 
-  async #describe(key: Uint8Array, request: GroupRequest, owner: Uint8Array): Promise<void> {
+  async #applyDetails(key: Uint8Array, request: GroupRequest, owner: Uint8Array): Promise<void> {
     const { propose } = this.#options;
     const { description, keepMs, keptByOperator, timeMs } = request;
     const update = { ...UPDATE, key };
@@ -108,10 +108,10 @@ const WITH_MEMBERS = { through: 0, changesThrough: 0 };
 export function checkGroupSettings(group: Pick<GroupRequest, 'slowModeMs' | 'keepMs'>): void {
   if (group.slowModeMs < 0 || group.slowModeMs > SLOW_MODE_MS_MAX)
     throw badField('slowModeMs', 'is not between 0 and a day');
-  if (group.keepMs < 0 || group.keepMs > KEEP_MS_MAX)
+  if (group.keepMs < 0 || group.keepMs > RETENTION_MS_MAX)
     throw badField('keepMs', 'is not between 0 and 100 years');
 }
 
-function roleOf(name: string | undefined): number {
+function parseRole(name: string | undefined): number {
   return ROLE[ROLES.find((role) => role === name) ?? 'member'];
 }

@@ -1,7 +1,7 @@
 /** Validates an imported row. The server and the dry run share this code, so they reject the same rows. */
 import { ParleyError } from '../../core/errors.ts';
 import { directConversationRaw, encodeId, encodeUuid, parseId } from '../../core/ids.ts';
-import { serviceCaller, type PublishParts } from '../../gateways/grpc/publish.ts';
+import { resolveCaller, type PublishDependencies } from '../../gateways/grpc/publish.ts';
 import type { Caller } from '../../gateways/api/caller.ts';
 import { prepareSend, type PreparedSend } from '../../gateways/api/send.ts';
 import type { Plain } from '../../proto/codec.ts';
@@ -12,9 +12,9 @@ export function prepareRow(
   { conversationId, directUserIds }: Plain<admin.ImportRowsRequest>,
   { senderUserId, clientMessageId, body }: Plain<admin.ImportedRow>,
   target: number | undefined,
-  surroundings: PublishParts['surroundings'],
+  surroundings: PublishDependencies['surroundings'],
 ): { readonly send: PreparedSend; readonly caller: Caller } {
-  const caller = serviceCaller(senderUserId, ['act_as', 'import']);
+  const caller = resolveCaller(senderUserId, ['act_as', 'import']);
   if (body?.delete !== undefined)
     throw new ParleyError('BAD_FIELD', 'an import cannot delete messages', { field: 'body' });
   const other = directUserIds.find((id) => id !== senderUserId) ?? senderUserId;
@@ -24,7 +24,7 @@ export function prepareRow(
   const named = { to, clientMessageId: encodeUuid(clientMessageId), ...numbers };
   return {
     caller,
-    send: prepareSend({ ...named, body: aimed(body, target) }, caller, surroundings),
+    send: prepareSend({ ...named, body: withTarget(body, target) }, caller, surroundings),
   };
 }
 
@@ -43,7 +43,7 @@ type Body = Plain<admin.ImportedRow>['body'];
  * Returns the body with its target set to the sequence number of the message that it replies to or changes. A change
  * with a target of 0 is rejected.
  */
-function aimed(body: Body, sequence: number | undefined): Body {
+function withTarget(body: Body, sequence: number | undefined): Body {
   if (body === undefined) return undefined;
   const { message, edit, reaction, pin } = body;
   if (message !== undefined) return { ...body, message: { ...message, replyTo: sequence ?? 0 } };

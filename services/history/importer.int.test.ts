@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
 import { compareBytes, hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import type { PastMessage } from './contract.ts';
+import type { SourceMessage } from './contract.ts';
 import type { ImportPort } from './import-port.ts';
 import { Importer, type ImportedUser } from './importer.ts';
 import { ImportReport } from './import-report.ts';
-import { ReadHistory } from './read-history.ts';
-import { memoryArchive } from './testing/memory-archive.ts';
+import { ParsedHistory } from './read-history.ts';
+import { createMemoryArchive } from './testing/memory-archive.ts';
 
-type RowsAsked = Parameters<ImportPort['importRows']>[0];
-type Row = NonNullable<RowsAsked['rows']>[number];
+type RowsRequest = Parameters<ImportPort['importRows']>[0];
+type Row = NonNullable<RowsRequest['rows']>[number];
 
 /** Stores rows by name, as the log does, and can fail in the middle of a call. */
 class FakeServer implements ImportPort {
@@ -63,13 +63,13 @@ class FakeServer implements ImportPort {
 }
 
 describe('an import', () => {
-  let history = new ReadHistory(new ImportReport());
+  let history = new ParsedHistory(new ImportReport());
   afterEach(() => {
     history.spool.close();
-    history = new ReadHistory(new ImportReport());
+    history = new ParsedHistory(new ImportReport());
   });
 
-  function say(timeMs: number, more: Partial<PastMessage> = {}): void {
+  function say(timeMs: number, more: Partial<SourceMessage> = {}): void {
     history.message('all', {
       ...{ timeUs: timeMs * 1000, id: String(timeMs), sender: 'ann', senderName: '' },
       ...{ text: { body: `at ${timeMs}`, entities: [] }, replyTo: '', editTimeMs: 0 },
@@ -82,12 +82,12 @@ describe('an import', () => {
     history.complete();
     return new Importer({
       port: server,
-      archive: memoryArchive({ 'a.txt': '0123456789' }),
+      archive: createMemoryArchive({ 'a.txt': '0123456789' }),
       history,
       source: 'test',
       existing: 'new',
       pause: () => Promise.resolve(),
-      progress: () => undefined,
+      onProgress: () => undefined,
     }).run();
   }
 
@@ -184,7 +184,10 @@ describe('an import', () => {
     });
     history.person({ key: 'bot', username: 'bot', displayName: 'Bot', isBot: true, isGone: false });
     const port = new FakeServer();
-    const taken = await Importer.namesakes({ port, source: 'test' }, history.people.values());
+    const taken = await Importer.findUsernameConflicts(
+      { port, source: 'test' },
+      history.people.values(),
+    );
     assert.deepEqual(taken, ['ann']);
   });
 });

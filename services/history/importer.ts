@@ -6,17 +6,17 @@ import { toParleyError } from '../../core/errors.ts';
 import type { Fields } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { Archive } from './archive.ts';
-import type { PastConversation, PastMember, PastPerson } from './contract.ts';
+import type { SourceConversation, SourceMember, SourceUser } from './contract.ts';
 import { ConversationImport, type JoiningMember } from './conversation-import.ts';
 import { isTemporary, withRetries, type ImportPort } from './import-port.ts';
-import type { ReadHistory } from './read-history.ts';
+import type { ParsedHistory } from './read-history.ts';
 import { TIME_US_MAX } from './row-names.ts';
-import { shortened } from '../../core/shortened.ts';
+import { truncateLine } from '../../core/shortened.ts';
 
-export interface ImporterParts {
+export interface ImporterOptions {
   readonly port: ImportPort;
   readonly archive: Archive;
-  readonly history: ReadHistory;
+  readonly history: ParsedHistory;
   /** Distinguishes this source's users and conversations from those of other sources. */
   readonly source: string;
   /** How to treat users whose username already exists on this server: as the same user, or as a new one. */
@@ -27,7 +27,7 @@ export interface ImporterParts {
   readonly addAuthors?: boolean;
   readonly pause: (ms: number) => Promise<void>;
   /** Called with the number of messages processed. */
-  readonly progress: (messages: number) => void;
+  readonly onProgress: (messages: number) => void;
 }
 
 export interface ImportedUser {
@@ -45,46 +45,46 @@ const IMPORT_BOT = '(import)';
 const WARNING = { isExpected: true };
 
 export class Importer {
-  readonly #parts: ImporterParts;
+  readonly #options: ImporterOptions;
   readonly #users = new Map<string, Promise<ImportedUser | undefined>>();
 
-  constructor(parts: ImporterParts) {
-    this.#parts = { ...parts, port: withRetries(parts.port, parts.pause) };
+  constructor(options: ImporterOptions) {
+    this.#options = { ...options, port: withRetries(options.port, options.pause) };
   }
 
   /** Returns the usernames that already exist on this server and may belong to different people. Does not modify anything. */
-  static async namesakes(
-    parts: Pick<ImporterParts, 'port' | 'source' | 'enableGuests'>,
-    people: Iterable<PastPerson>,
+  static async findUsernameConflicts(
+    options: Pick<ImporterOptions, 'port' | 'source' | 'enableGuests'>,
+    people: Iterable<SourceUser>,
   ): Promise<readonly string[]> {
-    const shapes = [...people].map((person) => personShape(person, parts)).filter(isActive);
+    const shapes = [...people].map((person) => toImportedPerson(person, options)).filter(isActive);
     const taken: string[] = [];
-    for (const some of pages(shapes, PEOPLE_AT_ONCE)) {
-      const asked = { source: parts.source, people: some, existing: '' };
-      taken.push(...(await parts.port.importPeople(asked)).taken);
+    for (const some of paginate(shapes, PEOPLE_AT_ONCE)) {
+      const request = { source: options.source, people: some, existing: '' };
+      taken.push(...(await options.port.importPeople(request)).taken);
     }
     return taken;
   }
 
   /** Returns all active users with their accounts. */
   async run(): Promise<readonly ImportedUser[]> {
-    const { history } = this.#parts;
+    const { history } = this.#options;
     const people = [...history.people.values()];
-    const active = people.filter((person) => isActive(personShape(person, this.#parts)));
-    for (const some of pages(active, PEOPLE_AT_ONCE)) this.#importPeople(some);
+    const active = people.filter((person) => isActive(toImportedPerson(person, this.#options)));
+    for (const some of paginate(active, PEOPLE_AT_ONCE)) this.#importUsers(some);
     const users = await Promise.all(active.map(async ({ key }) => this.#users.get(key)));
     const waiting = [...history.conversations.values()];
     const worker = async (): Promise<void> => {
       for (let next = waiting.shift(); next !== undefined; next = waiting.shift())
-        await this.#conversation(next);
+        await this.#importConversation(next);
     };
     await Promise.all(Array.from({ length: CONVERSATIONS_AT_ONCE }, worker));
-    for (const person of people) await this.#reportPerson(person);
+    for (const person of people) await this.#reportUser(person);
     return users.filter((user) => user !== undefined);
   }
 
-  async #reportPerson({ key, username, isBot, isGuest, isGone }: PastPerson): Promise<void> {
-    const { history, enableGuests } = this.#parts;
+  async #reportUser({ key, username, isBot, isGuest, isGone }: SourceUser): Promise<void> {
+    const { history, enableGuests } = this.#options;
     const { report } = history;
     const user = await this.#users.get(key);
     if (user === undefined) {
@@ -105,9 +105,9 @@ export class Importer {
     }
   }
 
-  #importPeople(people: readonly PastPerson[]): void {
-    const { port, source, existing } = this.#parts;
-    const shapes = people.map((person) => personShape(person, this.#parts));
+  #importUsers(people: readonly SourceUser[]): void {
+    const { port, source, existing } = this.#options;
+    const shapes = people.map((person) => toImportedPerson(person, this.#options));
     const answer = port.importPeople({ source, people: shapes, existing });
     for (const [i, { key, displayName }] of people.entries())
       this.#users.set(
@@ -120,33 +120,34 @@ export class Importer {
   }
 
   /** Returns undefined if the history has no such user. */
-  async #userId(key: string): Promise<string | undefined> {
-    const person = this.#parts.history.people.get(key);
-    if (person !== undefined && !this.#users.has(key)) this.#importPeople([person]);
+  async #resolveUserId(key: string): Promise<string | undefined> {
+    const person = this.#options.history.people.get(key);
+    if (person !== undefined && !this.#users.has(key)) this.#importUsers([person]);
     return (await this.#users.get(key))?.userId;
   }
 
   /** Returns the bot that creates groups with no known creator and owns groups that no one else can own. */
-  async #importBotId(): Promise<string> {
-    const name = this.#parts.source.split(' ')[0] ?? 'import';
+  async #getImportBotId(): Promise<string> {
+    const name = this.#options.source.split(' ')[0] ?? 'import';
     const displayName = name.charAt(0).toUpperCase() + name.slice(1);
     const bot = { username: `${name}-import`, displayName, isBot: true, isGone: false };
-    if (!this.#users.has(IMPORT_BOT)) this.#importPeople([{ key: IMPORT_BOT, ...bot }]);
+    if (!this.#users.has(IMPORT_BOT)) this.#importUsers([{ key: IMPORT_BOT, ...bot }]);
     return (await this.#users.get(IMPORT_BOT))?.userId ?? '';
   }
 
-  async #conversation(conversation: PastConversation): Promise<void> {
-    const { history, port } = this.#parts;
+  async #importConversation(conversation: SourceConversation): Promise<void> {
+    const { history, port } = this.#options;
     const { key, kind, name, isClosed: closed } = conversation;
     const { report } = history;
-    if (kind === 'direct' && history.spool.countOf(key) === 0) {
+    if (kind === 'direct' && history.spool.getCount(key) === 0) {
       const loss = { kind: 'conversations', isExpected: true } as const;
       return report.note('direct conversations without messages', key, loss);
     }
-    const userIdOf = (person: string): Promise<string | undefined> => this.#userId(person);
-    const messages = new ConversationImport({ ...this.#parts, key, userIdOf });
+    const resolveUserId = (person: string): Promise<string | undefined> =>
+      this.#resolveUserId(person);
+    const messages = new ConversationImport({ ...this.#options, key, resolveUserId });
     try {
-      const { request, joining } = await this.#plan(conversation);
+      const { request, joining } = await this.#planMembers(conversation);
       const { conversationId, resumeAt } = await port.importConversation(request);
       const directUserIds = kind === 'direct' ? request.members.map(({ userId }) => userId) : [];
       const lastMs = await messages.run({ conversationId, directUserIds }, resumeAt, joining);
@@ -166,15 +167,15 @@ export class Importer {
   }
 
   /** Splits the members into those who can read the whole history and those who join partway through it. */
-  async #plan(conversation: PastConversation) {
-    const { history, source } = this.#parts;
+  async #planMembers(conversation: SourceConversation) {
+    const { history, source } = this.#options;
     const { key, kind, creator, settings } = conversation;
     const isDirect = kind === 'direct';
     const creatorUserId = isDirect
       ? ''
-      : ((await this.#userId(creator)) ?? (await this.#importBotId()));
-    const all = await this.#membersOf(conversation, creatorUserId);
-    const firstMs = Math.floor(history.spool.firstTimeUs(key) / 1000);
+      : ((await this.#resolveUserId(creator)) ?? (await this.#getImportBotId()));
+    const all = await this.#resolveMembers(conversation, creatorUserId);
+    const firstMs = Math.floor(history.spool.getFirstTimeUs(key) / 1000);
     const times = [Math.floor(conversation.timeMs), firstMs].filter(
       (time) => time > 0 && time <= TIME_US_MAX / 1000,
     );
@@ -192,11 +193,11 @@ export class Importer {
     const joining = all
       .filter((member) => !isInitial(member))
       .map((member) => (member.role === 'owner' ? { ...member, keepMs } : member));
-    const name = shortened(conversation.name, NAME_MAX);
-    const description = shortened(conversation.description, DESCRIPTION_MAX);
+    const name = truncateLine(conversation.name, NAME_MAX);
+    const description = truncateLine(conversation.description, DESCRIPTION_MAX);
     if (
-      name !== shortened(conversation.name, Infinity) ||
-      description !== shortened(conversation.description, Infinity)
+      name !== truncateLine(conversation.name, Infinity) ||
+      description !== truncateLine(conversation.description, Infinity)
     )
       history.report.note('group names or descriptions that were shortened', name, WARNING);
     return {
@@ -209,17 +210,17 @@ export class Importer {
   }
 
   /** The first member of a group is its owner. */
-  async #membersOf(
-    conversation: PastConversation,
+  async #resolveMembers(
+    conversation: SourceConversation,
     creatorUserId: string,
   ): Promise<readonly JoiningMember[]> {
-    const { people, report } = this.#parts.history;
+    const { people, report } = this.#options.history;
     const isDirect = conversation.kind === 'direct';
-    const listed = this.#listedMembers(conversation);
+    const listed = this.#getListedMembers(conversation);
     const present = listed.filter(({ person }) => isDirect || people.get(person)?.isGone !== true);
     const members = new Map<string, JoiningMember>();
     for (const { person, role, historyFromMs = 0 } of present.length > 0 ? present : listed) {
-      const userId = await this.#userId(person);
+      const userId = await this.#resolveUserId(person);
       if (userId === undefined || members.has(userId)) continue;
       const isGuest = people.get(person)?.isGuest === true;
       members.set(userId, { userId, role: isGuest ? 'guest' : role, joinTimeMs: historyFromMs });
@@ -242,13 +243,13 @@ export class Importer {
         'groups without members, which nobody can read (--add-authors admits their authors)';
       report.note(what, conversation.name || conversation.key, WARNING);
     }
-    return [{ userId: await this.#importBotId(), role: 'owner', joinTimeMs: 0 }, ...sorted];
+    return [{ userId: await this.#getImportBotId(), role: 'owner', joinTimeMs: 0 }, ...sorted];
   }
 
-  #listedMembers({ key, name, members }: PastConversation): readonly PastMember[] {
-    const { history, addAuthors } = this.#parts;
+  #getListedMembers({ key, name, members }: SourceConversation): readonly SourceMember[] {
+    const { history, addAuthors } = this.#options;
     if (members !== undefined && (members.length > 0 || addAuthors !== true)) return members;
-    const authors = [...history.spool.sendersOf(key)].filter(
+    const authors = [...history.spool.getSenders(key)].filter(
       (person) => history.people.get(person)?.isGuest !== true,
     );
     const what = 'groups without a member list, whose authors became the members';
@@ -262,15 +263,15 @@ function isActive({ bot, gone }: Fields<admin.ImportedPerson>): boolean {
 }
 
 /** Parley does not have guest accounts with passwords, and a full account can find and message anyone. */
-function personShape(
-  { key, username, displayName, isBot, isGone, isGuest }: PastPerson,
-  { enableGuests }: Pick<ImporterParts, 'enableGuests'>,
+function toImportedPerson(
+  { key, username, displayName, isBot, isGone, isGuest }: SourceUser,
+  { enableGuests }: Pick<ImporterOptions, 'enableGuests'>,
 ): Fields<admin.ImportedPerson> {
   const gone = isGone || (isGuest === true && enableGuests !== true);
   return { key, username, displayName, bot: isBot, gone };
 }
 
-function pages<T>(items: readonly T[], size: number): readonly (readonly T[])[] {
+function paginate<T>(items: readonly T[], size: number): readonly (readonly T[])[] {
   return Array.from({ length: Math.ceil(items.length / size) }, (_, i) =>
     items.slice(i * size, (i + 1) * size),
   );

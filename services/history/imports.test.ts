@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { directConversationRaw, encodeId, groupConversationRaw, newRawId } from '../../core/ids.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import {
   ImportFileRequestSchema,
   ImportRowsRequestSchema,
 } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
-import { Imports, type ImportsParts } from './imports.ts';
+import { Imports, type ImportsOptions } from './imports.ts';
 
 describe('imported rows', () => {
   const [ana, bo, cem] = [newRawId(1), newRawId(2), newRawId(3)];
@@ -17,7 +17,7 @@ describe('imported rows', () => {
    * before the store is accessed.
    */
   async function rejection(body: object, peer: Uint8Array): Promise<string | undefined> {
-    const request = codecOf(ImportRowsRequestSchema).fromJson({
+    const request = getCodec(ImportRowsRequestSchema).fromJson({
       conversationId: encodeId('cnv', directConversationRaw(ana, bo)),
       directUserIds: [ana, peer].map((user) => encodeId('usr', user)),
       rows: [
@@ -28,7 +28,7 @@ describe('imported rows', () => {
         },
       ],
     });
-    const { refused } = await new Imports({} as ImportsParts).importRows(request);
+    const { refused } = await new Imports({} as ImportsOptions).importRows(request);
     return (refused as readonly { message: string }[])[0]?.message;
   }
 
@@ -48,11 +48,11 @@ describe('imported members', () => {
     const creator = newRawId(1);
     const conversation = { creatorUserId: encodeId('usr', creator) };
     const broker = { standing: { standing: async () => ({ conversation }) } };
-    const request = codecOf(ImportRowsRequestSchema).fromJson({
+    const request = getCodec(ImportRowsRequestSchema).fromJson({
       conversationId: encodeId('cnv', groupConversationRaw(creator, newRawId(2))),
       ...{ source: 'slack', key: 'C1', joined: [{ userId: encodeId('usr', newRawId(3)) }] },
     });
-    const imports = new Imports({ broker } as unknown as ImportsParts);
+    const imports = new Imports({ broker } as unknown as ImportsOptions);
     await assert.rejects(imports.importRows(request), /only for a group that was imported/);
   });
 });
@@ -62,11 +62,11 @@ describe('an imported file', () => {
     const file = { mediaId: 'med_a', state: 'processing' };
     const media = {
       createMedia: async () => ({ media: file }),
-      takeMediaPart: () => Promise.reject(new ParleyError('MEDIA_UNKNOWN', 'it is complete')),
+      putMediaPart: () => Promise.reject(new ParleyError('MEDIA_UNKNOWN', 'it is complete')),
       completeMedia: async () => file,
     };
-    const request = codecOf(ImportFileRequestSchema).fromJson({ sizeBytes: 1, part: 1 });
-    const imports = new Imports({ media } as unknown as ImportsParts);
+    const request = getCodec(ImportFileRequestSchema).fromJson({ sizeBytes: 1, part: 1 });
+    const imports = new Imports({ media } as unknown as ImportsOptions);
     await assert.rejects(imports.importFile(request), { reason: 'MEDIA_NOT_READY' });
   });
 });

@@ -8,7 +8,7 @@
 import { compareBytes, hex, sameBytes } from '../../core/bytes.ts';
 import { COMMAND_KIND } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
-import { ParleyError, ruleOf, toParleyError } from '../../core/errors.ts';
+import { ParleyError, getReasonRule, toParleyError } from '../../core/errors.ts';
 import {
   decodeUuid,
   directConversationRaw,
@@ -18,14 +18,14 @@ import {
   parseId,
 } from '../../core/ids.ts';
 import { setOriginTime } from '../../core/origin-time.ts';
-import { nameFiles, type PublishParts } from '../../gateways/grpc/publish.ts';
+import { referenceFiles, type PublishDependencies } from '../../gateways/grpc/publish.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
-import { conversationTag, groupRequestId } from './row-names.ts';
+import { deriveConversationTag, deriveGroupRequestId } from './row-names.ts';
 import type { IdentityService } from '../identity/contract.ts';
-import { userIdOf } from '../identity/new-ids.ts';
+import { parseUserId } from '../identity/new-ids.ts';
 import type { MediaService } from '../media/contract.ts';
-import { PART_BYTES, partCountOf } from '../media/ports.ts';
+import { PART_BYTES, countParts } from '../media/ports.ts';
 import { ImportedGroups } from './imported-groups.ts';
 import { prepareRow } from './imported-row.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
@@ -36,62 +36,62 @@ export type ImportHandlers = Pick<
   'importConversation' | 'importRows' | 'importFile' | 'endImport'
 >;
 
-export interface ImportsParts {
+export interface ImportsOptions {
   readonly broker: BrokerQueries;
-  readonly stores: PublishParts['stores'];
-  readonly surroundings: PublishParts['surroundings'];
-  readonly identity: Pick<IdentityService, 'hidingReads'>;
+  readonly stores: PublishDependencies['stores'];
+  readonly surroundings: PublishDependencies['surroundings'];
+  readonly identity: Pick<IdentityService, 'findHidingReads'>;
   readonly media: MediaService;
 }
 
 /** The maximum number of rows per call. This also limits how many rows can be committed while earlier rows are missing. */
 const ROWS_MAX = 500;
 /** Must not exceed the size of a sender's key ring, which is the only way to deduplicate rows while an upgrade is on hold. */
-const UNDER_WAY_MAX = 64;
+const IN_FLIGHT_MAX = 64;
 const PAGE = 200;
 /** The number of rows per conversation that can be looked up by name without reading the log. */
 const KNOWN_MAX = 8192;
 const CONVERSATIONS_MAX = 16;
 
 /** Maps row names to their sequences, which may still be pending. */
-type Known = Map<string, number | Promise<number>>;
+type SequenceCache = Map<string, number | Promise<number>>;
 
 export class Imports implements ImportHandlers {
-  readonly #parts: ImportsParts;
+  readonly #options: ImportsOptions;
   readonly #groups: ImportedGroups;
-  readonly #known = new Map<string, Known>();
+  readonly #sequenceCaches = new Map<string, SequenceCache>();
   /** The latest in-flight call for each conversation. */
   readonly #calls = new Map<string, Promise<unknown>>();
 
-  constructor(parts: ImportsParts) {
-    this.#parts = parts;
+  constructor(options: ImportsOptions) {
+    this.#options = options;
     this.#groups = new ImportedGroups({
-      broker: parts.broker,
-      propose: (command, timeMs) => this.#command(command, timeMs),
+      broker: options.broker,
+      propose: (command, timeMs) => this.#propose(command, timeMs),
     });
   }
 
   readonly importConversation: ImportHandlers['importConversation'] = async (request) => {
-    const raw = request.kind === 'direct' ? directOf(request) : groupOf(request);
-    await this.#parts.broker.mustKnow(raw);
-    return this.#afterOthers(raw, () => this.#open(raw, request));
+    const raw = request.kind === 'direct' ? deriveDirectId(request) : deriveGroupId(request);
+    await this.#options.broker.requireLevel(raw);
+    return this.#runSerially(raw, () => this.#open(raw, request));
   };
 
   async #open(
     raw: Uint8Array,
     request: Plain<admin.ImportConversationRequest>,
   ): Promise<Fields<admin.ImportConversationResponse>> {
-    const tag = conversationTag(request.source, request.key);
-    const rows = await this.#newest(raw, tag);
+    const tag = deriveConversationTag(request.source, request.key);
+    const rows = await this.#readNewestRows(raw, tag);
     if (request.kind !== 'direct') await this.#groups.open(raw, request, rows.length > 0);
-    this.#known.delete(hex(raw));
-    const known = this.#knownOf(raw);
+    this.#sequenceCaches.delete(hex(raw));
+    const known = this.#getSequenceCache(raw);
     for (const { name, sequence } of rows) known.set(hex(name), sequence);
     // Only the last call can have been partially applied. The oldest name among the last ROWS_MAX rows may belong to an
     // earlier call, whose other rows are also known. This happens because a change shares its message's name but is
     // imported after all messages.
     const last = rows.toSorted((a, b) => b.sequence - a.sequence).slice(0, ROWS_MAX);
-    const oldest = last.map(({ name }) => name).sort(byOrder)[0];
+    const oldest = last.map(({ name }) => name).sort(compareNames)[0];
     const resumeAt = rows.length < ROWS_MAX ? new Uint8Array(0) : oldest;
     return { conversationId: encodeId('cnv', raw), ...(resumeAt && { resumeAt }) };
   }
@@ -102,11 +102,11 @@ export class Imports implements ImportHandlers {
       if (request[field].length > ROWS_MAX)
         throw new ParleyError('BAD_FIELD', `${field} has more than ${ROWS_MAX} items`, { field });
     const raw = parseId('cnv', conversationId, 'conversationId');
-    return this.#afterOthers(raw, () => this.#bring(raw, request));
+    return this.#runSerially(raw, () => this.#writeRows(raw, request));
   };
 
   /** If the import command is killed, its last call may still be writing rows. The next call must see those rows. */
-  async #afterOthers<T>(raw: Uint8Array, call: () => Promise<T>): Promise<T> {
+  async #runSerially<T>(raw: Uint8Array, call: () => Promise<T>): Promise<T> {
     const key = hex(raw);
     const others = this.#calls.get(key);
     const own = others === undefined ? call() : others.then(call, call);
@@ -118,28 +118,28 @@ export class Imports implements ImportHandlers {
     }
   }
 
-  async #bring(
+  async #writeRows(
     raw: Uint8Array,
     request: Plain<admin.ImportRowsRequest>,
   ): Promise<Fields<admin.ImportRowsResponse>> {
     const { rows } = request;
-    await this.#groups.join(raw, request);
-    const known = this.#knownOf(raw);
+    await this.#groups.addLateMembers(raw, request);
+    const known = this.#getSequenceCache(raw);
     const refused: Fields<admin.RefusedRow>[] = [];
     let passing: ParleyError | undefined;
-    const underWay = new Set<Promise<void>>();
+    const inFlight = new Set<Promise<void>>();
     for (const [at, row] of rows.entries()) {
       const name = hex(row.clientMessageId);
       if (known.has(name)) continue;
-      const target = await this.#sequenceOf(raw, row);
+      const target = await this.#findTargetSequence(raw, row);
       // The row's target might not be imported until the next attempt.
       if (passing !== undefined) break;
       // Await the command before sending it. Otherwise later rows would overtake rows that need a file lookup.
-      const command = await this.#commandOf(request, row, target).catch(toParleyError);
+      const command = await this.#buildCommand(request, row, target).catch(toParleyError);
       const sequence =
         command instanceof ParleyError
           ? Promise.reject(command)
-          : this.#command(command, row.timeMs).then((commit) => commit.sequence);
+          : this.#propose(command, row.timeMs).then((commit) => commit.sequence);
       known.set(name, sequence);
       const settled = sequence.then(
         (landed) => void known.set(name, landed),
@@ -147,36 +147,36 @@ export class Imports implements ImportHandlers {
           known.delete(name);
           const error = toParleyError(thrown);
           const { reason, message } = error;
-          if (isPassing(error)) passing = error;
+          if (isTransient(error)) passing = error;
           else refused.push({ row: at, reason, message });
         },
       );
-      const done = settled.finally(() => underWay.delete(done));
-      underWay.add(done);
-      if (underWay.size >= UNDER_WAY_MAX) await Promise.race(underWay);
+      const done = settled.finally(() => inFlight.delete(done));
+      inFlight.add(done);
+      if (inFlight.size >= IN_FLIGHT_MAX) await Promise.race(inFlight);
     }
-    await Promise.all(underWay);
-    forgetOldest(known, KNOWN_MAX);
+    await Promise.all(inFlight);
+    evictOldest(known, KNOWN_MAX);
     // The caller resends all rows, and those already imported are recognized by name.
     if (passing !== undefined) throw passing;
     return { refused };
   }
 
   readonly importFile: ImportHandlers['importFile'] = async (request) => {
-    const { media } = this.#parts;
+    const { media } = this.#options;
     const { ownerUserId: owner, requestId, name, mimeType, sizeBytes, part, data } = request;
-    const asked = { requestId, name, mimeType, sizeBytes, kind: '', encrypted: false, parts: [] };
-    const opened = await media.createMedia(owner, { ...asked, sha256: new Uint8Array(0) });
+    const upload = { requestId, name, mimeType, sizeBytes, kind: '', encrypted: false, parts: [] };
+    const opened = await media.createMedia(owner, { ...upload, sha256: new Uint8Array(0) });
     const row = opened.media;
-    if (row === undefined || row instanceof Uint8Array) throw notTaken();
+    if (row === undefined || row instanceof Uint8Array) throw mediaRejectedError();
     const { mediaId = '', state, receivedParts = [] } = row;
     const answer = { mediaId, partBytes: PART_BYTES };
     if (state === 'ready') return answer;
-    if (state !== 'uploading' && state !== 'processing') throw notTaken();
+    if (state !== 'uploading' && state !== 'processing') throw mediaRejectedError();
     // A retry may resend the last part while the complete file is still being processed.
-    if (part > 0 && state === 'uploading') await media.takeMediaPart(owner, mediaId, part, data);
+    if (part > 0 && state === 'uploading') await media.putMediaPart(owner, mediaId, part, data);
     const there = new Set([...receivedParts, part]);
-    const all = Array.from({ length: partCountOf(sizeBytes) }, (_, i) => i + 1);
+    const all = Array.from({ length: countParts(sizeBytes) }, (_, i) => i + 1);
     const missing = state === 'processing' ? [] : all.filter((number) => !there.has(number));
     if (missing.length > 0) return { ...answer, missing };
     const made = await media.completeMedia(owner, mediaId, new Uint8Array(0));
@@ -188,48 +188,48 @@ export class Imports implements ImportHandlers {
           {},
           { retryAfterMs: 1000 },
         )
-      : notTaken();
+      : mediaRejectedError();
   };
 
   /** Marks the whole conversation as read for all of its members. */
   readonly endImport: ImportHandlers['endImport'] = async ({ conversationId, timeMs, closed }) => {
     const raw = parseId('cnv', conversationId, 'conversationId');
-    const standing = await this.#parts.broker.standing.standing(raw, NEWEST);
+    const standing = await this.#options.broker.standing.standing(raw, NEWEST);
     if (standing === undefined) return {};
     const { head = 0, closed: isClosed } = standing.conversation ?? {};
-    const whole = await this.#parts.broker.standing.standing(raw, {
+    const whole = await this.#options.broker.standing.standing(raw, {
       through: 0,
       changesThrough: 0,
     });
     const members = whole?.members ?? [];
-    const ids = members.map(({ user }) => userIdOf(encodeId('usr', user), 'members'));
+    const ids = members.map(({ user }) => parseUserId(encodeId('usr', user), 'members'));
     const hiding = new Set<string>();
     for (let i = 0; i < ids.length; i += PAGE)
-      for (const id of await this.#parts.identity.hidingReads(ids.slice(i, i + PAGE)))
+      for (const id of await this.#options.identity.findHidingReads(ids.slice(i, i + PAGE)))
         hiding.add(id);
-    for (let i = 0; i < members.length; i += UNDER_WAY_MAX)
+    for (let i = 0; i < members.length; i += IN_FLIGHT_MAX)
       await Promise.all(
-        members.slice(i, i + UNDER_WAY_MAX).map(({ user: caller }, at) => {
+        members.slice(i, i + IN_FLIGHT_MAX).map(({ user: caller }, at) => {
           const marks = { deliveredThrough: head, readThrough: head };
           const hidesReads = hiding.has(ids[i + at] ?? '');
           const kind = COMMAND_KIND.mark;
           const mark = encodeCommand({ kind, timeMs: 0, key: raw, caller, ...marks, hidesReads });
-          return this.#command(mark, timeMs);
+          return this.#propose(mark, timeMs);
         }),
       );
     const owner = members.find(({ role }) => role === 'owner');
     if (!closed || isClosed === true || owner === undefined) return {};
     const kind = COMMAND_KIND.closeConversation;
-    await this.#command(encodeCommand({ kind, timeMs: 0, key: raw, caller: owner.user }), timeMs);
+    await this.#propose(encodeCommand({ kind, timeMs: 0, key: raw, caller: owner.user }), timeMs);
     return {};
   };
 
   /** Returns the newest rows from this source, up to the number that two calls can import. */
-  async #newest(
+  async #readNewestRows(
     raw: Uint8Array,
     tag: Uint8Array,
   ): Promise<readonly { readonly name: Uint8Array; readonly sequence: number }[]> {
-    const { pages, standing } = this.#parts.broker;
+    const { pages, standing } = this.#options.broker;
     const newest = await standing.standing(raw, NEWEST);
     const { head = 0, epoch = 0 } = newest?.conversation ?? {};
     const found: { name: Uint8Array; sequence: number }[] = [];
@@ -253,62 +253,62 @@ export class Imports implements ImportHandlers {
   }
 
   /** Returns undefined if the row has no target or the target does not exist. */
-  async #sequenceOf(
+  async #findTargetSequence(
     raw: Uint8Array,
     { target, targetTimeMs: atTimeMs }: Plain<admin.ImportedRow>,
   ): Promise<number | undefined> {
     if (target.length === 0) return undefined;
-    const known = this.#knownOf(raw).get(hex(target));
+    const known = this.#getSequenceCache(raw).get(hex(target));
     if (known !== undefined) return Promise.resolve(known).catch(() => undefined);
     const request = { conversationId: encodeId('cnv', raw), atTimeMs, limit: PAGE };
-    const { messages } = await this.#parts.broker.pages.messages(raw, request);
+    const { messages } = await this.#options.broker.pages.messages(raw, request);
     const name = encodeUuid(target);
     return messages.find(({ clientMessageId }) => clientMessageId === name)?.sequence;
   }
 
-  async #commandOf(
+  async #buildCommand(
     request: Plain<admin.ImportRowsRequest>,
     row: Plain<admin.ImportedRow>,
     target: number | undefined,
   ): Promise<Uint8Array> {
-    const { surroundings, media } = this.#parts;
+    const { surroundings, media } = this.#options;
     const { send, caller } = prepareRow(request, row, target, surroundings);
-    return send.command(await nameFiles(send, caller, media));
+    return send.command(await referenceFiles(send, caller, media));
   }
 
-  #command(
+  #propose(
     command: Uint8Array,
     timeMs: number,
   ): Promise<{ readonly sequence: number; readonly replayed: boolean }> {
     setOriginTime(command, timeMs);
     return new Promise((done, fail) =>
-      this.#parts.stores.command(command, (outcome) => {
+      this.#options.stores.command(command, (outcome) => {
         if (outcome instanceof ParleyError) fail(outcome);
         else done(outcome);
       }),
     );
   }
 
-  #knownOf(raw: Uint8Array): Known {
+  #getSequenceCache(raw: Uint8Array): SequenceCache {
     const key = hex(raw);
-    const known: Known = this.#known.get(key) ?? new Map();
-    this.#known.delete(key);
-    this.#known.set(key, known);
-    forgetOldest(this.#known, CONVERSATIONS_MAX);
-    return known;
+    const cache: SequenceCache = this.#sequenceCaches.get(key) ?? new Map();
+    this.#sequenceCaches.delete(key);
+    this.#sequenceCaches.set(key, cache);
+    evictOldest(this.#sequenceCaches, CONVERSATIONS_MAX);
+    return cache;
   }
 }
 
 const NEWEST = { through: 2 ** 40 - 2, changesThrough: 2 ** 40 - 1 };
 
-function notTaken(): ParleyError {
+function mediaRejectedError(): ParleyError {
   return new ParleyError(
     'MEDIA_UNKNOWN',
     'the server rejected the file while processing it; its log has the cause',
   );
 }
 
-function directOf({ members }: Plain<admin.ImportConversationRequest>): Uint8Array {
+function deriveDirectId({ members }: Plain<admin.ImportConversationRequest>): Uint8Array {
   const [one, other = one] = members.map(({ userId }) => parseId('usr', userId, 'members'));
   if (one === undefined || other === undefined || members.length > 2)
     throw new ParleyError('BAD_FIELD', 'a direct conversation must have two members', {
@@ -317,22 +317,22 @@ function directOf({ members }: Plain<admin.ImportConversationRequest>): Uint8Arr
   return directConversationRaw(one, other);
 }
 
-function groupOf(request: Plain<admin.ImportConversationRequest>): Uint8Array {
+function deriveGroupId(request: Plain<admin.ImportConversationRequest>): Uint8Array {
   const creator = parseId('usr', request.creatorUserId, 'creatorUserId');
-  return groupConversationRaw(creator, groupRequestId(request.source, request.key));
+  return groupConversationRaw(creator, deriveGroupRequestId(request.source, request.key));
 }
 
 /** Names within a conversation are ordered by their last 8 bytes. */
-function byOrder(a: Uint8Array, b: Uint8Array): number {
+function compareNames(a: Uint8Array, b: Uint8Array): number {
   return compareBytes(a.subarray(8), b.subarray(8));
 }
 
-function isPassing(error: ParleyError): boolean {
-  const { retry } = ruleOf(error.reason);
+function isTransient(error: ParleyError): boolean {
+  const { retry } = getReasonRule(error.reason);
   return retry === 'backoff' || retry === 'wait';
 }
 
-function forgetOldest(map: Map<string, unknown>, max: number): void {
+function evictOldest(map: Map<string, unknown>, max: number): void {
   for (const key of map.keys()) {
     if (map.size <= max) return;
     map.delete(key);

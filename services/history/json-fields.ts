@@ -16,29 +16,29 @@ export function isObject(value: unknown): value is Json {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-export function textIn(object: Json, name: string): string {
+export function getString(object: Json, name: string): string {
   const value = object[name];
   return typeof value === 'string' ? value : '';
 }
 
 /** Also accepts quoted numbers. */
-export function numberIn(object: Json, name: string): number {
+export function getNumber(object: Json, name: string): number {
   const value = object[name];
   const number = typeof value === 'string' && value !== '' ? Number(value) : value;
   return typeof number === 'number' && Number.isFinite(number) ? number : 0;
 }
 
-export function objectIn(object: Json, name: string): Json {
+export function getObject(object: Json, name: string): Json {
   const value = object[name];
   return isObject(value) ? value : {};
 }
 
-export function objectsIn(object: Json, name: string): readonly Json[] {
+export function getObjects(object: Json, name: string): readonly Json[] {
   const value = object[name];
   return Array.isArray(value) ? value.filter(isObject) : [];
 }
 
-export function textsIn(object: Json, name: string): readonly string[] {
+export function getStrings(object: Json, name: string): readonly string[] {
   const value = object[name];
   return Array.isArray(value) ? value.filter((each) => typeof each === 'string') : [];
 }

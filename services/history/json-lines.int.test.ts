@@ -1,24 +1,28 @@
 /** Tests Mattermost's export and Parley's own format. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { linesOf } from './file-text.ts';
+import { readLines } from './file-text.ts';
 import { readMattermost } from './mattermost.ts';
-import { readOwnLines } from './own-lines.ts';
-import { KeptHistory, memoryArchive } from './testing/memory-archive.ts';
+import { readNativeLines } from './own-lines.ts';
+import { RecordingSink, createMemoryArchive } from './testing/memory-archive.ts';
 
 const PATH = 'import.jsonl';
 
-async function mattermost(lines: readonly object[], more: object = {}): Promise<KeptHistory> {
-  const kept = new KeptHistory();
+async function mattermost(lines: readonly object[], more: object = {}): Promise<RecordingSink> {
+  const kept = new RecordingSink();
   const text = lines.map((line) => JSON.stringify(line)).join('\n');
-  const archive = memoryArchive({ [PATH]: text, ...more });
-  await readMattermost(linesOf(await archive.open(PATH)), { archive, path: PATH }, kept);
+  const archive = createMemoryArchive({ [PATH]: text, ...more });
+  await readMattermost(readLines(await archive.open(PATH)), { archive, path: PATH }, kept);
   return kept;
 }
 
-async function own(text: string): Promise<KeptHistory> {
-  const kept = new KeptHistory();
-  await readOwnLines(linesOf(await memoryArchive({ [PATH]: text }).open(PATH)), PATH, kept);
+async function own(text: string): Promise<RecordingSink> {
+  const kept = new RecordingSink();
+  await readNativeLines(
+    readLines(await createMemoryArchive({ [PATH]: text }).open(PATH)),
+    PATH,
+    kept,
+  );
   return kept;
 }
 
@@ -250,11 +254,11 @@ describe('Parley’s own history format', () => {
       [Buffer.from(latin, 'latin1'), 'Zoë'],
     ];
     for (const [bytes, name] of forms) {
-      const kept = new KeptHistory();
+      const kept = new RecordingSink();
       const chunks = async function* (): AsyncGenerator<Uint8Array> {
         for (let at = 0; at < bytes.length; at += 9) yield bytes.subarray(at, at + 9);
       };
-      await readOwnLines(linesOf(chunks()), PATH, kept);
+      await readNativeLines(readLines(chunks()), PATH, kept);
       assert.deepEqual([kept.people[0]?.key, kept.people[0]?.displayName], ['zoë', name]);
     }
   });

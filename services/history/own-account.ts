@@ -9,16 +9,16 @@ import type {
   User,
 } from '../identity/contract.ts';
 
-export interface OwnAccount {
+export interface AccountExport {
   readonly user: User;
   readonly devices: readonly Device[];
   readonly sessions: readonly Session[];
   readonly contacts: readonly Contact[];
   /** Newest first. */
-  readonly log: readonly NotedAct[];
+  readonly log: readonly ExportedAuditEntry[];
 }
 
-export interface NotedAct {
+export interface ExportedAuditEntry {
   readonly timeMs: number;
   readonly act: string;
   readonly outcome: string;
@@ -31,27 +31,30 @@ const PAGE = 1_000;
 /** PostgreSQL dates have a wider range than JavaScript dates. */
 const FOREVER_MS = Date.UTC(9999, 0);
 /** These actions are hidden from users: holds on their data, and exports requested by someone else. */
-const UNTOLD: ReadonlySet<string> = new Set([
+const HIDDEN_ACTIONS: ReadonlySet<string> = new Set([
   'admin.add-hold',
   'admin.remove-hold',
   'admin.start-export',
 ]);
 
-export async function ownAccount(
+export async function exportAccount(
   identity: IdentityService,
   audit: Pick<AuditStore, 'list'>,
   caller: Caller,
-): Promise<OwnAccount> {
+): Promise<AccountExport> {
   return {
     user: await identity.getUser(caller, 'me'),
     devices: await identity.listDevices(caller),
     sessions: await identity.listSessions(caller),
-    contacts: await contactsOf(identity, caller),
-    log: await logOf(audit, caller.userId),
+    contacts: await listContacts(identity, caller),
+    log: await readAuditLog(audit, caller.userId),
   };
 }
 
-async function contactsOf(identity: IdentityService, caller: Caller): Promise<readonly Contact[]> {
+async function listContacts(
+  identity: IdentityService,
+  caller: Caller,
+): Promise<readonly Contact[]> {
   const contacts: Contact[] = [];
   for (let pageToken = ''; ; ) {
     const page = await identity.listContacts(caller, { since: '', pageSize: 200, pageToken });
@@ -61,13 +64,13 @@ async function contactsOf(identity: IdentityService, caller: Caller): Promise<re
   }
 }
 
-async function logOf(
+async function readAuditLog(
   audit: Pick<AuditStore, 'list'>,
   userId: string,
-): Promise<readonly NotedAct[]> {
-  const by = await entriesOf(audit, { by: [userId], about: [] });
-  const about = await entriesOf(audit, { by: [], about: [userId] });
-  const others = about.filter((entry) => entry.by !== userId && !UNTOLD.has(entry.act));
+): Promise<readonly ExportedAuditEntry[]> {
+  const by = await listAuditEntries(audit, { by: [userId], about: [] });
+  const about = await listAuditEntries(audit, { by: [], about: [userId] });
+  const others = about.filter((entry) => entry.by !== userId && !HIDDEN_ACTIONS.has(entry.act));
   return [
     ...by.map(({ timeMs, act, outcome, from, about: whom }) => {
       return { timeMs, act, outcome, from, about: whom };
@@ -76,7 +79,7 @@ async function logOf(
   ].sort((a, b) => b.timeMs - a.timeMs);
 }
 
-async function entriesOf(
+async function listAuditEntries(
   audit: Pick<AuditStore, 'list'>,
   of: { readonly by: readonly string[]; readonly about: readonly string[] },
 ): Promise<readonly AuditEntry[]> {

@@ -14,27 +14,27 @@ const RFC_2822_TIME = /^([a-z]{3}, )?\d\d? [a-z]{3} \d{4} \d\d:\d\d(:\d\d)? (GMT
 const EPOCH_MS = { min: Date.UTC(1990, 0), max: Date.UTC(2100, 0) };
 
 /** Returns '' for a missing value. Numbers and MongoDB's `{"$oid": …}` are also accepted as IDs. */
-export function stringOf(value: unknown, name: string): string {
-  const plain = unwrapped(value) ?? '';
+export function parseString(value: unknown, name: string): string {
+  const plain = unwrapExtendedJson(value) ?? '';
   if (typeof plain === 'string') return plain;
   if (typeof plain === 'number' || typeof plain === 'boolean') return String(plain);
   throw new FieldError(`${name} is not a string or a number`);
 }
 
-export function stringIn(line: Json, name: string): string {
-  return stringOf(line[name], name);
+export function readString(line: Json, name: string): string {
+  return parseString(line[name], name);
 }
 
-export function booleanIn(line: Json, name: string): boolean {
-  const value = stringIn(line, name).trim();
+export function readBoolean(line: Json, name: string): boolean {
+  const value = readString(line, name).trim();
   if (TRUE.test(value) || FALSE.test(value)) return TRUE.test(value);
   throw new FieldError(`${name} is not true or false`);
 }
 
 /** Returns undefined for a missing list. SQLite and MySQL return nested JSON as a string. */
-export function listIn(line: Json, name: string): readonly unknown[] | undefined {
+export function readList(line: Json, name: string): readonly unknown[] | undefined {
   const given = line[name] ?? undefined;
-  const value = typeof given === 'string' ? nestedJson(given) : given;
+  const value = typeof given === 'string' ? parseNestedJson(given) : given;
   // An aggregate over an outer join yields [null].
   if (Array.isArray(value)) return (value as readonly unknown[]).filter((each) => each !== null);
   if (given === undefined) return undefined;
@@ -42,34 +42,36 @@ export function listIn(line: Json, name: string): readonly unknown[] | undefined
   throw new FieldError(`${name} is not a JSON array`);
 }
 
-export function recordsIn(line: Json, name: string): readonly Json[] {
-  const list = listIn(line, name) ?? [];
+export function readRecords(line: Json, name: string): readonly Json[] {
+  const list = readList(line, name) ?? [];
   if (list.every(isObject)) return list;
   throw new FieldError(`${name} is not an array of objects`);
 }
 
 /** Returns milliseconds since 1970, or 0 for a missing value. */
-export function timeIn(line: Json, name: string): number {
-  const written = stringIn(line, name).trim();
+export function readTime(line: Json, name: string): number {
+  const written = readString(line, name).trim();
   if (written === '' || written === '0') return 0;
-  const timeMs = NUMBER.test(written) ? epochTime(written, name) : writtenTime(written, name);
+  const timeMs = NUMBER.test(written)
+    ? parseNumericTime(written, name)
+    : parseDateString(written, name);
   if (timeMs > 0) return timeMs;
   throw new FieldError(`${name} is not a valid time after 1970, such as 2020-01-31T09:00:00Z`);
 }
 
 /** Converts a Unix time in any unit to milliseconds. Returns undefined if the time is not between 1990 and 2100. */
-export function unixTimeMs(written: string): number | undefined {
+export function parseUnixTime(written: string): number | undefined {
   // Shifting the decimal point in the text avoids rounding errors.
   const times = [3, 0, -3, -6].map((shift) => Math.trunc(Number(`${written}e${shift}`)));
   return times.find((time) => time >= EPOCH_MS.min && time < EPOCH_MS.max);
 }
 
-function epochTime(written: string, name: string): number {
+function parseNumericTime(written: string, name: string): number {
   const isMs = name.endsWith('Ms') && Number(written) < EPOCH_MS.min;
-  return unixTimeMs(written) ?? (isMs ? Math.trunc(Number(written)) : Number.NaN);
+  return parseUnixTime(written) ?? (isMs ? Math.trunc(Number(written)) : Number.NaN);
 }
 
-function writtenTime(written: string, name: string): number {
+function parseDateString(written: string, name: string): number {
   if (RFC_2822_TIME.test(written)) return Date.parse(written);
   const parts = ISO_TIME.exec(written);
   if (parts === null) return Number.NaN;
@@ -87,7 +89,7 @@ function writtenTime(written: string, name: string): number {
 }
 
 /** Unwraps MongoDB's Extended JSON, where a date may hold another wrapper. */
-function unwrapped(value: unknown): unknown {
+function unwrapExtendedJson(value: unknown): unknown {
   const unwrap = (outer: unknown): unknown =>
     isObject(outer)
       ? (outer['$oid'] ?? outer['$date'] ?? outer['$numberLong'] ?? outer['$numberInt'] ?? outer)
@@ -95,7 +97,7 @@ function unwrapped(value: unknown): unknown {
   return unwrap(unwrap(value));
 }
 
-function nestedJson(text: string): unknown {
+function parseNestedJson(text: string): unknown {
   try {
     return parseJson(text);
   } catch {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { OwnAccount } from './own-account.ts';
-import { ownPage } from './own-page.ts';
+import type { AccountExport } from './own-account.ts';
+import { renderExportPage } from './own-page.ts';
 
 async function paragraphOf(text: string, entities: readonly object[]): Promise<string> {
   const user = { userId: 'usr_a', username: 'ana', displayName: 'Ana', createTimeMs: 1 };
@@ -11,12 +11,17 @@ async function paragraphOf(text: string, entities: readonly object[]): Promise<s
     sessions: [],
     contacts: [],
     log: [],
-  } as unknown as OwnAccount;
+  } as unknown as AccountExport;
   const lines = (async function* () {
     yield JSON.stringify({ type: 'message', id: '1', text, entities });
   })();
   let html = '';
-  for await (const part of ownPage({ account, lines, nameOf: (id) => id, hasFile: () => true }))
+  for await (const part of renderExportPage({
+    account,
+    lines,
+    getName: (id) => id,
+    hasFile: () => true,
+  }))
     html += part;
   return /<p>(.*)<\/p>/.exec(html)?.[1] ?? '';
 }

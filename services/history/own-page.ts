@@ -3,18 +3,18 @@
  * accompanying JSON files, in English or German.
  */
 import { createHash } from 'node:crypto';
-import type { OwnAccount } from './own-account.ts';
+import type { AccountExport } from './own-account.ts';
 
-interface PageParts {
-  readonly account: OwnAccount;
+interface ExportPageOptions {
+  readonly account: AccountExport;
   /** The lines of all conversations, one conversation after another (conversation-lines.ts). */
   readonly lines: AsyncIterable<string>;
-  readonly nameOf: (userId: string) => string;
+  readonly getName: (userId: string) => string;
   /** Some files are no longer stored. */
   readonly hasFile: (path: string) => boolean;
 }
 
-interface ToldFile {
+interface PageFile {
   readonly path: string;
   readonly name?: string;
   readonly mimeType?: string;
@@ -28,7 +28,7 @@ interface ExportedEntity {
 }
 
 /** One line of the export, describing a conversation or a message. */
-interface Told {
+interface ExportLine {
   readonly type: string;
   readonly id: string;
   readonly kind?: string;
@@ -41,7 +41,7 @@ interface Told {
   readonly text?: string;
   readonly entities?: readonly ExportedEntity[];
   readonly replyTo?: string;
-  readonly files?: readonly ToldFile[];
+  readonly files?: readonly PageFile[];
   readonly reactions?: readonly { readonly emoji: string; readonly people: readonly string[] }[];
 }
 
@@ -72,132 +72,143 @@ const POLICY = [
   "media-src 'self' file:",
 ].join('; ');
 
-export async function* ownPage(parts: PageParts): AsyncGenerator<string> {
-  const { user } = parts.account;
+export async function* renderExportPage(options: ExportPageOptions): AsyncGenerator<string> {
+  const { user } = options.account;
   const title = user.displayName || user.username;
   yield `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <meta http-equiv="Content-Security-Policy" content="${POLICY}">
 <meta name="viewport" content="width=device-width">
-<title>${safe(title)}</title>
+<title>${escapeHtml(title)}</title>
 <style>${STYLE}</style>
 <script>${SCRIPT}</script>
 <main>
-<h1>${safe(title)}</h1>
-${accountOf(parts)}
+<h1>${escapeHtml(title)}</h1>
+${renderAccount(options)}
 <h2>Chats</h2>
 `;
   let isOpen = false;
   let place = 0;
-  for await (const line of parts.lines) {
-    const told = JSON.parse(line) as Told;
-    if (told.type === 'conversation') {
-      yield `${isOpen ? '</details>\n' : ''}<details><summary>${titleOf(told, parts)}</summary>\n`;
-      if (told.encrypted === true)
-        yield `<p>${say(
+  for await (const line of options.lines) {
+    const entry = JSON.parse(line) as ExportLine;
+    if (entry.type === 'conversation') {
+      yield `${isOpen ? '</details>\n' : ''}<details><summary>${renderTitle(entry, options)}</summary>\n`;
+      if (entry.encrypted === true)
+        yield `<p>${localize(
           'End-to-end encrypted: only your devices can show it.',
           'Ende-zu-Ende-verschlüsselt: Nur deine Geräte können das anzeigen.',
         )}</p>\n`;
       isOpen = true;
       place++;
-    } else yield messageOf(told, place, parts);
+    } else yield renderMessage(entry, place, options);
   }
   yield `${isOpen ? '</details>\n' : ''}</main>\n</html>\n`;
 }
 
-function accountOf({ account, nameOf }: PageParts): string {
+function renderAccount({ account, getName }: ExportPageOptions): string {
   const { user, devices, sessions, contacts, log } = account;
   const profile = [
-    [say('Username', 'Benutzername'), safe(user.username)],
-    [say('Name', 'Name'), safe(user.displayName)],
-    [say('About you', 'Über dich'), safe(user.statusText ?? '')],
-    [say('Signed up', 'Registriert am'), timeOf(user.createTimeMs)],
+    [localize('Username', 'Benutzername'), escapeHtml(user.username)],
+    [localize('Name', 'Name'), escapeHtml(user.displayName)],
+    [localize('About you', 'Über dich'), escapeHtml(user.statusText ?? '')],
+    [localize('Signed up', 'Registriert am'), renderTime(user.createTimeMs)],
   ];
   const states = new Map([
-    ['friend', say('friend', 'befreundet')],
-    ['blocked', say('blocked', 'blockiert')],
+    ['friend', localize('friend', 'befreundet')],
+    ['blocked', localize('blocked', 'blockiert')],
   ]);
   return [
-    section(say('Account', 'Konto'), profile, true),
-    section(
-      say('Contacts', 'Kontakte'),
+    renderSection(localize('Account', 'Konto'), profile, true),
+    renderSection(
+      localize('Contacts', 'Kontakte'),
       contacts.map(({ userId, state, updateTimeMs }) => [
-        safe(nameOf(userId)),
+        escapeHtml(getName(userId)),
         states.get(state) ?? '',
-        timeOf(updateTimeMs),
+        renderTime(updateTimeMs),
       ]),
     ),
-    section(
-      say('Devices', 'Geräte'),
+    renderSection(
+      localize('Devices', 'Geräte'),
       devices.map(({ name, platform, createTimeMs }) => [
-        safe(name),
-        safe(platform),
-        timeOf(createTimeMs),
+        escapeHtml(name),
+        escapeHtml(platform),
+        renderTime(createTimeMs),
       ]),
     ),
-    section(
-      say('Active sessions', 'Aktive Sitzungen'),
+    renderSection(
+      localize('Active sessions', 'Aktive Sitzungen'),
       sessions.map(({ deviceName, createTimeMs, lastSeenTimeMs }) => [
-        safe(deviceName),
-        timeOf(createTimeMs),
-        timeOf(lastSeenTimeMs),
+        escapeHtml(deviceName),
+        renderTime(createTimeMs),
+        renderTime(lastSeenTimeMs),
       ]),
     ),
-    section(
-      say('Account activity', 'Kontoaktivität'),
+    renderSection(
+      localize('Account activity', 'Kontoaktivität'),
       log.map(({ timeMs, act, outcome, from = '' }) => [
-        timeOf(timeMs),
-        safe(act),
-        safe(outcome),
-        safe(from),
+        renderTime(timeMs),
+        escapeHtml(act),
+        escapeHtml(outcome),
+        escapeHtml(from),
       ]),
     ),
   ].join('\n');
 }
 
-function section(title: string, rows: readonly (readonly string[])[], isOpen = false): string {
+function renderSection(
+  title: string,
+  rows: readonly (readonly string[])[],
+  isOpen = false,
+): string {
   const cells = rows.map((row) => `<tr>${row.map((cell) => `<td>${cell}</td>`).join('')}</tr>`);
   const count = isOpen ? '' : ` (${rows.length})`;
   return `<details${isOpen ? ' open' : ''}><summary>${title}${count}</summary>
 <table>${cells.join('\n')}</table></details>`;
 }
 
-function titleOf({ kind, name = '', members = [] }: Told, { account, nameOf }: PageParts): string {
-  if (name !== '') return safe(name);
+function renderTitle(
+  { kind, name = '', members = [] }: ExportLine,
+  { account, getName }: ExportPageOptions,
+): string {
+  if (name !== '') return escapeHtml(name);
   const others = members.filter(({ id }) => id !== account.user.userId);
   if (others.length === 0)
-    return kind === 'direct' ? say('Notes', 'Notizen') : say('Group', 'Gruppe');
-  return safe(
+    return kind === 'direct' ? localize('Notes', 'Notizen') : localize('Group', 'Gruppe');
+  return escapeHtml(
     others
       .slice(0, 5)
-      .map(({ id }) => nameOf(id))
+      .map(({ id }) => getName(id))
       .join(', '),
   );
 }
 
-function messageOf(told: Told, place: number, { account, nameOf, hasFile }: PageParts): string {
-  const { id, sender = '', senderName, timeMs = 0, text = '', replyTo, files = [] } = told;
+function renderMessage(
+  entry: ExportLine,
+  place: number,
+  { account, getName, hasFile }: ExportPageOptions,
+): string {
+  const { id, sender = '', senderName, timeMs = 0, text = '', replyTo, files = [] } = entry;
   const own = sender === account.user.userId ? ' class="own"' : '';
   const answers =
     replyTo === undefined
       ? ''
-      : ` <small><a href="#c${place}-${safe(replyTo)}">${say('in reply to this message', 'Antwort auf diese Nachricht')}</a></small>`;
-  const reactions = (told.reactions ?? []).map(
-    ({ emoji, people }) => `${safe(emoji)} ${safe(people.map(nameOf).join(', '))}`,
+      : ` <small><a href="#c${place}-${escapeHtml(replyTo)}">${localize('in reply to this message', 'Antwort auf diese Nachricht')}</a></small>`;
+  const reactions = (entry.reactions ?? []).map(
+    ({ emoji, people }) => `${escapeHtml(emoji)} ${escapeHtml(people.map(getName).join(', '))}`,
   );
   return [
-    `<article id="c${place}-${safe(id)}"${own}>`,
-    `<b>${safe(senderName ?? nameOf(sender))}</b> ${timeOf(timeMs)}${answers}`,
-    text === '' ? '' : `<p>${textWithLinks(text, told.entities ?? [])}</p>`,
-    ...files.map((file) => fileOf(file, hasFile(file.path))),
+    `<article id="c${place}-${escapeHtml(id)}"${own}>`,
+    `<b>${escapeHtml(senderName ?? getName(sender))}</b> ${renderTime(timeMs)}${answers}`,
+    text === '' ? '' : `<p>${renderText(text, entry.entities ?? [])}</p>`,
+    ...files.map((file) => renderFile(file, hasFile(file.path))),
     reactions.length === 0 ? '' : `<small>${reactions.join(' · ')}</small>`,
     '</article>\n',
   ].join('');
 }
 
 /** Writes each link's address after its label, so that the address survives printing and copying. */
-function textWithLinks(text: string, entities: readonly ExportedEntity[]): string {
+function renderText(text: string, entities: readonly ExportedEntity[]): string {
   const links = entities
     .filter(({ type }) => type === 'link')
     .map(({ offset = 0, length, url = '' }) => ({ offset, end: offset + length, url }))
@@ -208,21 +219,21 @@ function textWithLinks(text: string, entities: readonly ExportedEntity[]): strin
     const start = Math.max(written, offset);
     const isOwnLabel = text.slice(start, end) === url;
     const address = /^(https?|mailto):/i.test(url)
-      ? `<a href="${safe(url)}" rel="noreferrer">${safe(url)}</a>`
-      : safe(url);
+      ? `<a href="${escapeHtml(url)}" rel="noreferrer">${escapeHtml(url)}</a>`
+      : escapeHtml(url);
     html += isOwnLabel
-      ? safe(text.slice(written, start)) + address
-      : `${safe(text.slice(written, end))} (${address})`;
+      ? escapeHtml(text.slice(written, start)) + address
+      : `${escapeHtml(text.slice(written, end))} (${address})`;
     written = Math.max(written, end);
   }
-  return html + safe(text.slice(written));
+  return html + escapeHtml(text.slice(written));
 }
 
-function fileOf({ path, name = '', mimeType = '' }: ToldFile, isThere: boolean): string {
-  const text = safe(name || path);
+function renderFile({ path, name = '', mimeType = '' }: PageFile, isThere: boolean): string {
+  const text = escapeHtml(name || path);
   if (!isThere)
-    return `<p><small>${text}: ${say('no longer available', 'nicht mehr verfügbar')}</small></p>`;
-  const url = safe(path.split('/').map(encodeURIComponent).join('/'));
+    return `<p><small>${text}: ${localize('no longer available', 'nicht mehr verfügbar')}</small></p>`;
+  const url = escapeHtml(path.split('/').map(encodeURIComponent).join('/'));
   if (/^image\/(png|jpeg|gif|webp|avif)$/.test(mimeType))
     return `<a href="${url}"><img src="${url}" alt="${text}" loading="lazy"></a>`;
   if (mimeType.startsWith('video/')) return `<video src="${url}" controls preload="none"></video>`;
@@ -231,12 +242,12 @@ function fileOf({ path, name = '', mimeType = '' }: ToldFile, isThere: boolean):
 }
 
 /** The page shows the text that matches the reader's language. */
-function say(english: string, german: string): string {
+function localize(english: string, german: string): string {
   if (english === german) return english;
   return `<span lang="en">${english}</span><span lang="de">${german}</span>`;
 }
 
-function timeOf(timeMs: number): string {
+function renderTime(timeMs: number): string {
   if (timeMs === 0) return '';
   const time = new Date(timeMs).toISOString();
   return `<time datetime="${time}">${time.slice(0, 16).replace('T', ' ')} UTC</time>`;
@@ -250,6 +261,6 @@ const UNSAFE: Readonly<Record<string, string>> = {
   "'": '&#39;',
 };
 
-function safe(text: string): string {
+function escapeHtml(text: string): string {
   return text.replace(/[&<>"']/g, (character) => UNSAFE[character] ?? '');
 }

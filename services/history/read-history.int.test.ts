@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib';
 import { describe, it } from 'mocha';
 import { ImportReport } from './import-report.ts';
 import { readHistory } from './read-history.ts';
-import { memoryArchive } from './testing/memory-archive.ts';
+import { createMemoryArchive } from './testing/memory-archive.ts';
 
 const lines = (...objects: readonly object[]): string =>
   objects.map((object) => JSON.stringify(object)).join('\n');
@@ -18,7 +18,11 @@ const post = (user: string, path = ''): object => ({
 });
 
 async function read(files: Record<string, unknown>): Promise<readonly [string, number]> {
-  const { kind, history } = await readHistory(memoryArchive(files), undefined, new ImportReport());
+  const { kind, history } = await readHistory(
+    createMemoryArchive(files),
+    undefined,
+    new ImportReport(),
+  );
   const { count } = history.spool;
   history.spool.close();
   return [kind, count];
@@ -40,7 +44,10 @@ describe('a history file', () => {
   it('is rejected with advice to unpack it if it is compressed or in a nested zip', async () => {
     const gzip = { 'a.tar.gz': gzipSync(lines(message('ana'))) };
     await assert.rejects(read(gzip), /a.tar.gz is a gzip file.*unpack it/);
-    await assert.rejects(readHistory(memoryArchive(gzip), 'slack', new ImportReport()), /gzip/);
+    await assert.rejects(
+      readHistory(createMemoryArchive(gzip), 'slack', new ImportReport()),
+      /gzip/,
+    );
     await assert.rejects(read({ 'a.tar': `${'a'.padEnd(257, '\0')}ustar\0` }), /a tar archive/);
     const zip = { 'inner.zip': 'PK\u0003\u0004' };
     await assert.rejects(read({ README: 'hi', ...zip }), /inner.zip is a zip inside a zip/);
@@ -118,7 +125,7 @@ describe('an attached JSON Lines file', () => {
 describe('a channel without messages or a creation time', () => {
   it('gets the oldest time in the export, and keeps both its purpose and its topic', async () => {
     const texts = { purpose: { value: 'Plans' }, topic: { value: 'Q3' } };
-    const archive = memoryArchive({
+    const archive = createMemoryArchive({
       'channels.json': [
         { id: 'C1', name: 'empty', ...texts },
         { id: 'C2', name: 'a', created: 1.7e9 },

@@ -3,18 +3,18 @@ import { isDeepStrictEqual } from 'node:util';
 import { ParleyError } from '../../core/errors.ts';
 import type { Archive } from './archive.ts';
 import {
-  itemsOf,
-  type Loss,
-  type PastConversation,
-  type PastMessage,
-  type PastPerson,
-  type PastSink,
+  countItems,
+  type SkipInfo,
+  type SourceConversation,
+  type SourceMessage,
+  type SourceUser,
+  type HistorySink,
 } from './contract.ts';
-import { linesOf } from './file-text.ts';
-import { depthOf, findHistoryFiles, firstLineType } from './history-files.ts';
+import { readLines } from './file-text.ts';
+import { getDepth, findHistoryFiles, readFirstLineType } from './history-files.ts';
 import type { ImportReport } from './import-report.ts';
 import { readMattermost } from './mattermost.ts';
-import { readOwnLines } from './own-lines.ts';
+import { readNativeLines } from './own-lines.ts';
 import { rejectPackedFiles } from './packed-files.ts';
 import { TIME_US_MAX } from './row-names.ts';
 import { hasSlackLists, hasSlackUsers, isSlack, readSlack } from './slack.ts';
@@ -25,9 +25,9 @@ export type HistoryKind = (typeof HISTORY_KINDS)[number];
 
 const MATTERMOST_TYPES = /^(version|team|channel|user|post|direct_channel|direct_post)$/;
 
-export class ReadHistory implements PastSink {
-  readonly people: Map<string, PastPerson> = new Map();
-  readonly conversations: Map<string, PastConversation> = new Map();
+export class ParsedHistory implements HistorySink {
+  readonly people: Map<string, SourceUser> = new Map();
+  readonly conversations: Map<string, SourceConversation> = new Map();
   readonly spool: Spool = new Spool();
   /** The server that wrote the export, if it was a Parley server. */
   fromServer = '';
@@ -38,33 +38,36 @@ export class ReadHistory implements PastSink {
     this.report = report;
   }
 
-  person(person: PastPerson): void {
-    const earlier = this.people.get(person.key);
+  person(user: SourceUser): void {
+    const earlier = this.people.get(user.key);
     if (earlier !== undefined) {
       const what = 'users with the id of a different user (the first description is used)';
-      if (!isDeepStrictEqual(earlier, person)) this.leftOut(what, person.key, { isExpected: true });
+      if (!isDeepStrictEqual(earlier, user))
+        this.reportSkipped(what, user.key, { isExpected: true });
       return;
     }
-    this.people.set(person.key, person);
+    this.people.set(user.key, user);
     this.report.add('read', { people: 1 });
   }
 
-  conversation(conversation: PastConversation): void {
+  conversation(conversation: SourceConversation): void {
     const earlier = this.conversations.get(conversation.key);
     if (earlier === undefined) this.report.add('read', { conversations: 1 });
     else if (!isDeepStrictEqual(earlier, conversation)) {
       const what =
         'conversations with the id of a different one (merged, with the members of the last one)';
-      this.leftOut(what, conversation.key, { isExpected: true });
+      this.reportSkipped(what, conversation.key, { isExpected: true });
     }
     this.conversations.set(conversation.key, conversation);
   }
 
-  message(conversation: string, message: PastMessage): void {
+  message(conversation: string, message: SourceMessage): void {
     if (message.timeUs > TIME_US_MAX)
-      return this.leftOut('messages with a time after 2040', message.where, { kind: 'messages' });
+      return this.reportSkipped('messages with a time after 2040', message.where, {
+        kind: 'messages',
+      });
     this.spool.add(conversation, message);
-    this.report.add('read', itemsOf(message));
+    this.report.add('read', countItems(message));
     for (const { people } of message.reactions)
       for (const person of people) if (person !== '') this.#reactors.add(person);
   }
@@ -74,7 +77,7 @@ export class ReadHistory implements PastSink {
   }
 
   /** Called by readers. Skipped items also count as read. */
-  leftOut(what: string, where: string, loss: Loss = {}): void {
+  reportSkipped(what: string, where: string, loss: SkipInfo = {}): void {
     if (loss.kind !== undefined) this.report.add('read', { [loss.kind]: loss.count ?? 1 });
     this.report.note(what, where, loss);
   }
@@ -89,8 +92,9 @@ export class ReadHistory implements PastSink {
       for (const { person } of conversation.members ?? []) {
         const what =
           'members that the export does not describe (their id becomes an active account)';
-        if (!isGone && !this.people.has(person)) this.leftOut(what, person, { isExpected: true });
-        this.#named(person, { isGone });
+        if (!isGone && !this.people.has(person))
+          this.reportSkipped(what, person, { isExpected: true });
+        this.#ensureUser(person, { isGone });
       }
       if (this.fromServer !== '' && conversation.kind === 'group')
         this.#completeExported(conversation);
@@ -98,14 +102,14 @@ export class ReadHistory implements PastSink {
     for (const key of this.spool.conversations) {
       if (!this.conversations.has(key)) {
         const what = 'conversations that the export does not describe (imported without members)';
-        this.leftOut(what, key, { isExpected: true });
+        this.reportSkipped(what, key, { isExpected: true });
         const unknown = { description: '', members: [], creator: '', timeMs: 0 };
         this.conversation({ key, kind: 'group', name: key, isClosed: false, ...unknown });
       }
       // A sender who is not a member of any conversation may have left long ago.
-      for (const sender of this.spool.sendersOf(key)) this.#named(sender, { isGone: true });
+      for (const sender of this.spool.getSenders(key)) this.#ensureUser(sender, { isGone: true });
     }
-    for (const person of this.#reactors) this.#named(person, { isGone: true });
+    for (const person of this.#reactors) this.#ensureUser(person, { isGone: true });
   }
 
   /**
@@ -115,21 +119,21 @@ export class ReadHistory implements PastSink {
   dateEmptyConversations(): void {
     const all = [...this.conversations.values()];
     const oldestMs = all
-      .flatMap(({ key, timeMs }) => [timeMs, this.spool.firstTimeUs(key) / 1000])
+      .flatMap(({ key, timeMs }) => [timeMs, this.spool.getFirstTimeUs(key) / 1000])
       .reduce((oldest, time) => (time > 0 ? Math.min(oldest, time) : oldest), Infinity);
     for (const each of all)
-      if (each.timeMs <= 0 && this.spool.countOf(each.key) === 0 && oldestMs < Infinity)
+      if (each.timeMs <= 0 && this.spool.getCount(each.key) === 0 && oldestMs < Infinity)
         this.conversations.set(each.key, { ...each, timeMs: oldestMs });
   }
 
   /** A server's export omits the member list if it is empty, and version 0.2.0 did not write settings. */
-  #completeExported(group: PastConversation): void {
+  #completeExported(group: SourceConversation): void {
     this.conversations.set(group.key, { ...group, members: group.members ?? [] });
     const what = 'groups exported without settings (all members can read all history and post)';
-    if (group.settings === undefined) this.leftOut(what, group.name, { isExpected: true });
+    if (group.settings === undefined) this.reportSkipped(what, group.name, { isExpected: true });
   }
 
-  #named(key: string, { isGone }: Pick<PastPerson, 'isGone'>): void {
+  #ensureUser(key: string, { isGone }: Pick<SourceUser, 'isGone'>): void {
     if (this.people.has(key)) return;
     this.person({ key, username: key, displayName: key, isBot: false, isGone });
   }
@@ -140,14 +144,14 @@ export async function readHistory(
   archive: Archive,
   given: HistoryKind | undefined,
   report: ImportReport,
-): Promise<{ readonly kind: HistoryKind; readonly history: ReadHistory }> {
+): Promise<{ readonly kind: HistoryKind; readonly history: ParsedHistory }> {
   if ([...archive.files.values()].every((bytes) => bytes === 0))
     throw new ParleyError('BAD_FIELD', 'the export is empty: create or download it again');
   if (archive.files.size === 1) await rejectPackedFiles(archive);
   const found = given === 'slack' ? [] : await findHistoryFiles(archive);
-  const kind = given ?? (await kindOf(archive, found));
+  const kind = given ?? (await detectKind(archive, found));
   const lines = kind === 'mattermost' ? withoutDataFolder(found) : found;
-  const history = new ReadHistory(report);
+  const history = new ParsedHistory(report);
   try {
     if (kind === 'slack') await readSlack(archive, history);
     else if (lines.length === 0)
@@ -156,9 +160,9 @@ export async function readHistory(
         `it contains no .jsonl file, which ${kind} exports require`,
       );
     for (const path of kind === 'slack' ? [] : lines) {
-      const read = linesOf(await archive.open(path));
+      const read = readLines(await archive.open(path));
       if (kind === 'mattermost') await readMattermost(read, { archive, path }, history);
-      else await readOwnLines(read, path, history);
+      else await readNativeLines(read, path, history);
     }
     history.complete({
       listsUsers: kind === 'mattermost' || (kind === 'slack' && hasSlackUsers(archive)),
@@ -178,11 +182,11 @@ function withoutDataFolder(paths: readonly string[]): readonly string[] {
   return paths.filter((path) => !path.startsWith(folder));
 }
 
-async function kindOf(archive: Archive, lines: readonly string[]): Promise<HistoryKind> {
+async function detectKind(archive: Archive, lines: readonly string[]): Promise<HistoryKind> {
   // Attachments are stored in subfolders, so only top-level files determine the format.
-  const top = hasSlackLists(archive) ? 0 : depthOf(lines[0] ?? '');
-  for (const path of lines.filter((each) => depthOf(each) === top)) {
-    const type = await firstLineType(archive, path);
+  const top = hasSlackLists(archive) ? 0 : getDepth(lines[0] ?? '');
+  for (const path of lines.filter((each) => getDepth(each) === top)) {
+    const type = await readFirstLineType(archive, path);
     if (MATTERMOST_TYPES.test(type)) return 'mattermost';
     if (['history', 'person', 'conversation', 'message'].includes(type)) return 'parley';
   }

@@ -15,42 +15,42 @@ export const SAME_TIME_MAX: number = 2 ** 11;
 /** This limit is reached in 2041. */
 export const TIME_US_MAX: number = 2 ** 51 - 1;
 
-export interface RowPlace {
+export interface RowPosition {
   readonly timeUs: number;
   /** The position among messages with the same timestamp. */
   readonly order: number;
 }
 
 /** Returns the prefix shared by all row names of the conversation. */
-export function conversationTag(source: string, key: string): Uint8Array {
-  return derived('row', source, key).slice(0, TAG_BYTES);
+export function deriveConversationTag(source: string, key: string): Uint8Array {
+  return deriveHash('row', source, key).slice(0, TAG_BYTES);
 }
 
-export function groupRequestId(source: string, key: string): Uint8Array {
-  return versioned(derived('group', source, key).slice(0, 16), 8);
+export function deriveGroupRequestId(source: string, key: string): Uint8Array {
+  return setUuidVersion(deriveHash('group', source, key).slice(0, 16), 8);
 }
 
 /** Returns the request id of an uploaded file. The file belongs only to its sender. */
-export function fileRequestId(source: string, path: string): Uint8Array {
-  return versioned(derived('file', source, path).slice(0, 16), 8);
+export function deriveFileRequestId(source: string, path: string): Uint8Array {
+  return setUuidVersion(deriveHash('file', source, path).slice(0, 16), 8);
 }
 
-export function rowName(tag: Uint8Array, { timeUs, order }: RowPlace, row = 0): Uint8Array {
+export function buildRowName(tag: Uint8Array, { timeUs, order }: RowPosition, row = 0): Uint8Array {
   const name = new Uint8Array(16);
   name.set(tag);
   const view = new DataView(name.buffer);
   view.setUint16(TAG_BYTES, row);
   view.setBigUint64(8, (BigInt(timeUs) << 11n) | BigInt(order));
-  return versioned(name, 8);
+  return setUuidVersion(name, 8);
 }
 
-function versioned(uuid: Uint8Array, version: number): Uint8Array {
+function setUuidVersion(uuid: Uint8Array, version: number): Uint8Array {
   uuid[6] = ((uuid[6] ?? 0) & 15) | (version << 4);
   uuid[8] = ((uuid[8] ?? 0) & 63) | 0x80;
   return uuid;
 }
 
-function derived(what: string, source: string, key: string): Uint8Array {
+function deriveHash(what: string, source: string, key: string): Uint8Array {
   const hash = createHash('sha256').update(`parley.import.${what}.v1\0${source}\0${key}`);
   return new Uint8Array(hash.digest());
 }

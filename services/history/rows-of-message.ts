@@ -7,14 +7,14 @@ import type {
   Attachment as AttachmentShape,
   TextMessage,
 } from '../../proto/gen/parley/v1/content_pb.ts';
-import type { Loss, PastEntity, PastFile, PastText } from './contract.ts';
-import type { Upload } from './file-upload.ts';
-import { rowName } from './row-names.ts';
-import { shortened } from '../../core/shortened.ts';
+import type { SkipInfo, SourceEntity, SourceFile, SourceText } from './contract.ts';
+import type { UploadResult } from './file-upload.ts';
+import { buildRowName } from './row-names.ts';
+import { truncateLine } from '../../core/shortened.ts';
 import type { PlacedMessage } from './spool.ts';
 
 interface Attachment {
-  readonly file: PastFile;
+  readonly file: SourceFile;
   readonly mediaId: string;
 }
 
@@ -25,13 +25,13 @@ export interface Row {
   readonly what: 'messages' | 'edits' | 'pins' | 'reactions';
 }
 
-interface About {
+interface MessageContext {
   readonly tag: Uint8Array;
   readonly sender: string;
-  readonly uploads: readonly Upload[];
+  readonly uploads: readonly UploadResult[];
   /** The ids of the users that the message references, by source key. */
   readonly users: ReadonlyMap<string, string>;
-  readonly leftOut: (what: string, loss: Loss) => void;
+  readonly reportSkipped: (what: string, loss: SkipInfo) => void;
 }
 
 /** The protocol's limits for a message. */
@@ -45,35 +45,37 @@ const SCRIPT_URL = /^\s*(javascript|vbscript|data|blob):/i;
 const ROWS_MAX = 400;
 const ROW_CHARS = 200;
 
-export function rowsOf(message: PlacedMessage, about: About): readonly Row[] {
+export function buildRows(message: PlacedMessage, about: MessageContext): readonly Row[] {
   const { place, timeUs, editTimeMs, isPinned, answers } = message;
-  const { tag, sender: senderUserId, leftOut } = about;
+  const { tag, sender: senderUserId, reportSkipped } = about;
   const timeMs = Math.floor(timeUs / 1000);
   if (message.replyTo !== '' && answers === undefined)
-    leftOut('replies to missing messages (imported as ordinary messages)', { isExpected: true });
-  const contents = partsOf(message, about);
+    reportSkipped('replies to missing messages (imported as ordinary messages)', {
+      isExpected: true,
+    });
+  const contents = splitMessage(message, about);
   const rows: Row[] = [];
   const add = (
     row: Omit<Fields<admin.ImportedRow>, 'clientMessageId'>,
     what: Row['what'],
     content: Fields<TextMessage> = {},
   ): void => {
-    const shape = { ...row, clientMessageId: rowName(tag, place, rows.length) };
-    rows.push({ shape, chars: ROW_CHARS + sizeOf(content), what });
+    const shape = { ...row, clientMessageId: buildRowName(tag, place, rows.length) };
+    rows.push({ shape, chars: ROW_CHARS + computeSize(content), what });
   };
-  const origin = { timeMs, sender: shortened(text(utf8(message.senderName)), 100) };
+  const origin = { timeMs, sender: truncateLine(text(utf8(message.senderName)), 100) };
   for (const [i, part] of contents.entries()) {
     const target =
       i > 0 || answers === undefined
         ? {}
-        : { target: rowName(tag, answers), targetTimeMs: Math.floor(answers.timeUs / 1000) };
+        : { target: buildRowName(tag, answers), targetTimeMs: Math.floor(answers.timeUs / 1000) };
     add(
       { senderUserId, timeMs, body: { message: { ...part, origin } }, ...target },
       'messages',
       part,
     );
   }
-  const target = { target: rowName(tag, place), targetTimeMs: timeMs };
+  const target = { target: buildRowName(tag, place), targetTimeMs: timeMs };
   const [first] = contents;
   if (editTimeMs > 0 && first !== undefined) {
     const { expireAfterMs: _, ...edited } = first;
@@ -88,32 +90,32 @@ export function rowsOf(message: PlacedMessage, about: About): readonly Row[] {
       const isShort = Array.from(emoji).length <= EMOJI_MAX && emoji !== '' && !/\s/.test(emoji);
       const body = { reaction: { emoji, op: 'add' } };
       const loss = { kind: 'reactions' } as const;
-      if (userId === undefined) leftOut('reactions without a user', loss);
+      if (userId === undefined) reportSkipped('reactions without a user', loss);
       else if (!isShort)
-        leftOut(`reactions that are not 1 to ${EMOJI_MAX} characters without spaces`, loss);
+        reportSkipped(`reactions that are not 1 to ${EMOJI_MAX} characters without spaces`, loss);
       else if (rows.length >= ROWS_MAX)
-        leftOut(`reactions beyond about ${ROWS_MAX} on one message`, loss);
+        reportSkipped(`reactions beyond about ${ROWS_MAX} on one message`, loss);
       else add({ senderUserId: userId, timeMs, body, ...target }, 'reactions');
     }
   return rows;
 }
 
 /** Counts the characters of all strings and the bytes of all binary fields. */
-function sizeOf(value: unknown): number {
+function computeSize(value: unknown): number {
   if (typeof value === 'string' || value instanceof Uint8Array) return value.length;
   if (typeof value !== 'object' || value === null) return 1;
-  return Object.values(value).reduce((sum: number, each) => sum + sizeOf(each), 1);
+  return Object.values(value).reduce((sum: number, each) => sum + computeSize(each), 1);
 }
 
 /** Splits a message with long text or many files into several messages. */
-function partsOf(
+function splitMessage(
   { text: given, custom, expireAfterMs }: PlacedMessage,
-  { uploads, users, leftOut }: About,
+  { uploads, users, reportSkipped }: MessageContext,
 ): readonly Fields<TextMessage>[] {
   const attachments = uploads.filter((upload) => 'mediaId' in upload);
   const entities = given.entities.filter(isValidEntity);
   if (entities.length < given.entities.length)
-    leftOut('messages with invalid links or formatting (the text is imported)', {
+    reportSkipped('messages with invalid links or formatting (the text is imported)', {
       isExpected: true,
     });
   // A skipped file is replaced by its name, so that the message is kept along with its replies and reactions.
@@ -129,8 +131,8 @@ function partsOf(
     const part = texts[i];
     const data = i === 0 && custom !== undefined ? Buffer.from(custom.data, 'base64') : undefined;
     return {
-      ...(part === undefined ? {} : { text: textShape(part, users) }),
-      ...(some.length === 0 ? {} : { attachments: some.map(attachmentShape) }),
+      ...(part === undefined ? {} : { text: toTextShape(part, users) }),
+      ...(some.length === 0 ? {} : { attachments: some.map(toAttachmentShape) }),
       ...(data === undefined ? {} : { custom: { schema: custom?.schema ?? '', data } }),
       ...(expireAfterMs === 0 ? {} : { expireAfterMs }),
     };
@@ -138,13 +140,13 @@ function partsOf(
 }
 
 /** The server rejects the whole message if a single entity is invalid. */
-function isValidEntity({ type, url = '' }: PastEntity): boolean {
+function isValidEntity({ type, url = '' }: SourceEntity): boolean {
   if (type !== 'link') return FORMATS.test(type) && url === '';
   return url.trim() !== '' && url.length <= URL_MAX && !SCRIPT_URL.test(url);
 }
 
 /** Mentions of users who do not exist on this server are treated as plain text. */
-function textShape({ body, entities }: PastText, users: ReadonlyMap<string, string>) {
+function toTextShape({ body, entities }: SourceText, users: ReadonlyMap<string, string>) {
   const kept = entities.flatMap(({ person, ...entity }) => {
     if (entity.type !== 'mention') return [entity];
     const userId = person === undefined ? undefined : users.get(person);
@@ -157,7 +159,7 @@ function textShape({ body, entities }: PastText, users: ReadonlyMap<string, stri
 // oxlint-disable-next-line no-control-regex -- they are what is looked for
 const CONTROLS = /[\u0000-\u0008\u000e-\u001f]/g;
 
-function attachmentShape({ file, mediaId }: Attachment): Fields<AttachmentShape> {
+function toAttachmentShape({ file, mediaId }: Attachment): Fields<AttachmentShape> {
   const { name, mimeType, width = 0, height = 0, durationMs = 0, preview, waveform } = file;
   return {
     ...{ mediaId, name, mimeType, width, height, durationMs },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { readSlack } from './slack.ts';
-import { KeptHistory, memoryArchive } from './testing/memory-archive.ts';
+import { RecordingSink, createMemoryArchive } from './testing/memory-archive.ts';
 
 const USERS = [
   { id: 'U1', name: 'ana', profile: { display_name: '', real_name: 'Ana' } },
@@ -18,10 +18,10 @@ const CHANNELS = [
   },
 ];
 
-async function read(files: Readonly<Record<string, unknown>>): Promise<KeptHistory> {
-  const kept = new KeptHistory();
+async function read(files: Readonly<Record<string, unknown>>): Promise<RecordingSink> {
+  const kept = new RecordingSink();
   await readSlack(
-    memoryArchive({ 'users.json': USERS, 'channels.json': CHANNELS, ...files }),
+    createMemoryArchive({ 'users.json': USERS, 'channels.json': CHANNELS, ...files }),
     kept,
   );
   return kept;

@@ -5,18 +5,18 @@
 import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ITEM_KINDS, itemsOf, type ItemKind, type PastMessage } from './contract.ts';
-import { SAME_TIME_MAX, type RowPlace } from './row-names.ts';
+import { ITEM_KINDS, countItems, type ItemKind, type SourceMessage } from './contract.ts';
+import { SAME_TIME_MAX, type RowPosition } from './row-names.ts';
 
-export interface PlacedMessage extends PastMessage {
-  readonly place: RowPlace;
+export interface PlacedMessage extends SourceMessage {
+  readonly place: RowPosition;
   /** The position of the message that this one replies to. */
-  readonly answers: RowPlace | undefined;
+  readonly answers: RowPosition | undefined;
   /** Set if an earlier message has the same id and time. Indicates whether the sender and text also match. */
   readonly duplicate?: 'same' | 'different';
 }
 
-interface Stored {
+interface ConversationIndex {
   readonly timesUs: number[];
   readonly offsets: number[];
   readonly lengths: number[];
@@ -29,11 +29,11 @@ const WRITE_BYTES = 1024 * 1024;
 export class Spool {
   readonly #folder: string = mkdtempSync(join(tmpdir(), 'parley-import-'));
   readonly #file: number = openSync(join(this.#folder, 'messages'), 'w+', 0o600);
-  readonly #conversations = new Map<string, Stored>();
+  readonly #conversations = new Map<string, ConversationIndex>();
   /** The ids of messages that have replies. */
-  readonly #answered = new Set<string>();
-  #waiting: Buffer[] = [];
-  #waitingBytes = 0;
+  readonly #repliedTo = new Set<string>();
+  #buffered: Buffer[] = [];
+  #bufferedBytes = 0;
   #bytes = 0;
   #count = 0;
 
@@ -47,26 +47,26 @@ export class Spool {
   }
 
   /** Returns the time of the oldest message, or 0 if there are no messages. */
-  firstTimeUs(conversation: string): number {
+  getFirstTimeUs(conversation: string): number {
     const { timesUs = [] } = this.#conversations.get(conversation) ?? {};
     return timesUs.reduce((first, time) => (first === 0 || time < first ? time : first), 0);
   }
 
-  countOf(conversation: string): number {
+  getCount(conversation: string): number {
     return this.#conversations.get(conversation)?.offsets.length ?? 0;
   }
 
-  itemsOf(conversation: string): Readonly<Partial<Record<ItemKind, number>>> {
+  getItemCounts(conversation: string): Readonly<Partial<Record<ItemKind, number>>> {
     return this.#conversations.get(conversation)?.items ?? {};
   }
 
-  sendersOf(conversation: string): ReadonlySet<string> {
+  getSenders(conversation: string): ReadonlySet<string> {
     return this.#conversations.get(conversation)?.senders ?? new Set();
   }
 
-  add(conversation: string, message: PastMessage): void {
+  add(conversation: string, message: SourceMessage): void {
     const bytes = Buffer.from(JSON.stringify(message));
-    const stored: Stored = this.#conversations.get(conversation) ?? {
+    const stored: ConversationIndex = this.#conversations.get(conversation) ?? {
       timesUs: [],
       offsets: [],
       lengths: [],
@@ -78,27 +78,27 @@ export class Spool {
     stored.offsets.push(this.#bytes);
     stored.lengths.push(bytes.length);
     stored.senders.add(message.sender);
-    const items = itemsOf(message);
+    const items = countItems(message);
     for (const kind of ITEM_KINDS)
       stored.items[kind] = (stored.items[kind] ?? 0) + (items[kind] ?? 0);
-    if (message.replyTo !== '') this.#answered.add(`${conversation}\n${message.replyTo}`);
+    if (message.replyTo !== '') this.#repliedTo.add(`${conversation}\n${message.replyTo}`);
     this.#bytes += bytes.length;
     this.#count += 1;
-    this.#waiting.push(bytes);
-    this.#waitingBytes += bytes.length;
-    if (this.#waitingBytes >= WRITE_BYTES) this.#write();
+    this.#buffered.push(bytes);
+    this.#bufferedBytes += bytes.length;
+    if (this.#bufferedBytes >= WRITE_BYTES) this.#flush();
   }
 
   /** Yields messages oldest first. Messages with the same timestamp keep their source order. */
   *messages(conversation: string): Generator<PlacedMessage> {
-    this.#write();
+    this.#flush();
     const stored = this.#conversations.get(conversation);
     if (stored === undefined) return;
     const { timesUs, offsets, lengths } = stored;
     const order = Uint32Array.from(timesUs, (_, i) => i);
     order.sort((a, b) => (timesUs[a] ?? 0) - (timesUs[b] ?? 0) || a - b);
-    const places = new Map<string, RowPlace>();
-    let last: RowPlace = { timeUs: 0, order: -1 };
+    const places = new Map<string, RowPosition>();
+    let last: RowPosition = { timeUs: 0, order: -1 };
     // Positions in the spool by id.
     let sameTime = new Map<string, number>();
     for (const at of order) {
@@ -117,9 +117,9 @@ export class Spool {
         continue;
       }
       sameTime.set(message.id, at);
-      last = behind(last, message.timeUs);
+      last = nextPosition(last, message.timeUs);
       const name = `${conversation}\n${message.id}`;
-      if (this.#answered.has(name)) places.set(message.id, last);
+      if (this.#repliedTo.has(name)) places.set(message.id, last);
       yield { ...message, place: last, answers: places.get(message.replyTo) };
     }
   }
@@ -129,14 +129,14 @@ export class Spool {
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
-  #write(): void {
-    if (this.#waitingBytes === 0) return;
-    const bytes = Buffer.concat(this.#waiting);
+  #flush(): void {
+    if (this.#bufferedBytes === 0) return;
+    const bytes = Buffer.concat(this.#buffered);
     for (let at = 0; at < bytes.length; ) at += writeSync(this.#file, bytes, at);
-    [this.#waiting, this.#waitingBytes] = [[], 0];
+    [this.#buffered, this.#bufferedBytes] = [[], 0];
   }
 
-  #read(offset: number, length: number): PastMessage {
+  #read(offset: number, length: number): SourceMessage {
     const bytes = Buffer.allocUnsafe(length);
     for (let at = 0; at < length; ) {
       const read = readSync(this.#file, bytes, at, length - at, offset + at);
@@ -145,12 +145,12 @@ export class Spool {
     }
     // Written by `add`.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    return JSON.parse(bytes.toString()) as PastMessage;
+    return JSON.parse(bytes.toString()) as SourceMessage;
   }
 }
 
 /** Returns the next position. Positions always increase, even when more messages share a timestamp than a row name can distinguish. */
-function behind(last: RowPlace, timeUs: number): RowPlace {
+function nextPosition(last: RowPosition, timeUs: number): RowPosition {
   if (timeUs > last.timeUs) return { timeUs, order: 0 };
   return last.order + 1 < SAME_TIME_MAX
     ? { timeUs: last.timeUs, order: last.order + 1 }

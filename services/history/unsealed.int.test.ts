@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { createCipheriv, randomBytes } from 'node:crypto';
 import { describe, it } from 'mocha';
-import { pieces } from './testing/memory-archive.ts';
-import { unsealed } from './unsealed.ts';
+import { toChunks } from './testing/memory-archive.ts';
+import { decryptFile } from './unsealed.ts';
 
 const MIB = 1024 * 1024;
 /** Encrypted by the SDK. */
@@ -11,7 +11,7 @@ const HELLO = Buffer.from('Ot7f8gLFbRqgQSorW8alZQh92RUG', 'base64');
 
 async function opened(sealed: Uint8Array): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
-  for await (const chunk of unsealed(pieces(sealed, 300_000), KEY)) chunks.push(chunk);
+  for await (const chunk of decryptFile(toChunks(sealed, 300_000), KEY)) chunks.push(chunk);
   return Buffer.concat(chunks);
 }
 

@@ -8,7 +8,7 @@ const SEALED_BYTES: number = 2 ** CHUNK_LOG2 + TAG_BYTES;
 const HEAD_BYTES = 9;
 const KEY_BYTES = 32;
 
-export async function* unsealed(
+export async function* decryptFile(
   sealed: AsyncIterable<Uint8Array>,
   key: Uint8Array,
 ): AsyncGenerator<Uint8Array> {
@@ -20,12 +20,12 @@ export async function* unsealed(
     held = Buffer.concat([held, bytes]);
     // The last chunk is flagged as final, so each chunk is held back until the next one arrives.
     for (; held.length > SEALED_BYTES; held = held.subarray(SEALED_BYTES))
-      yield opened(held.subarray(0, SEALED_BYTES), key, { number: number++, isLast: false });
+      yield decryptChunk(held.subarray(0, SEALED_BYTES), key, { number: number++, isLast: false });
   }
-  yield opened(held, key, { number, isLast: true });
+  yield decryptChunk(held, key, { number, isLast: true });
 }
 
-function opened(
+function decryptChunk(
   chunk: Uint8Array,
   key: Uint8Array,
   { number, isLast }: { readonly number: number; readonly isLast: boolean },

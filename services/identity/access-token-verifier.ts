@@ -22,14 +22,14 @@ const TOKEN_CHARACTERS_MAX = 2_000;
 /** If there are more revoked sessions than this, the oldest are evicted before their tokens expire. */
 const REVOKED_MAX = 1_000_000;
 /** Anyone can reference a nonexistent key, so keys are refetched at most this often. */
-const KEYS_ASKED_MS = 1_000;
+const KEY_REFETCH_MS = 1_000;
 
 export class AccessTokenVerifier {
   readonly #onUnknownKey: () => void;
   #keys: VerificationKeys;
   #publicKeys: ReadonlyMap<string, KeyObject>;
-  #askedAtMs = -Infinity;
-  readonly #remembered = new BoundedMap<string, AccessClaims>(REMEMBERED_MAX);
+  #keysRequestedMs = -Infinity;
+  readonly #cache = new BoundedMap<string, AccessClaims>(REMEMBERED_MAX);
   /** For each session, the time by which all of its tokens have expired. */
   readonly #revoked = new BoundedMap<string, number>(REVOKED_MAX);
 
@@ -43,7 +43,7 @@ export class AccessTokenVerifier {
   setKeys(keys: VerificationKeys): void {
     this.#keys = keys;
     this.#publicKeys = importKeys(keys);
-    this.#remembered.clear();
+    this.#cache.clear();
   }
 
   /** Rejects the session's tokens from now on. The entry is removed at `untilMs`, when all of them have expired. */
@@ -63,9 +63,9 @@ export class AccessTokenVerifier {
 
   /** Returns the claims. Throws TOKEN_INVALID, TOKEN_EXPIRED or SESSION_REVOKED. */
   verify(token: string, nowMs: number): AccessClaims {
-    const claims = this.#remembered.get(token) ?? this.#open(token, nowMs);
+    const claims = this.#cache.get(token) ?? this.#verifyAndCache(token, nowMs);
     if (claims.expireTimeMs <= nowMs) {
-      this.#remembered.delete(token);
+      this.#cache.delete(token);
       throw new ParleyError('TOKEN_EXPIRED', 'the access token has expired: refresh it');
     }
     if (this.#revoked.has(claims.sessionId))
@@ -73,32 +73,32 @@ export class AccessTokenVerifier {
     return claims;
   }
 
-  #open(token: string, nowMs: number): AccessClaims {
-    const claims = this.#checked(token, nowMs);
-    this.#remembered.set(token, claims);
+  #verifyAndCache(token: string, nowMs: number): AccessClaims {
+    const claims = this.#verifyUncached(token, nowMs);
+    this.#cache.set(token, claims);
     return claims;
   }
 
-  #checked(token: string, nowMs: number): AccessClaims {
-    if (token.length === 0 || token.length > TOKEN_CHARACTERS_MAX) throw invalid();
+  #verifyUncached(token: string, nowMs: number): AccessClaims {
+    if (token.length === 0 || token.length > TOKEN_CHARACTERS_MAX) throw invalidTokenError();
     const end = token.lastIndexOf('.');
     const { keyId, claims } = parse(token);
     const key = this.#publicKeys.get(keyId);
     if (key === undefined) {
-      this.#askForKeys(nowMs);
-      throw invalid();
+      this.#requestKeys(nowMs);
+      throw invalidTokenError();
     }
     const signature = Buffer.from(token.slice(end + 1), 'base64url');
-    if (!verify(null, Buffer.from(token.slice(0, end)), key, signature)) throw invalid();
+    if (!verify(null, Buffer.from(token.slice(0, end)), key, signature)) throw invalidTokenError();
     if (claims['iss'] !== this.#keys.issuer || claims['aud'] !== this.#keys.audience)
-      throw invalid();
-    return claimsOf(claims);
+      throw invalidTokenError();
+    return parseClaims(claims);
   }
 
-  #askForKeys(nowMs: number): void {
+  #requestKeys(nowMs: number): void {
     // Use the absolute value, so that setting the clock back does not block fetching new keys.
-    if (Math.abs(nowMs - this.#askedAtMs) < KEYS_ASKED_MS) return;
-    this.#askedAtMs = nowMs;
+    if (Math.abs(nowMs - this.#keysRequestedMs) < KEY_REFETCH_MS) return;
+    this.#keysRequestedMs = nowMs;
     this.#onUnknownKey();
   }
 }
@@ -112,11 +112,11 @@ function parse(token: string): { keyId: string; claims: Readonly<Record<string, 
   } catch {
     // Text that is not a JWT produces the same error.
   }
-  throw invalid(token);
+  throw invalidTokenError(token);
 }
 
 /** Decode boundary: IDs are given their branded types here, after their format is validated. */
-function claimsOf(claims: Readonly<Record<string, unknown>>): AccessClaims {
+function parseClaims(claims: Readonly<Record<string, unknown>>): AccessClaims {
   const text = (name: string): string => {
     const value = claims[name];
     return typeof value === 'string' ? value : '';
@@ -126,7 +126,7 @@ function claimsOf(claims: Readonly<Record<string, unknown>>): AccessClaims {
     decodeId('usr', text('sub')) !== undefined &&
     decodeId('dev', text('did')) !== undefined &&
     decodeId('ses', text('sid')) !== undefined;
-  if (!areIds || typeof iat !== 'number' || typeof exp !== 'number') throw invalid();
+  if (!areIds || typeof iat !== 'number' || typeof exp !== 'number') throw invalidTokenError();
   return {
     // oxlint-disable typescript/no-unsafe-type-assertion
     userId: text('sub') as UserId,
@@ -150,7 +150,7 @@ function importKeys(keys: VerificationKeys): ReadonlyMap<string, KeyObject> {
 }
 
 /** Other kinds of tokens are easily mistaken for access tokens. */
-function invalid(token = ''): ParleyError {
+function invalidTokenError(token = ''): ParleyError {
   const why = token.startsWith('prt_')
     ? 'this is a refresh token: exchange it for an access token'
     : token.startsWith('pst_')

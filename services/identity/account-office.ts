@@ -2,26 +2,26 @@
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { UserId } from '../../core/ids.ts';
-import { newAccount } from './accounts.ts';
-import type { AdministrationStore, FileUse } from './administration-store.ts';
-import { newPassword } from './new-password.ts';
-import type { AccountStore, Passwords } from './ports.ts';
+import { buildAccountRow } from './accounts.ts';
+import type { AdministrationStore, StorageUsage } from './administration-store.ts';
+import { generatePassword } from './new-password.ts';
+import type { AccountStore, PasswordHasher } from './ports.ts';
 import { checkName, checkUsername } from './text-rules.ts';
 
-interface AccountOfficeParts {
+interface AccountAdminDependencies {
   readonly accounts: AccountStore;
   readonly store: AdministrationStore;
-  readonly passwords: Pick<Passwords, 'hash'>;
+  readonly passwords: Pick<PasswordHasher, 'hash'>;
   readonly clock: Clock;
 }
 
-interface WantedAccount {
+interface AccountRequest {
   readonly username: string;
   readonly displayName: string;
   readonly hasPassword: boolean;
 }
 
-interface MadeAccount {
+interface CreatedAccount {
   readonly userId: UserId;
   readonly username: string;
   /** Empty if the account has no password. */
@@ -34,33 +34,33 @@ const UNITS = 'kmgt';
 /** The same maximum as for the server-wide setting. */
 const BYTES_MAX = 1e15;
 
-export class AccountOffice {
-  readonly #parts: AccountOfficeParts;
+export class AccountAdmin {
+  readonly #deps: AccountAdminDependencies;
 
-  constructor(parts: AccountOfficeParts) {
-    this.#parts = parts;
+  constructor(deps: AccountAdminDependencies) {
+    this.#deps = deps;
   }
 
   /** Creates an account regardless of PARLEY_SIGNUP. Rejects with USERNAME_TAKEN or BAD_TEXT. */
-  async create(wanted: WantedAccount): Promise<MadeAccount> {
-    const { accounts, passwords, clock } = this.#parts;
+  async create(wanted: AccountRequest): Promise<CreatedAccount> {
+    const { accounts, passwords, clock } = this.#deps;
     const username = checkUsername(wanted.username.trim().replace(/^@/, '').toLowerCase());
     const displayName = checkName(wanted.displayName.trim(), 'displayName');
-    const password = wanted.hasPassword ? newPassword() : '';
+    const password = wanted.hasPassword ? generatePassword() : '';
     const passwordHash = wanted.hasPassword ? await passwords.hash(password) : '';
-    const row = newAccount({ username, displayName, passwordHash }, clock.nowMs());
+    const row = buildAccountRow({ username, displayName, passwordHash }, clock.nowMs());
     if ((await accounts.insertAccount(row, undefined)) !== 'made')
       throw new ParleyError('USERNAME_TAKEN', 'this username is already taken');
     return { userId: row.userId, username, password };
   }
 
-  fileUse(userId: UserId): Promise<FileUse> {
-    return this.#parts.store.fileUse(userId);
+  getFileUsage(userId: UserId): Promise<StorageUsage> {
+    return this.#deps.store.getStorageUsage(userId);
   }
 
   /** Existing files are kept, even if they exceed the new quota. */
   async setQuota(userId: UserId, size: string): Promise<void> {
-    await this.#parts.store.setQuota(userId, bytesIn(size));
+    await this.#deps.store.setQuota(userId, parseQuota(size));
   }
 }
 
@@ -68,7 +68,7 @@ export class AccountOffice {
  * Returns undefined for the server-wide default. A number without a unit is rejected, because `5` is almost certainly
  * not intended to mean 5 bytes.
  */
-function bytesIn(size: string): number | undefined {
+function parseQuota(size: string): number | undefined {
   const text = size.trim().toLowerCase();
   if (text === 'default') return undefined;
   if (text === '0') return 0;

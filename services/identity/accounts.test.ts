@@ -2,20 +2,20 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { newId, type DeviceId, type SessionId, type UserId } from '../../core/ids.ts';
-import { Accounts, claimHash } from './accounts.ts';
+import { Accounts, hashClaimCode } from './accounts.ts';
 import type { SignupMode } from './contract.ts';
 import type { Devices } from './devices.ts';
 import type { KeyRotationStores } from './key-rotation.ts';
 import { LoginThrottle } from './login-throttle.ts';
 import type { AccountRow, AccountStore, RevokeMatch } from './ports.ts';
 import type { Sessions } from './sessions.ts';
-import type { Newcomers } from './sign-in/newcomers.ts';
+import type { SignupPolicy } from './sign-in/newcomers.ts';
 
 const CLOCK = { nowMs: () => 1_800_000_000_000, monotonicMs: () => 1000 };
 const ORIGIN = { address: '198.51.100.7' };
 
 /** A fixture with one account. A password's hash is the password itself. */
-class House {
+class Fixture {
   readonly revoked: RevokeMatch[] = [];
   readonly signedUp: UserId[] = [];
   demand: () => Promise<void> = () => Promise.resolve();
@@ -68,7 +68,7 @@ class House {
           return true;
         },
         insertAccount: () => Promise.resolve('made'),
-        takeSignupCode: (hash: Uint8Array) => Promise.resolve(this.codes.delete(hash.join())),
+        consumeSignupCode: (hash: Uint8Array) => Promise.resolve(this.codes.delete(hash.join())),
       } as unknown as AccountStore,
       passwords: {
         hash: (password) => Promise.resolve(password),
@@ -92,9 +92,9 @@ class House {
       clock: CLOCK,
       settings: this.settings,
       passwordsAre,
-      factors: { demand: () => this.demand() },
-      acts: { signedUp: (userId) => void this.signedUp.push(userId) },
-      newcomers: { admit: () => Promise.resolve() } as unknown as Newcomers,
+      factors: { enforce: () => this.demand() },
+      acts: { recordSignUp: (userId) => void this.signedUp.push(userId) },
+      newcomers: { admit: () => Promise.resolve() } as unknown as SignupPolicy,
       nobodysHash: 'nobody',
     });
   }
@@ -121,105 +121,109 @@ function reasonOf(error: unknown): string {
 
 describe('signing in', () => {
   it('neither accepts a correct password nor creates an account when passwords are disabled', async () => {
-    const house = new House();
-    const right = { username: 'ann', password: house.row.passwordHash };
-    await house.accounts.logIn(right, ORIGIN);
-    const accounts = house.accountsWhere('off');
-    const refusal = { reason: 'FEATURE_DISABLED' };
-    await assert.rejects(accounts.logIn(right, ORIGIN), refusal);
-    await assert.rejects(accounts.signUp({ ...right, username: 'bob' }, ORIGIN), refusal);
+    const fixture = new Fixture();
+    const right = { username: 'ann', password: fixture.row.passwordHash };
+    await fixture.accounts.logIn(right, ORIGIN);
+    const accounts = fixture.accountsWhere('off');
+    const rejection = { reason: 'FEATURE_DISABLED' };
+    await assert.rejects(accounts.logIn(right, ORIGIN), rejection);
+    await assert.rejects(accounts.signUp({ ...right, username: 'bob' }, ORIGIN), rejection);
   });
 
   it('does not create an account from an emailed code after the operator has closed sign-up', async () => {
-    const house = new House();
-    house.settings.signup = 'closed';
+    const fixture = new Fixture();
+    fixture.settings.signup = 'closed';
     const account = { username: 'bob', displayName: '', passwordHash: 'hash' };
-    const made = house.accounts.signUpNow({ account, inviteCode: '' }, ORIGIN);
+    const made = fixture.accounts.completeSignUp({ account, inviteCode: '' }, ORIGIN);
     await assert.rejects(made, { reason: 'SIGNUP_CLOSED' });
   });
 
   it('records a new account even if 2FA is required before the first sign-in', async () => {
-    const house = new House();
-    house.demand = () => Promise.reject(new ParleyError('SECOND_FACTOR_REQUIRED', 'one more'));
+    const fixture = new Fixture();
+    fixture.demand = () => Promise.reject(new ParleyError('SECOND_FACTOR_REQUIRED', 'one more'));
     const bob = { username: 'bob', password: 'correct horse battery' };
-    await assert.rejects(house.accounts.signUp(bob, ORIGIN), { reason: 'SECOND_FACTOR_REQUIRED' });
-    assert.equal(house.signedUp.length, 1);
+    await assert.rejects(fixture.accounts.signUp(bob, ORIGIN), {
+      reason: 'SECOND_FACTOR_REQUIRED',
+    });
+    assert.equal(fixture.signedUp.length, 1);
   });
 
   it('accepts a username with a capital letter or a trailing space, as phones type it', async () => {
-    const house = new House();
+    const fixture = new Fixture();
     for (const username of ['Ann', 'ANN', 'ann ', ' ann\n'])
-      await house.accounts.logIn({ username, password: 'right password' }, ORIGIN);
+      await fixture.accounts.logIn({ username, password: 'right password' }, ORIGIN);
     for (const username of ['ANN', 'ann', 'Ann', 'ann ', 'aNn'])
-      await assert.rejects(house.accounts.logIn({ username, password: 'wrong' }, ORIGIN));
-    const sixth = house.accounts.logIn({ username: 'anN', password: 'right password' }, ORIGIN);
+      await assert.rejects(fixture.accounts.logIn({ username, password: 'wrong' }, ORIGIN));
+    const sixth = fixture.accounts.logIn({ username: 'anN', password: 'right password' }, ORIGIN);
     await assert.rejects(sixth, { reason: 'RATE_LIMITED' }, 'all of them are one name to guessers');
   });
 
   it('reveals no more to concurrent guesses than to sequential ones', async () => {
-    const house = new House();
-    const guesses = Array.from({ length: 40 }, (_, i) => house.logIn(`wrong ${i}`));
-    const told = await Promise.all([...guesses, house.logIn('right password')]);
+    const fixture = new Fixture();
+    const guesses = Array.from({ length: 40 }, (_, i) => fixture.logIn(`wrong ${i}`));
+    const told = await Promise.all([...guesses, fixture.logIn('right password')]);
     assert.equal(told.filter((one) => one === 'LOGIN_FAILED').length, 5);
     assert.equal(told.filter((one) => one === 'RATE_LIMITED').length, 36);
     const signUps = Array.from({ length: 9 }, () =>
-      house.accounts
+      fixture.accounts
         .signUp({ username: 'ann', password: 'right password' }, { address: '198.51.100.8' })
         .then(() => 'signed in', reasonOf),
     );
     assert.deepEqual(new Set(await Promise.all(signUps)), new Set(['signed in']));
   });
   it('lets the holder of the code set an imported account’s first password, only once', async () => {
-    const house = new House();
-    house.row = { ...house.row, passwordHash: '' };
-    house.codes.add(claimHash(house.row.userId, 'the code').join());
+    const fixture = new Fixture();
+    fixture.row = { ...fixture.row, passwordHash: '' };
+    fixture.codes.add(hashClaimCode(fixture.row.userId, 'the code').join());
     const signUp = (password: string, inviteCode: string): Promise<string> =>
-      house.accounts
+      fixture.accounts
         .signUp({ username: 'ann', password, inviteCode }, ORIGIN)
         .then(() => 'signed in', reasonOf);
     assert.equal(await signUp('my password', 'another code'), 'USERNAME_TAKEN');
     assert.equal(await signUp('my password', 'the code'), 'signed in');
     assert.equal(await signUp('a thief’s', 'the code'), 'USERNAME_TAKEN');
-    assert.equal(await house.logIn('my password'), 'signed in');
+    assert.equal(await fixture.logIn('my password'), 'signed in');
   });
 
   it('works for many devices of one user at once', async () => {
-    const house = new House();
-    const told = await Promise.all(Array.from({ length: 40 }, () => house.logIn('right password')));
+    const fixture = new Fixture();
+    const told = await Promise.all(
+      Array.from({ length: 40 }, () => fixture.logIn('right password')),
+    );
     assert.deepEqual(new Set(told), new Set(['signed in']));
   });
   it('leaves no session if the password is changed concurrently', async () => {
-    const house = new House();
-    const { userId } = house.row;
-    house.beforeOpen = async () => {
-      await house.change('right password', 'another password');
+    const fixture = new Fixture();
+    const { userId } = fixture.row;
+    fixture.beforeOpen = async () => {
+      await fixture.change('right password', 'another password');
     };
-    assert.equal(await house.logIn('right password'), 'LOGIN_FAILED');
-    assert.deepEqual(house.revoked.at(-1), { userId, sessionId: house.sessionId });
-    house.beforeOpen = () => Promise.resolve();
-    assert.equal(await house.logIn('another password'), 'signed in');
+    assert.equal(await fixture.logIn('right password'), 'LOGIN_FAILED');
+    assert.deepEqual(fixture.revoked.at(-1), { userId, sessionId: fixture.sessionId });
+    fixture.beforeOpen = () => Promise.resolve();
+    assert.equal(await fixture.logIn('another password'), 'signed in');
   });
 
   it('leaves no session if the user is disabled concurrently', async () => {
-    const house = new House();
-    house.beforeOpen = () => {
-      house.row = { ...house.row, isSuspended: true };
+    const fixture = new Fixture();
+    fixture.beforeOpen = () => {
+      fixture.row = { ...fixture.row, isSuspended: true };
       return Promise.resolve();
     };
-    assert.equal(await house.logIn('right password'), 'ACCOUNT_SUSPENDED');
-    const { userId } = house.row;
-    assert.deepEqual(house.revoked.at(-1), { userId, sessionId: house.sessionId });
+    assert.equal(await fixture.logIn('right password'), 'ACCOUNT_SUSPENDED');
+    const { userId } = fixture.row;
+    assert.deepEqual(fixture.revoked.at(-1), { userId, sessionId: fixture.sessionId });
   });
   it('lets one of two concurrent password changes succeed and fails the other', async () => {
-    const house = new House();
+    const fixture = new Fixture();
     const change = (newPassword: string): Promise<string> =>
-      house.change('right password', newPassword).then(() => 'changed', reasonOf);
+      fixture.change('right password', newPassword).then(() => 'changed', reasonOf);
     const told = await Promise.all([change('the first one'), change('the second one')]);
     assert.deepEqual(told.toSorted(), ['LOGIN_FAILED', 'changed']);
-    assert.equal(house.revoked.length, 1);
+    assert.equal(fixture.revoked.length, 1);
   });
   it('accepts a password in either Unicode form, regardless of which form was hashed', async () => {
-    const house = new House();
+    const fixture = new Fixture();
     const forms = [
       'Gr\u00fc\u00dfe \u1ebf \uac01',
       'Gr\u00fc\u00dfe \u1ebf \uac01'.normalize('NFD'),
@@ -227,60 +231,63 @@ describe('signing in', () => {
     assert.notEqual(forms[0], forms[1]);
     for (const passwordHash of forms)
       for (const typed of forms) {
-        house.row = { ...house.row, passwordHash };
-        assert.equal(await house.logIn(typed), 'signed in');
+        fixture.row = { ...fixture.row, passwordHash };
+        assert.equal(await fixture.logIn(typed), 'signed in');
         const request = { username: 'ann', password: typed };
-        assert.equal((await house.accounts.signUp(request, ORIGIN)).created, false);
-        await house.change(typed, forms[1] ?? '');
-        assert.equal(house.row.passwordHash, forms[0], 'new hashes are of one form');
+        assert.equal((await fixture.accounts.signUp(request, ORIGIN)).created, false);
+        await fixture.change(typed, forms[1] ?? '');
+        assert.equal(fixture.row.passwordHash, forms[0], 'new hashes are of one form');
       }
-    assert.equal(await house.logIn('Grusse e 각'), 'LOGIN_FAILED');
+    assert.equal(await fixture.logIn('Grusse e 각'), 'LOGIN_FAILED');
   });
   it('accepts a repeated password change, even concurrently, but rejects a wrong one', async () => {
-    const house = new House();
-    const change = (): Promise<unknown> => house.change('right password', 'another password');
+    const fixture = new Fixture();
+    const change = (): Promise<unknown> => fixture.change('right password', 'another password');
     const both = await Promise.all([change(), change()]);
     assert.deepEqual(both, [{ is: 'new' }, { is: 'new' }]);
     assert.deepEqual(await change(), { is: 'new' });
-    assert.equal(house.revoked.length, 3, 'what a killed first call left is ended');
+    assert.equal(fixture.revoked.length, 3, 'what a killed first call left is ended');
     assert.equal(
-      await house.change('right password', 'a third one').catch(reasonOf),
+      await fixture.change('right password', 'a third one').catch(reasonOf),
       'LOGIN_FAILED',
     );
   });
   it('counts a password change that tries two guesses as two attempts', async () => {
-    const house = new House();
+    const fixture = new Fixture();
     const told: unknown[] = [];
     for (let i = 0; i < 4; i++)
-      told.push(await house.change(`guess ${i}`, `as a new one ${i}`).catch(reasonOf));
+      told.push(await fixture.change(`guess ${i}`, `as a new one ${i}`).catch(reasonOf));
     assert.deepEqual(told, ['LOGIN_FAILED', 'LOGIN_FAILED', 'LOGIN_FAILED', 'RATE_LIMITED']);
   });
   it('computes a hash at the configured cost for an unknown username too', async () => {
-    const house = new House();
-    await house.accounts
+    const fixture = new Fixture();
+    await fixture.accounts
       .logIn({ username: 'bob', password: 'any password' }, ORIGIN)
       .catch(() => undefined);
-    assert.deepEqual(house.verified, ['nobody']);
+    assert.deepEqual(fixture.verified, ['nobody']);
   });
 
   it('renaming the account does not reset the count of wrong passwords', async () => {
-    const house = new House();
-    const { userId } = house.row;
-    const caller = { userId, deviceId: newId('dev', 4) as DeviceId, sessionId: house.sessionId };
+    const fixture = new Fixture();
+    const { userId } = fixture.row;
+    const caller = { userId, deviceId: newId('dev', 4) as DeviceId, sessionId: fixture.sessionId };
     const guesses = [
-      () => house.accounts.logIn({ username: house.row.username, password: 'wrong' }, ORIGIN),
-      () => house.accounts.mustBeOwner(caller, 'wrong'),
-      () => house.change('wrong', 'another password'),
+      () => fixture.accounts.logIn({ username: fixture.row.username, password: 'wrong' }, ORIGIN),
+      () => fixture.accounts.reauthenticate(caller, 'wrong'),
+      () => fixture.change('wrong', 'another password'),
       () =>
-        house.accounts.signUp({ username: house.row.username, password: 'a wrong one' }, ORIGIN),
+        fixture.accounts.signUp(
+          { username: fixture.row.username, password: 'a wrong one' },
+          ORIGIN,
+        ),
     ];
     for (const guess of guesses) for (let i = 0; i < 5; i++) await assert.rejects(guess());
-    house.row = { ...house.row, username: 'renamed' };
+    fixture.row = { ...fixture.row, username: 'renamed' };
     for (const guess of guesses) await assert.rejects(guess(), { reason: 'RATE_LIMITED' });
   });
 
   it('an unknown username is throttled like a known one', async () => {
-    const { accounts } = new House();
+    const { accounts } = new Fixture();
     const guess = (): Promise<unknown> =>
       accounts.logIn({ username: 'bob', password: 'x' }, ORIGIN);
     for (let i = 0; i < 5; i++) await assert.rejects(guess(), { reason: 'LOGIN_FAILED' });
@@ -288,8 +295,8 @@ describe('signing in', () => {
   });
 
   it('a common password is rejected wherever a password is set', async () => {
-    const house = new House();
-    const { accounts } = house;
+    const fixture = new Fixture();
+    const { accounts } = fixture;
     const common = (field: string): object => ({
       reason: 'WEAK_PASSWORD',
       details: { field, rule: 'common' },
@@ -299,42 +306,42 @@ describe('signing in', () => {
         accounts.signUp({ username: 'bob', password }, ORIGIN),
         common('password'),
       );
-    await assert.rejects(house.change('right password', 'iloveyou'), common('newPassword'));
-    assert.throws(() => accounts.hashed('iloveyou'), common('newPassword'));
-    house.row = { ...house.row, passwordHash: '' };
-    house.codes.add(claimHash(house.row.userId, 'the code').join());
+    await assert.rejects(fixture.change('right password', 'iloveyou'), common('newPassword'));
+    assert.throws(() => accounts.hashNewPassword('iloveyou'), common('newPassword'));
+    fixture.row = { ...fixture.row, passwordHash: '' };
+    fixture.codes.add(hashClaimCode(fixture.row.userId, 'the code').join());
     const claim = { username: 'ann', password: 'password', inviteCode: 'the code' };
     await assert.rejects(accounts.signUp(claim, ORIGIN), common('password'));
-    assert.equal(house.codes.size, 1, 'the code is not used up');
+    assert.equal(fixture.codes.size, 1, 'the code is not used up');
     for (const password of ['correct horse', 'correct horse 2026', 'password\n12345678'])
-      assert.equal(await accounts.hashed(password), password);
+      assert.equal(await accounts.hashNewPassword(password), password);
   });
 
   it('repeats, sequences, decorated common passwords and the username are rejected', async () => {
-    const house = new House();
+    const fixture = new Fixture();
     const weak = { reason: 'WEAK_PASSWORD' };
     const signUp = (password: string): Promise<unknown> =>
-      house.accounts.signUp({ username: 'bob.marley', password }, ORIGIN);
+      fixture.accounts.signUp({ username: 'bob.marley', password }, ORIGIN);
     const patterns = ['aaaaaaaa', 'abcdefgh', 'ZYXWVUTS', 'mnop6789', 'wertzuiop', 'xk7xk7xk7'];
     const words = ['password1!', 'Monkey2026', 'parley123', 'bob.marley', 'Bob.Marley2026!'];
     for (const password of [...patterns, ...words, 'parley12345678', 'iloveyouiloveyou'])
       await assert.rejects(signUp(password), weak, password);
     for (const password of ['a parley with pirates', 'bob.marley sings to otters', 'xk7#pq2m']) {
-      house.row = { ...house.row, passwordHash: password };
+      fixture.row = { ...fixture.row, passwordHash: password };
       await signUp(password);
     }
-    house.row = { ...house.row, username: 'ann.miller', passwordHash: 'ann.miller' };
-    await house.accounts.logIn({ username: 'ann.miller', password: 'ann.miller' }, ORIGIN);
-    await assert.rejects(house.change('ann.miller', 'ann.miller2'), weak);
+    fixture.row = { ...fixture.row, username: 'ann.miller', passwordHash: 'ann.miller' };
+    await fixture.accounts.logIn({ username: 'ann.miller', password: 'ann.miller' }, ORIGIN);
+    await assert.rejects(fixture.change('ann.miller', 'ann.miller2'), weak);
   });
 
   it('an account that already has a common password signs in and can change it', async () => {
-    const house = new House();
-    house.row = { ...house.row, passwordHash: 'password' };
-    assert.equal(await house.logIn('password'), 'signed in');
-    const again = await house.accounts.signUp({ username: 'ann', password: 'password' }, ORIGIN);
+    const fixture = new Fixture();
+    fixture.row = { ...fixture.row, passwordHash: 'password' };
+    assert.equal(await fixture.logIn('password'), 'signed in');
+    const again = await fixture.accounts.signUp({ username: 'ann', password: 'password' }, ORIGIN);
     assert.equal(again.created, false);
-    await house.change('password', 'correct horse');
-    assert.equal(house.row.passwordHash, 'correct horse');
+    await fixture.change('password', 'correct horse');
+    assert.equal(fixture.row.passwordHash, 'correct horse');
   });
 });

@@ -33,7 +33,7 @@ export interface UserRecord {
 }
 
 /** A user's file storage usage. */
-export interface FileUse {
+export interface StorageUsage {
   readonly usedBytes: number;
   /** Undefined if the user has the default quota. */
   readonly ownBytesMax: number | undefined;
@@ -62,7 +62,7 @@ export interface AdministrationStore {
   setDisabled(userId: UserId, timeMs: number | undefined): Promise<boolean>;
   /** Returns false if the user already had this role. */
   setRole(userId: UserId, role: UserRole, timeMs: number): Promise<boolean>;
-  fileUse(userId: UserId): Promise<FileUse>;
+  getStorageUsage(userId: UserId): Promise<StorageUsage>;
   /** An undefined value restores the default quota. */
   setQuota(userId: UserId, bytesMax: number | undefined): Promise<void>;
   /** Lists active sessions, most recent sign-in first. */

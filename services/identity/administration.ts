@@ -7,28 +7,34 @@ import { randomBytes } from 'node:crypto';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, decodeUuid, type UserId } from '../../core/ids.ts';
-import { AccountOffice } from './account-office.ts';
-import { claimHash, codeHash, newSignupCode } from './accounts.ts';
+import { AccountAdmin } from './account-office.ts';
+import { hashClaimCode, hashInviteCode, createSignupCode } from './accounts.ts';
 import type { AdministrationStore, InviteRecord, UserRecord } from './administration-store.ts';
-import { commandsIn } from './bot-commands.ts';
+import { parseCommands } from './bot-commands.ts';
 import { Bots } from './bots.ts';
 import type { Revocation, ServiceToken } from './contract.ts';
-import { importPeople, type ImportedPeople, type ImportRequest } from './imported-people.ts';
+import { importUsers, type ImportUsersResult, type ImportRequest } from './imported-people.ts';
 import type { HoldStore } from './hold-store.ts';
-import { PrivacyActs } from './privacy-acts.ts';
-import type { ReportAct, ReportRow } from './report-store.ts';
+import { PrivacyActions } from './privacy-acts.ts';
+import type { ReportAction, ReportRow } from './report-store.ts';
 import type { Mailer } from './sign-in/email.ts';
-import { signupLink } from './sign-in/pages.ts';
-import { SignInOffice } from './sign-in/sign-in-office.ts';
-import { sessionIdOf, userIdOf } from './new-ids.ts';
+import { buildSignupLink } from './sign-in/pages.ts';
+import { SignInAdminService } from './sign-in/sign-in-office.ts';
+import { parseSessionId, parseUserId } from './new-ids.ts';
 import { rejectCommonPassword } from './common-passwords.ts';
 import { removeKeyHolders } from './key-rotation.ts';
-import { newPassword } from './new-password.ts';
-import type { AccountRow, IdentityStores, ListedSession, Passwords, RevokeMatch } from './ports.ts';
+import { generatePassword } from './new-password.ts';
+import type {
+  AccountRow,
+  IdentityStores,
+  ListedSession,
+  PasswordHasher,
+  RevokeMatch,
+} from './ports.ts';
 import { ServiceTokens } from './service-tokens.ts';
-import { checkName, checkPassword, checkWords, foldName } from './text-rules.ts';
+import { checkName, checkPassword, checkFreeText, foldName } from './text-rules.ts';
 
-interface AdministrationParts {
+interface AdministrationOptions {
   readonly stores: Pick<
     IdentityStores,
     | 'accounts'
@@ -45,12 +51,12 @@ interface AdministrationParts {
     readonly administration: AdministrationStore;
     readonly holds: HoldStore;
   };
-  readonly passwords: Pick<Passwords, 'hash'>;
+  readonly passwords: Pick<PasswordHasher, 'hash'>;
   readonly clock: Clock;
   /** Called for each revocation once its row is durable. If a call is missed, the revocation stays pending. */
   readonly onRevoked: (revocations: readonly Revocation[]) => void;
   /** Lets a user who was locked out by failed attempts use the new password immediately. */
-  readonly forgetFailures: (userId: UserId) => void;
+  readonly clearFailures: (userId: UserId) => void;
   /** The time after which the last traces of an erased account are removed. */
   readonly erasedMs: number;
   /** Undefined if the server does not send email. */
@@ -80,7 +86,7 @@ export interface BotRecord {
   readonly commands: readonly string[];
 }
 
-export interface Listed<T> {
+export interface ListPage<T> {
   readonly items: readonly T[];
   readonly hasMore: boolean;
 }
@@ -89,24 +95,24 @@ const PAGE_MAX = 500;
 const INVITE_ID = /^[0-9a-f]{16}$/;
 
 export class Administration {
-  readonly #parts: AdministrationParts;
+  readonly #options: AdministrationOptions;
   readonly #tokens: ServiceTokens;
   readonly #bots: Bots;
-  readonly privacy: PrivacyActs;
+  readonly privacy: PrivacyActions;
   /** Account creation and quotas. */
-  readonly office: AccountOffice;
+  readonly office: AccountAdmin;
   /** Sign-in methods. */
-  readonly signIn: SignInOffice;
+  readonly signIn: SignInAdminService;
 
-  constructor(parts: AdministrationParts) {
-    const { accounts, signIn: store, factors } = parts.stores;
-    this.#parts = parts;
-    this.signIn = new SignInOffice({ ...parts, accounts, store, factors });
-    this.office = new AccountOffice({ ...parts, accounts, store: parts.stores.administration });
-    this.#bots = new Bots({ ...parts, revoke: (match) => this.#revoke(match) });
-    this.#tokens = new ServiceTokens(parts.stores.serviceTokens, parts.clock);
-    this.privacy = new PrivacyActs({
-      ...parts,
+  constructor(options: AdministrationOptions) {
+    const { accounts, signIn: store, factors } = options.stores;
+    this.#options = options;
+    this.signIn = new SignInAdminService({ ...options, accounts, store, factors });
+    this.office = new AccountAdmin({ ...options, accounts, store: options.stores.administration });
+    this.#bots = new Bots({ ...options, revoke: (match) => this.#revoke(match) });
+    this.#tokens = new ServiceTokens(options.stores.serviceTokens, options.clock);
+    this.privacy = new PrivacyActions({
+      ...options,
       user: (named) => this.user(named),
       revoke: (match) => this.#revoke(match),
     });
@@ -118,22 +124,26 @@ export class Administration {
 
   /** Counts the users who have used a client within this period. */
   countActive(withinMs: number): Promise<number> {
-    return this.#store.countActive(this.#parts.clock.nowMs() - withinMs);
+    return this.#store.countActive(this.#options.clock.nowMs() - withinMs);
   }
 
   async listUsers(
     request: PageRequest & { readonly search: string; readonly disabledOnly: boolean },
-  ): Promise<Listed<UserRecord>> {
+  ): Promise<ListPage<UserRecord>> {
     const { disabledOnly } = request;
     const search = foldName(checkName(request.search, 'search'));
     const after = request.after === '' ? undefined : (await this.user(request.after)).userId;
-    return paged(request, (limit) => this.#store.listUsers({ after, limit, search, disabledOnly }));
+    return readPage(request, (limit) =>
+      this.#store.listUsers({ after, limit, search, disabledOnly }),
+    );
   }
 
   /** Finds a user by name or ID. Text in ID format is treated as an ID. */
   async user(named: string): Promise<UserRecord> {
     const isId = decodeId('usr', named) !== undefined;
-    const by = isId ? { userId: userIdOf(named, 'user') } : { username: checkName(named, 'user') };
+    const by = isId
+      ? { userId: parseUserId(named, 'user') }
+      : { username: checkName(named, 'user') };
     const found = await this.#store.findUser(by);
     if (found !== undefined) return found;
     throw new ParleyError(
@@ -147,8 +157,8 @@ export class Administration {
     named: string,
     given: string,
   ): Promise<{ readonly user: UserRecord; readonly password: string; readonly ended: number }> {
-    const { stores, passwords, forgetFailures } = this.#parts;
-    const password = given === '' ? newPassword() : checkPassword(given);
+    const { stores, passwords, clearFailures } = this.#options;
+    const password = given === '' ? generatePassword() : checkPassword(given);
     const user = await this.user(named);
     rejectCommonPassword(password, { username: user.username });
     const passwordHash = await passwords.hash(password);
@@ -167,7 +177,7 @@ export class Administration {
         'VERSION_CONFLICT',
         'the password was changed concurrently; check whether that was intended, then try again',
       );
-    forgetFailures(user.userId);
+    clearFailures(user.userId);
     const ended = await this.#revoke({ userId: user.userId });
     await removeKeyHolders(stores, user.userId);
     return { user, password: given === '' ? password : '', ended };
@@ -177,7 +187,7 @@ export class Administration {
     named: string,
   ): Promise<{ readonly user: UserRecord; readonly changed: boolean; readonly ended: number }> {
     const { userId } = await this.user(named);
-    const changed = await this.#store.setDisabled(userId, this.#parts.clock.nowMs());
+    const changed = await this.#store.setDisabled(userId, this.#options.clock.nowMs());
     // Revoke sessions after disabling the account. A concurrent sign-in that did not see the flag has either already
     // opened its session or will end the session itself.
     const ended = await this.#revoke({ userId });
@@ -198,32 +208,32 @@ export class Administration {
     if (role !== 'admin' && role !== 'none')
       throw new ParleyError('BAD_FIELD', 'role must be admin or none', { field: 'role' });
     const { userId } = await this.user(named);
-    const [account] = await this.#parts.stores.accounts.findAccounts([userId]);
+    const [account] = await this.#options.stores.accounts.findAccounts([userId]);
     if (role === 'admin' && account?.kind !== 'person')
       throw new ParleyError('BAD_FIELD', 'only a person can be an admin; services use tokens', {
         field: 'user',
       });
-    const nowMs = this.#parts.clock.nowMs();
+    const nowMs = this.#options.clock.nowMs();
     const changed = await this.#store.setRole(userId, role === 'none' ? '' : role, nowMs);
     return { user: await this.user(userId), changed };
   }
 
   /** Returns the names of these users, keyed by ID. */
-  async namesOf(userIds: readonly UserId[]): Promise<ReadonlyMap<string, string>> {
-    const rows = await this.#parts.stores.accounts.findAccounts([...new Set(userIds)]);
+  async getNames(userIds: readonly UserId[]): Promise<ReadonlyMap<string, string>> {
+    const rows = await this.#options.stores.accounts.findAccounts([...new Set(userIds)]);
     return new Map(rows.map(({ userId, username }) => [userId, username]));
   }
 
-  async listSessions(named: string, request: PageRequest): Promise<Listed<ListedSession>> {
+  async listSessions(named: string, request: PageRequest): Promise<ListPage<ListedSession>> {
     const { userId } = await this.user(named);
-    const after = request.after === '' ? undefined : sessionIdOf(request.after, 'after');
-    const nowMs = this.#parts.clock.nowMs();
-    return paged(request, (limit) => this.#store.listSessions(userId, { after, limit }, nowMs));
+    const after = request.after === '' ? undefined : parseSessionId(request.after, 'after');
+    const nowMs = this.#options.clock.nowMs();
+    return readPage(request, (limit) => this.#store.listSessions(userId, { after, limit }, nowMs));
   }
 
-  async endSession(id: string): Promise<{ readonly user: UserRecord; readonly ended: number }> {
-    const sessionId = sessionIdOf(id, 'sessionId');
-    const found = await this.#parts.stores.sessions.findSession(sessionId);
+  async revokeSession(id: string): Promise<{ readonly user: UserRecord; readonly ended: number }> {
+    const sessionId = parseSessionId(id, 'sessionId');
+    const found = await this.#options.stores.sessions.findSession(sessionId);
     if (found === undefined)
       throw new ParleyError(
         'BAD_FIELD',
@@ -234,7 +244,7 @@ export class Administration {
     return { user: await this.user(userId), ended: await this.#revoke({ userId, sessionId }) };
   }
 
-  async endSessionsOf(
+  async revokeUserSessions(
     named: string,
   ): Promise<{ readonly user: UserRecord; readonly ended: number }> {
     const user = await this.user(named);
@@ -244,39 +254,39 @@ export class Administration {
   async createInvite(
     uses: number,
   ): Promise<{ readonly code: string; readonly url: string; readonly invite: InviteRecord }> {
-    const { stores, clock, publicUrl } = this.#parts;
-    const code = await newSignupCode(stores.accounts, clock, uses);
-    const url = publicUrl === '' ? '' : signupLink(code, publicUrl);
-    return { code, url, invite: await this.#invite(inviteIdOf(code)) };
+    const { stores, clock, publicUrl } = this.#options;
+    const code = await createSignupCode(stores.accounts, clock, uses);
+    const url = publicUrl === '' ? '' : buildSignupLink(code, publicUrl);
+    return { code, url, invite: await this.#requireInvite(toInviteId(code)) };
   }
 
-  listInvites(request: PageRequest): Promise<Listed<InviteRecord>> {
+  listInvites(request: PageRequest): Promise<ListPage<InviteRecord>> {
     const after = checkName(request.after, 'after');
-    return paged(request, (limit) => this.#store.listInvites({ after, limit }));
+    return readPage(request, (limit) => this.#store.listInvites({ after, limit }));
   }
 
   /** Accepts the invite's ID or the code itself. */
   async revokeInvite(
     named: string,
   ): Promise<{ readonly invite: InviteRecord; readonly changed: boolean }> {
-    const inviteId = INVITE_ID.test(named) ? named : inviteIdOf(named);
-    const changed = await this.#store.revokeInvite(inviteId, this.#parts.clock.nowMs());
-    return { invite: await this.#invite(inviteId), changed };
+    const inviteId = INVITE_ID.test(named) ? named : toInviteId(named);
+    const changed = await this.#store.revokeInvite(inviteId, this.#options.clock.nowMs());
+    return { invite: await this.#requireInvite(inviteId), changed };
   }
 
-  /** Creates accounts for imported users. See ImportedPeople. */
-  importPeople(request: ImportRequest): Promise<ImportedPeople> {
-    const { stores, clock } = this.#parts;
-    return importPeople({ accounts: stores.accounts, administration: this.#store, clock }, request);
+  /** Creates accounts for imported users. See ImportUsersResult. */
+  importUsers(request: ImportRequest): Promise<ImportUsersResult> {
+    const { stores, clock } = this.#options;
+    return importUsers({ accounts: stores.accounts, administration: this.#store, clock }, request);
   }
 
   /**
    * Creates the codes that users need to set their first password. The code is '' if the account already has a password
    * or is not allowed to have one.
    */
-  async createClaims(userIds: readonly string[]): Promise<readonly string[]> {
-    const { stores, clock } = this.#parts;
-    const ids = userIds.map((id) => userIdOf(id, 'userIds'));
+  async createClaimCodes(userIds: readonly string[]): Promise<readonly string[]> {
+    const { stores, clock } = this.#options;
+    const ids = userIds.map((id) => parseUserId(id, 'userIds'));
     const accounts = new Map(
       (await stores.accounts.findAccounts(ids)).map((row) => [row.userId, row]),
     );
@@ -286,7 +296,7 @@ export class Administration {
         const isOpen = row?.kind === 'person' && row.passwordHash === '' && !row.isSuspended;
         if (!isOpen) return '';
         const code = randomBytes(12).toString('base64url').replace(/^-/, '_');
-        await stores.accounts.insertSignupCode(claimHash(userId, code), 1, clock.nowMs());
+        await stores.accounts.insertSignupCode(hashClaimCode(userId, code), 1, clock.nowMs());
         return code;
       }),
     );
@@ -299,17 +309,17 @@ export class Administration {
     return this.#tokens.create(request);
   }
 
-  async listTokens(request: PageRequest): Promise<Listed<ServiceToken>> {
+  async listTokens(request: PageRequest): Promise<ListPage<ServiceToken>> {
     const { after } = request;
     if (after !== '' && decodeUuid(after) === undefined)
       throw new ParleyError('BAD_FIELD', 'after is not a token id', { field: 'after' });
-    return paged(request, (limit) => this.#store.listServiceTokens({ after, limit }));
+    return readPage(request, (limit) => this.#store.listServiceTokens({ after, limit }));
   }
 
   async revokeToken(
     tokenId: string,
   ): Promise<{ readonly token: ServiceToken; readonly changed: boolean }> {
-    const nowMs = this.#parts.clock.nowMs();
+    const nowMs = this.#options.clock.nowMs();
     const token = await this.#tokens.revoke(tokenId);
     return { token, changed: (token.revokeTimeMs ?? nowMs) >= nowMs };
   }
@@ -325,12 +335,12 @@ export class Administration {
     return { bot: await this.user(userId), changed };
   }
 
-  async listBots(request: PageRequest): Promise<Listed<BotRecord>> {
-    const after = request.after === '' ? undefined : userIdOf(request.after, 'after');
-    const { accounts, bots } = this.#parts.stores;
-    const { items, hasMore } = await paged(request, (limit) => bots.listBots(after, limit));
+  async listBots(request: PageRequest): Promise<ListPage<BotRecord>> {
+    const after = request.after === '' ? undefined : parseUserId(request.after, 'after');
+    const { accounts, bots } = this.#options.stores;
+    const { items, hasMore } = await readPage(request, (limit) => bots.listBots(after, limit));
     const found = await accounts.findAccounts(items.map(({ userId }) => userId));
-    const commands = new Map(found.map((each) => [each.userId, commandsIn(each.commands)]));
+    const commands = new Map(found.map((each) => [each.userId, parseCommands(each.commands)]));
     const records = items.map(async ({ userId, tokens }) => ({
       user: await this.user(userId),
       tokens,
@@ -342,7 +352,7 @@ export class Administration {
   async removeBot(
     named: string,
   ): Promise<{ readonly bot: UserRecord; readonly changed: boolean; readonly ended: number }> {
-    const { userId } = await this.#bot(named);
+    const { userId } = await this.#requireBot(named);
     const { user, changed, ended } = await this.disable(userId);
     return { bot: user, changed, ended };
   }
@@ -351,7 +361,7 @@ export class Administration {
     named: string,
     request: { readonly name: string; readonly scope: string },
   ): Promise<{ readonly token: string; readonly sessionId: string }> {
-    const { userId, isSuspended } = await this.#bot(named);
+    const { userId, isSuspended } = await this.#requireBot(named);
     if (isSuspended)
       throw new ParleyError(
         'ACCOUNT_SUSPENDED',
@@ -365,14 +375,14 @@ export class Administration {
     named: string,
     url: string,
   ): Promise<{ readonly bot: UserRecord; readonly secret: string }> {
-    const { userId } = await this.#bot(named);
+    const { userId } = await this.#requireBot(named);
     const secret = await this.#bots.setUrl(userId, url === '' ? undefined : url);
     return { bot: await this.user(userId), secret };
   }
 
-  async #bot(named: string): Promise<AccountRow> {
+  async #requireBot(named: string): Promise<AccountRow> {
     const { userId } = await this.user(named);
-    const [account] = await this.#parts.stores.accounts.findAccounts([userId]);
+    const [account] = await this.#options.stores.accounts.findAccounts([userId]);
     if (account?.kind === 'bot') return account;
     throw new ParleyError('BAD_FIELD', 'this account is not a bot; run "bot list" to see bots', {
       field: 'bot',
@@ -381,46 +391,47 @@ export class Administration {
 
   async listReports(
     request: PageRequest & { readonly includeClosed: boolean },
-  ): Promise<Listed<ReportRecord>> {
+  ): Promise<ListPage<ReportRecord>> {
     const { after, includeClosed: includesClosed } = request;
-    const { items, hasMore } = await paged(request, (limit) =>
-      this.#parts.stores.reports.listReports({ after, limit, includesClosed }),
+    const { items, hasMore } = await readPage(request, (limit) =>
+      this.#options.stores.reports.listReports({ after, limit, includesClosed }),
     );
-    return { items: await Promise.all(items.map((row) => this.#named(row))), hasMore };
+    return { items: await Promise.all(items.map((row) => this.#toReportRecord(row))), hasMore };
   }
 
   /** The report reveals a user's messages to the operator, so the access is recorded first. */
-  async report(
+  async viewReport(
     reportId: string,
     operator: string,
-  ): Promise<{ readonly report: ReportRecord; readonly acts: readonly ReportAct[] }> {
-    const { reports } = this.#parts.stores;
-    const report = await this.#report(reportId);
-    await this.#act(reportId, { act: 'read', by: operator, note: '' });
-    return { report, acts: await reports.listActs(reportId) };
+  ): Promise<{ readonly report: ReportRecord; readonly acts: readonly ReportAction[] }> {
+    const { reports } = this.#options.stores;
+    const report = await this.#requireReport(reportId);
+    await this.#recordReportAction(reportId, { act: 'read', by: operator, note: '' });
+    return { report, acts: await reports.listActions(reportId) };
   }
 
   async closeReport(
     reportId: string,
     { operator, note }: { readonly operator: string; readonly note: string },
   ): Promise<{ readonly report: ReportRecord; readonly changed: boolean }> {
-    const words = note === '' ? '' : checkWords(note, 'note');
-    await this.#report(reportId);
-    const { stores, clock } = this.#parts;
+    const words = note === '' ? '' : checkFreeText(note, 'note');
+    await this.#requireReport(reportId);
+    const { stores, clock } = this.#options;
     const changed = await stores.reports.closeReport(reportId, clock.nowMs());
-    if (changed) await this.#act(reportId, { act: 'closed', by: operator, note: words });
-    return { report: await this.#report(reportId), changed };
+    if (changed)
+      await this.#recordReportAction(reportId, { act: 'closed', by: operator, note: words });
+    return { report: await this.#requireReport(reportId), changed };
   }
 
-  async #act(reportId: string, act: Omit<ReportAct, 'timeMs'>): Promise<void> {
-    const { stores, clock } = this.#parts;
+  async #recordReportAction(reportId: string, act: Omit<ReportAction, 'timeMs'>): Promise<void> {
+    const { stores, clock } = this.#options;
     const by = checkName(act.by, 'operator');
-    await stores.reports.noteAct(reportId, { ...act, by, timeMs: clock.nowMs() });
+    await stores.reports.recordAction(reportId, { ...act, by, timeMs: clock.nowMs() });
   }
 
-  async #report(reportId: string): Promise<ReportRecord> {
-    const row = await this.#parts.stores.reports.findReport(reportId);
-    if (row !== undefined) return this.#named(row);
+  async #requireReport(reportId: string): Promise<ReportRecord> {
+    const row = await this.#options.stores.reports.findReport(reportId);
+    if (row !== undefined) return this.#toReportRecord(row);
     throw new ParleyError(
       'BAD_FIELD',
       'there is no such report; run "report list" to see reports',
@@ -430,7 +441,7 @@ export class Administration {
     );
   }
 
-  async #named(row: ReportRow): Promise<ReportRecord> {
+  async #toReportRecord(row: ReportRow): Promise<ReportRecord> {
     const [reporter, user] = await Promise.all(
       [row.reporterId, row.userId].map((userId) => this.#store.findUser({ userId })),
     );
@@ -438,10 +449,10 @@ export class Administration {
   }
 
   get #store(): AdministrationStore {
-    return this.#parts.stores.administration;
+    return this.#options.stores.administration;
   }
 
-  async #invite(inviteId: string): Promise<InviteRecord> {
+  async #requireInvite(inviteId: string): Promise<InviteRecord> {
     const found = await this.#store.findInvite(inviteId);
     if (found !== undefined) return found;
     throw new ParleyError(
@@ -455,7 +466,7 @@ export class Administration {
 
   /** Returns the number of sessions ended. */
   async #revoke(match: RevokeMatch): Promise<number> {
-    const { stores, clock, onRevoked } = this.#parts;
+    const { stores, clock, onRevoked } = this.#options;
     const revocations = await stores.sessions.revoke(match, clock.nowMs());
     if (revocations.length > 0) onRevoked(revocations);
     return revocations.length;
@@ -463,15 +474,15 @@ export class Administration {
 }
 
 /** Fetches one more item than it returns, to determine whether there are more. */
-async function paged<T>(
+async function readPage<T>(
   { limit }: PageRequest,
   read: (limit: number) => Promise<readonly T[]>,
-): Promise<Listed<T>> {
+): Promise<ListPage<T>> {
   const shown = limit > 0 ? Math.min(limit, PAGE_MAX) : PAGE_MAX;
   const found = await read(shown + 1);
   return { items: found.slice(0, shown), hasMore: found.length > shown };
 }
 
-function inviteIdOf(code: string): string {
-  return Buffer.from(codeHash(code)).toString('hex').slice(0, 16);
+function toInviteId(code: string): string {
+  return Buffer.from(hashInviteCode(code)).toString('hex').slice(0, 16);
 }

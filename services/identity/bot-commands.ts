@@ -7,24 +7,24 @@ const COMMANDS_MAX = 50;
 const NAME = /^[a-z0-9_-]{1,32}$/;
 
 /** Returns the commands in their stored form, or '' if there are none. */
-export function commandsText(commands: readonly BotCommand[]): string {
+export function serializeCommands(commands: readonly BotCommand[]): string {
   if (commands.length > COMMANDS_MAX)
     throw new ParleyError('BAD_FIELD', `a bot can have at most ${COMMANDS_MAX} commands`, {
       field: 'commands',
     });
-  const kept = commands.map(checked);
+  const kept = commands.map(validateCommand);
   if (new Set(kept.map(({ name }) => name)).size < kept.length)
     throw new ParleyError('BAD_FIELD', 'command names must be unique', { field: 'commands' });
   return kept.length === 0 ? '' : JSON.stringify(kept);
 }
 
-export function commandsIn(text: string): readonly BotCommand[] {
-  // Only `commandsText` writes this value.
+export function parseCommands(text: string): readonly BotCommand[] {
+  // Only `serializeCommands` writes this value.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   return text === '' ? [] : (JSON.parse(text) as BotCommand[]);
 }
 
-function checked({ name, description, hidden }: BotCommand, i: number): BotCommand {
+function validateCommand({ name, description, hidden }: BotCommand, i: number): BotCommand {
   const field = `commands[${i}]`;
   if (!NAME.test(name))
     throw new ParleyError(

@@ -20,7 +20,7 @@ export interface BotTokenRow {
   readonly createTimeMs: number;
 }
 
-export interface FoundBotToken extends BotTokenRow {
+export interface BotTokenRecord extends BotTokenRow {
   readonly isRevoked: boolean;
   readonly isSuspended: boolean;
 }
@@ -31,7 +31,7 @@ export interface BotAddress {
   readonly secret: string;
 }
 
-export interface CountedBot {
+export interface BotSummary {
   readonly userId: UserId;
   /** The number of active tokens. */
   readonly tokens: number;
@@ -39,7 +39,7 @@ export interface CountedBot {
 
 export interface BotStore {
   insertBotToken(row: BotTokenRow, hash: Uint8Array): Promise<void>;
-  findBotToken(hash: Uint8Array): Promise<FoundBotToken | undefined>;
+  findBotToken(hash: Uint8Array): Promise<BotTokenRecord | undefined>;
   /** Lists a conversation's active hooks, or all active hooks if the ID is '', newest first. */
   listHooks(conversationId: string, limit: number): Promise<readonly BotTokenRow[]>;
   /** Sets the URL that receives the bot's updates. Pass undefined to remove it. */
@@ -49,5 +49,5 @@ export interface BotStore {
   /** `commands` is in the stored form. */
   setCommands(userId: UserId, commands: string, timeMs: number): Promise<void>;
   /** Lists the bots that are not disabled, oldest first, starting after `after`. */
-  listBots(after: UserId | undefined, limit: number): Promise<readonly CountedBot[]>;
+  listBots(after: UserId | undefined, limit: number): Promise<readonly BotSummary[]>;
 }

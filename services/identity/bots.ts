@@ -7,17 +7,17 @@ import { createHash, randomBytes } from 'node:crypto';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { SessionId, UserId } from '../../core/ids.ts';
-import { newAccount } from './accounts.ts';
-import { newSecret, secretText } from '../outside/signature.ts';
-import { commandsText } from './bot-commands.ts';
+import { buildAccountRow } from './accounts.ts';
+import { generateSecret, formatSecret } from '../outside/signature.ts';
+import { serializeCommands } from './bot-commands.ts';
 import type { BotScope, BotTokenRow } from './bot-store.ts';
-import type { BotCommand, BotUrl, BotSession, Caller, Hook, HookPlace, User } from './contract.ts';
-import { idOf, newDeviceId, newSessionId, newUserId, userIdOf } from './new-ids.ts';
+import type { BotCommand, BotUrl, BotSession, Caller, Hook, HookTarget, User } from './contract.ts';
+import { checkId, newDeviceId, newSessionId, newUserId, parseUserId } from './new-ids.ts';
 import type { AccountRow, IdentityStores, RevokeMatch } from './ports.ts';
-import { userOf } from './profiles.ts';
+import { toUser } from './profiles.ts';
 import { checkName, checkUsername } from './text-rules.ts';
 
-interface BotsParts {
+interface BotsDependencies {
   readonly stores: Pick<IdentityStores, 'accounts' | 'sessions' | 'devices' | 'bots'>;
   readonly clock: Clock;
   /** Ends sessions and announces the revocations. */
@@ -34,10 +34,10 @@ const URLS_MAX = 1_000;
 const ALL_HOOKS_MAX = 10_000;
 
 export class Bots {
-  readonly #parts: BotsParts;
+  readonly #deps: BotsDependencies;
 
-  constructor(parts: BotsParts) {
-    this.#parts = parts;
+  constructor(deps: BotsDependencies) {
+    this.#deps = deps;
   }
 
   /** If a bot with that name already exists, it is returned, even if it is disabled. */
@@ -47,8 +47,8 @@ export class Bots {
   }): Promise<{ readonly account: AccountRow; readonly isNew: boolean }> {
     const username = checkUsername(request.username);
     const displayName = checkName(request.displayName, 'displayName');
-    const { accounts } = this.#parts.stores;
-    const account = this.#account({ username, displayName, kind: 'bot' });
+    const { accounts } = this.#deps.stores;
+    const account = this.#buildAccount({ username, displayName, kind: 'bot' });
     if ((await accounts.insertAccount(account, undefined)) === 'made')
       return { account, isNew: true };
     const known = await accounts.findByUsername(username);
@@ -64,13 +64,13 @@ export class Bots {
     if (scope !== 'chat' && scope !== 'send')
       throw new ParleyError('BAD_FIELD', 'a bot’s scope must be chat or send', { field: 'scope' });
     const name = checkName(request.name, 'name');
-    return this.#open(userId, name, { scope, conversationId: '', creatorId: undefined });
+    return this.#openSession(userId, name, { scope, conversationId: '', creatorId: undefined });
   }
 
   /** Rejects with TOKEN_INVALID if there is no such session, and with SESSION_REVOKED if it has ended. */
-  async session(token: string): Promise<BotSession> {
+  async getSession(token: string): Promise<BotSession> {
     const found = TEXT.test(token)
-      ? await this.#parts.stores.bots.findBotToken(hashOf(token))
+      ? await this.#deps.stores.bots.findBotToken(hashToken(token))
       : undefined;
     if (found === undefined) throw new ParleyError('TOKEN_INVALID', 'unknown token');
     if (found.isRevoked || found.isSuspended)
@@ -83,25 +83,22 @@ export class Bots {
   async setUrl(userId: UserId, url: string | undefined): Promise<string> {
     if (url !== undefined && !/^https?:\/\/\S+$/.test(url))
       throw new ParleyError('BAD_FIELD', 'the URL must use http or https', { field: 'url' });
-    const secret = secretText(newSecret());
-    await this.#parts.stores.bots.setBotUrl(
-      userId,
-      url === undefined ? undefined : { url, secret },
-    );
+    const secret = formatSecret(generateSecret());
+    await this.#deps.stores.bots.setBotUrl(userId, url === undefined ? undefined : { url, secret });
     return url === undefined ? '' : secret;
   }
 
-  urls(): Promise<readonly BotUrl[]> {
-    return this.#parts.stores.bots.listBotUrls(URLS_MAX);
+  listUrls(): Promise<readonly BotUrl[]> {
+    return this.#deps.stores.bots.listBotUrls(URLS_MAX);
   }
 
   /** Sets the calling bot's commands. */
   async setCommands(caller: Caller, commands: readonly BotCommand[]): Promise<User> {
-    const { stores, clock } = this.#parts;
-    const text = commandsText(commands);
+    const { stores, clock } = this.#deps;
+    const text = serializeCommands(commands);
     await stores.bots.setCommands(caller.userId, text, clock.nowMs());
     const [account] = await stores.accounts.findAccounts([caller.userId]);
-    if (account?.kind === 'bot') return userOf(account, caller.userId);
+    if (account?.kind === 'bot') return toUser(account, caller.userId);
     throw new ParleyError('SCOPE_REQUIRED', 'only bots can have commands');
   }
 
@@ -110,8 +107,8 @@ export class Bots {
     caller: Caller,
     request: { readonly conversationId: string; readonly name: string },
   ): Promise<Hook> {
-    const { stores, clock } = this.#parts;
-    const conversationId = idOf('cnv', request.conversationId, 'conversationId');
+    const { stores, clock } = this.#deps;
+    const conversationId = checkId('cnv', request.conversationId, 'conversationId');
     const name = checkName(request.name, 'name');
     if (name === '') throw new ParleyError('BAD_TEXT', 'name is empty', { field: 'name' });
     if ((await stores.bots.listHooks(conversationId, HOOKS_MAX)).length >= HOOKS_MAX)
@@ -120,49 +117,53 @@ export class Bots {
         `a conversation can have at most ${HOOKS_MAX} webhooks`,
       );
     const id = newUserId(clock.nowMs()).slice('usr_'.length);
-    const account = this.#account({ username: `hook.${id}`, displayName: name, kind: 'service' });
+    const account = this.#buildAccount({
+      username: `hook.${id}`,
+      displayName: name,
+      kind: 'service',
+    });
     await stores.accounts.insertAccount(account, undefined);
     const creatorId = caller.userId;
     const more = { scope: 'hook', conversationId, creatorId } as const;
-    const { token } = await this.#open(account.userId, name, more);
+    const { token } = await this.#openSession(account.userId, name, more);
     const { userId: hookId, createTimeMs } = account;
     return { hookId, name, path: `/hooks/${token}`, creatorUserId: creatorId, createTimeMs };
   }
 
   /** Returns the conversation and user of each hook. */
-  async hookPlaces(): Promise<readonly HookPlace[]> {
-    const rows = await this.#parts.stores.bots.listHooks('', ALL_HOOKS_MAX);
+  async listHookTargets(): Promise<readonly HookTarget[]> {
+    const rows = await this.#deps.stores.bots.listHooks('', ALL_HOOKS_MAX);
     return rows.map(({ userId, conversationId }) => ({ userId, conversationId }));
   }
 
   /** Lists active hooks, newest first. */
   async listHooks(conversationId: string): Promise<readonly Hook[]> {
-    const { stores } = this.#parts;
+    const { stores } = this.#deps;
     const rows = await stores.bots.listHooks(conversationId, HOOKS_MAX);
     const accounts = await stores.accounts.findAccounts(rows.map(({ userId }) => userId));
     const names = new Map(accounts.map(({ userId, displayName }) => [userId, displayName]));
-    return rows.map((row) => hookOf(row, names.get(row.userId) ?? ''));
+    return rows.map((row) => toHook(row, names.get(row.userId) ?? ''));
   }
 
   async revokeHook(conversationId: string, hookId: string): Promise<void> {
-    const userId = userIdOf(hookId, 'hookId');
-    const hooks = await this.#parts.stores.bots.listHooks(conversationId, HOOKS_MAX);
-    if (hooks.some((hook) => hook.userId === userId)) await this.#parts.revoke({ userId });
+    const userId = parseUserId(hookId, 'hookId');
+    const hooks = await this.#deps.stores.bots.listHooks(conversationId, HOOKS_MAX);
+    if (hooks.some((hook) => hook.userId === userId)) await this.#deps.revoke({ userId });
   }
 
-  #account(names: Pick<AccountRow, 'username' | 'displayName' | 'kind'>): AccountRow {
+  #buildAccount(names: Pick<AccountRow, 'username' | 'displayName' | 'kind'>): AccountRow {
     const { username, displayName, kind } = names;
-    const nowMs = this.#parts.clock.nowMs();
-    return { ...newAccount({ username, displayName, passwordHash: '' }, nowMs), kind };
+    const nowMs = this.#deps.clock.nowMs();
+    return { ...buildAccountRow({ username, displayName, passwordHash: '' }, nowMs), kind };
   }
 
   /** The name is stored as the token's device name, like the names of users' devices. */
-  async #open(
+  async #openSession(
     userId: UserId,
     name: string,
     more: Pick<BotTokenRow, 'scope' | 'conversationId' | 'creatorId'>,
   ): Promise<{ readonly token: string; readonly sessionId: SessionId }> {
-    const { stores, clock } = this.#parts;
+    const { stores, clock } = this.#deps;
     const nowMs = clock.nowMs();
     const deviceId = newDeviceId(nowMs);
     const sessionId = newSessionId(nowMs);
@@ -179,16 +180,16 @@ export class Bots {
     });
     const token = PREFIX[more.scope] + randomBytes(32).toString('base64url');
     const row = { userId, deviceId, sessionId, createTimeMs: nowMs, ...more };
-    await stores.bots.insertBotToken(row, hashOf(token));
+    await stores.bots.insertBotToken(row, hashToken(token));
     return { token, sessionId };
   }
 }
 
-function hookOf({ userId, creatorId, createTimeMs }: BotTokenRow, name: string): Hook {
+function toHook({ userId, creatorId, createTimeMs }: BotTokenRow, name: string): Hook {
   return { hookId: userId, name, path: '', creatorUserId: creatorId ?? '', createTimeMs };
 }
 
 /** A token with 256 random bits does not need a slow hash. */
-function hashOf(token: string): Uint8Array {
+function hashToken(token: string): Uint8Array {
   return createHash('sha256').update(token).digest();
 }

@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { ParleyError } from '../../core/errors.ts';
-import { codePointsOf, PASSWORD_MIN } from './text-rules.ts';
+import { countCodePoints, PASSWORD_MIN } from './text-rules.ts';
 
 interface PasswordContext {
   /** The request field to report in the error. */
@@ -29,7 +29,7 @@ export function rejectCommonPassword(
 ): void {
   const text = password.toLowerCase();
   const rest = text.replaceAll(username, '').replaceAll(PRODUCT_NAME, '');
-  const isContextWord = codePointsOf(rest) <= DECORATION_MAX || isGuessable(rest);
+  const isContextWord = countCodePoints(rest) <= DECORATION_MAX || isGuessable(rest);
   if (!isGuessable(text) && !isContextWord) return;
   throw new ParleyError(
     'WEAK_PASSWORD',
@@ -40,7 +40,7 @@ export function rejectCommonPassword(
 
 function isGuessable(text: string): boolean {
   const unit = /^(.+?)\1+$/su.exec(text)?.[1];
-  if (unit !== undefined) return codePointsOf(unit) < PASSWORD_MIN || isGuessable(unit);
+  if (unit !== undefined) return countCodePoints(unit) < PASSWORD_MIN || isGuessable(unit);
   return isListed(text) || countRuns(text) <= 2;
 }
 

@@ -1,6 +1,6 @@
 /**
  * Contacts: friends and blocks. The database row is the source of truth for lists and visibility. The conversation log
- * enforces blocks on its own, and each change is propagated to it before the call returns. `settle` propagates the
+ * enforces blocks on its own, and each change is propagated to it before the call returns. `reconcile` propagates the
  * changes from calls that were interrupted before that step.
  */
 import type { Clock } from '../../core/clock.ts';
@@ -15,15 +15,15 @@ import {
   type ListContactsRequest,
   type Relation,
 } from './contract.ts';
-import { userIdOf } from './new-ids.ts';
+import { parseUserId } from './new-ids.ts';
 import type { AccountStore, ContactStore } from './ports.ts';
 
-interface ContactsParts {
+interface ContactsDependencies {
   readonly store: ContactStore;
-  readonly accounts: Pick<AccountStore, 'existing'>;
+  readonly accounts: Pick<AccountStore, 'filterExisting'>;
   readonly clock: Clock;
   /** Propagates the contact to the log. Rejects if the outcome is uncertain. */
-  readonly tellLog: (change: ContactChange) => Promise<void>;
+  readonly propagateContact: (change: ContactChange) => Promise<void>;
 }
 
 /** Includes removed contacts, which are purged after a while. */
@@ -40,22 +40,22 @@ const SETTLED_AFTER_MS = 60_000;
 const SETTLED_AT_ONCE_MAX = 200;
 
 /** The contents of a page token: which contacts were requested, when the first page was read, and the last key returned. */
-interface Place {
+interface PageCursor {
   readonly sinceMs: number | undefined;
   readonly beganMs: number;
   readonly after: string;
 }
 
 export class Contacts {
-  readonly #parts: ContactsParts;
+  readonly #deps: ContactsDependencies;
 
-  constructor(parts: ContactsParts) {
-    this.#parts = parts;
+  constructor(deps: ContactsDependencies) {
+    this.#deps = deps;
   }
 
   async set(caller: Caller, id: string, text: string): Promise<Contact> {
-    const { store, accounts, clock, tellLog } = this.#parts;
-    const userId = userIdOf(id, 'userId');
+    const { store, accounts, clock, propagateContact } = this.#deps;
+    const userId = parseUserId(id, 'userId');
     const state = CONTACT_STATES.find((each) => each === (text === '' ? 'none' : text));
     if (state === undefined)
       throw new ParleyError('UNKNOWN_FIELD', `state must be one of ${CONTACT_STATES.join(', ')}`, {
@@ -65,21 +65,23 @@ export class Contacts {
       throw new ParleyError('BAD_FIELD', 'you cannot add yourself as a contact', {
         field: 'userId',
       });
-    if ((await accounts.existing([userId])).length === 0)
+    if ((await accounts.filterExisting([userId])).length === 0)
       throw new ParleyError('USER_UNKNOWN', 'there is no user with this id');
     const wanted = { ownerId: caller.userId, userId, state, updateTimeMs: clock.nowMs() };
     const written = await store.setContact(wanted, CONTACTS_MAX);
     if (written === 'full')
       throw new ParleyError('QUOTA_EXCEEDED', `you can have at most ${CONTACTS_MAX} contacts`);
-    await tellLog(written);
-    await store.settled(written);
-    return contactOf(written);
+    await propagateContact(written);
+    await store.markSettled(written);
+    return toContact(written);
   }
 
   async list(caller: Caller, request: ListContactsRequest): Promise<ContactsPage> {
-    const { store, clock } = this.#parts;
+    const { store, clock } = this.#deps;
     const place =
-      request.pageToken === '' ? this.#begin(request.since) : placeIn(request.pageToken);
+      request.pageToken === ''
+        ? this.#createCursor(request.since)
+        : decodePageToken(request.pageToken);
     const { sinceMs, beganMs, after } = place;
     const limit = Math.min(
       PAGE_MAX,
@@ -90,14 +92,14 @@ export class Contacts {
     const isLast = found.length <= limit;
     const next = { sinceMs, beganMs, after: shown.at(-1)?.key ?? after };
     return {
-      contacts: shown.map(contactOf),
-      nextPageToken: isLast ? '' : tokenOf(next),
+      contacts: shown.map(toContact),
+      nextPageToken: isLast ? '' : encodePageToken(next),
       syncToken: isLast ? `c${Math.min(beganMs, clock.nowMs())}` : '',
       whole: sinceMs === undefined,
     };
   }
 
-  async relations(viewer: UserId, userIds: readonly UserId[]): Promise<readonly Relation[]> {
+  async getRelations(viewer: UserId, userIds: readonly UserId[]): Promise<readonly Relation[]> {
     if (userIds.length > RELATIONS_MAX)
       throw new ParleyError('BAD_FIELD', `at most ${RELATIONS_MAX} ids are allowed per request`, {
         field: 'ids',
@@ -105,7 +107,7 @@ export class Contacts {
     const others = userIds.filter((userId) => userId !== viewer);
     if (others.length === 0) return [];
     const found = new Map<UserId, Relation>();
-    for (const { ownerId, userId, state } of await this.#parts.store.between(viewer, others)) {
+    for (const { ownerId, userId, state } of await this.#deps.store.listBetween(viewer, others)) {
       const other = ownerId === viewer ? userId : ownerId;
       const known = found.get(other) ?? { userId: other, isBlocked: false, isFriend: false };
       found.set(other, {
@@ -117,37 +119,37 @@ export class Contacts {
     return [...found.values()];
   }
 
-  async settle(): Promise<void> {
-    const { store, clock, tellLog } = this.#parts;
+  async reconcile(): Promise<void> {
+    const { store, clock, propagateContact } = this.#deps;
     const beforeMs = clock.nowMs() - SETTLED_AFTER_MS;
-    for (const change of await store.unsettled(beforeMs, SETTLED_AT_ONCE_MAX)) {
-      await tellLog(change);
-      await store.allSettled(change);
+    for (const change of await store.listUnsettled(beforeMs, SETTLED_AT_ONCE_MAX)) {
+      await propagateContact(change);
+      await store.markAllSettled(change);
     }
   }
 
   async maintain(): Promise<void> {
-    await this.#parts.store.pruneContacts(this.#parts.clock.nowMs() - ENDED_KEPT_MS);
+    await this.#deps.store.pruneContacts(this.#deps.clock.nowMs() - ENDED_KEPT_MS);
   }
 
-  #begin(since: string): Place {
-    const nowMs = this.#parts.clock.nowMs();
-    const toldMs = Number(/^c(\d{1,16})$/.exec(since)?.[1] ?? 0);
-    const isKept = toldMs > nowMs - SINCE_MS_MAX;
-    return { sinceMs: isKept ? toldMs - LATE_MS : undefined, beganMs: nowMs, after: '' };
+  #createCursor(since: string): PageCursor {
+    const nowMs = this.#deps.clock.nowMs();
+    const tokenMs = Number(/^c(\d{1,16})$/.exec(since)?.[1] ?? 0);
+    const isKept = tokenMs > nowMs - SINCE_MS_MAX;
+    return { sinceMs: isKept ? tokenMs - LATE_MS : undefined, beganMs: nowMs, after: '' };
   }
 }
 
-function contactOf({ userId, state, updateTimeMs }: Contact): Contact {
+function toContact({ userId, state, updateTimeMs }: Contact): Contact {
   return { userId, state, updateTimeMs };
 }
 
-function tokenOf({ sinceMs, beganMs, after }: Place): string {
+function encodePageToken({ sinceMs, beganMs, after }: PageCursor): string {
   return `${sinceMs ?? ''}.${beganMs}.${after}`;
 }
 
 /** Callers can list only their own contacts, so a forged token does not reveal anything. */
-function placeIn(token: string): Place {
+function decodePageToken(token: string): PageCursor {
   const parts = /^(\d{0,16})\.(\d{1,16})\.([0-9a-f]{32})$/.exec(token);
   if (parts === null)
     throw new ParleyError('BAD_PAGE_TOKEN', 'this page token is not valid for this list');

@@ -106,7 +106,7 @@ export interface BotUrl {
   readonly secret: string;
 }
 
-export interface HookPlace {
+export interface HookTarget {
   readonly userId: UserId;
   readonly conversationId: string;
 }
@@ -163,7 +163,7 @@ export interface Relation {
 }
 
 /** The changes in the accounts database that other nodes need to know about. */
-export interface PeopleNews {
+export interface UserEvents {
   readonly contacts: readonly ContactChange[];
   /** The users whose profiles changed, with the time of each change. */
   readonly profiles: readonly { readonly userId: UserId; readonly updateTimeMs: number }[];
@@ -175,14 +175,14 @@ export interface ReportedMessage {
   readonly timeMs: number;
   readonly text: string;
   /** Set for an encrypted message whose text the reporter's device disclosed. */
-  readonly proof?: Proof;
+  readonly proof?: SignatureStatus;
 }
 
 /** Whether the sender signed the message. `unknown` means that this cannot be verified because the sender's keys have changed. */
-export type Proof = 'holds' | 'fails' | 'unknown';
+export type SignatureStatus = 'holds' | 'fails' | 'unknown';
 
 /** The content of an encrypted message as disclosed by a reader's device, and the context that its encryption was bound to. */
-export interface ShownContent {
+export interface DisclosedContent {
   readonly bound: string;
   readonly content: Uint8Array;
   readonly signature: Uint8Array;
@@ -194,11 +194,11 @@ export interface ReportRequest {
   readonly userId: string;
   /** Empty if the report is about the user rather than specific messages. */
   readonly conversationId: string;
-  readonly messages: readonly (ReportedMessage & { readonly shown?: ShownContent })[];
+  readonly messages: readonly (ReportedMessage & { readonly shown?: DisclosedContent })[];
   readonly text: string;
 }
 
-export interface MadeReport {
+export interface CreatedReport {
   readonly reportId: string;
   readonly createTimeMs: number;
 }
@@ -254,7 +254,7 @@ export interface Tokens {
   readonly sessionId: SessionId;
 }
 
-export interface SignedIn {
+export interface SignInResult {
   readonly tokens: Tokens;
   readonly user: User;
 }
@@ -387,22 +387,25 @@ export interface Seen {
 
 export interface IdentityService {
   /** Creates an account and signs in. Repeating the call with the same password signs in with `created` set to false. */
-  signUp(request: SignUpRequest, origin: Origin): Promise<SignedIn & { readonly created: boolean }>;
-  signupTerms(): Promise<SignupTerms>;
-  logIn(request: LogInRequest, origin: Origin): Promise<SignedIn>;
+  signUp(
+    request: SignUpRequest,
+    origin: Origin,
+  ): Promise<SignInResult & { readonly created: boolean }>;
+  getSignupPolicy(): Promise<SignupTerms>;
+  logIn(request: LogInRequest, origin: Origin): Promise<SignInResult>;
   /** Creates a guest and signs in. Other users cannot find, add or message a guest. */
-  createGuest(request: GuestRequest): Promise<SignedIn>;
+  createGuest(request: GuestRequest): Promise<SignInResult>;
   /** Ends all sessions of the guests among these users. */
-  endGuests(userIds: readonly UserId[]): Promise<void>;
+  revokeGuestSessions(userIds: readonly UserId[]): Promise<void>;
   /** Returns disabled and erased users. */
-  disabledUsers(filter: DisabledFilter): Promise<readonly UserId[]>;
+  findDisabledUsers(filter: DisabledFilter): Promise<readonly UserId[]>;
   /** Exchanges a refresh token for its single successor and a new access token. */
-  refresh(refreshToken: string): Promise<SignedIn>;
+  refresh(refreshToken: string): Promise<SignInResult>;
   /** Also ends all of the user's other sessions. */
   changePassword(
     caller: Caller,
     request: { readonly oldPassword: string; readonly newPassword: string },
-  ): Promise<SignedIn>;
+  ): Promise<SignInResult>;
 
   /**
    * Permanently deletes the account. Rejects with LOGIN_FAILED for a wrong password, and with STEP_UP_REQUIRED if the
@@ -417,10 +420,10 @@ export interface IdentityService {
   /** Accepts `current` or one of the caller's session IDs. Idempotent. */
   revokeSession(caller: Caller, sessionId: string): Promise<void>;
   /** Returns the revocations not yet announced in the account log, oldest first. A sweep appends them. */
-  pendingRevocations(limit: number): Promise<readonly Revocation[]>;
+  listPendingRevocations(limit: number): Promise<readonly Revocation[]>;
   markAnnounced(sessionIds: readonly SessionId[]): Promise<void>;
   /** Returns all sessions revoked since that time. A starting gateway must reject their tokens until they expire. */
-  revokedSince(timeMs: number): Promise<readonly Revocation[]>;
+  listRevokedSince(timeMs: number): Promise<readonly Revocation[]>;
 
   listDevices(caller: Caller): Promise<readonly Device[]>;
   updateDevice(
@@ -457,26 +460,26 @@ export interface IdentityService {
     request: { readonly status?: string; readonly statusText?: string },
   ): Promise<Status>;
   /** Returns the IDs that do not belong to any account. Concurrent calls share one query. */
-  unknownUsers(userIds: readonly UserId[]): Promise<readonly UserId[]>;
+  findUnknownUsers(userIds: readonly UserId[]): Promise<readonly UserId[]>;
   /** Returns the given users (at most 500) who hide their read receipts (`privacy.reads` is none). */
-  hidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]>;
+  findHidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]>;
   /** Returns the presence settings of at most 500 users. Unknown users are omitted. */
-  presences(userIds: readonly UserId[]): Promise<readonly UserPresence[]>;
+  getPresenceSettings(userIds: readonly UserId[]): Promise<readonly UserPresence[]>;
   /** The change is durable and in effect when this returns, so the log enforces a block from then on. */
   setContact(caller: Caller, userId: string, state: string): Promise<Contact>;
   listContacts(caller: Caller, request: ListContactsRequest): Promise<ContactsPage>;
   /** Returns the viewer's relations with the given users (at most 500). Users without a relation are omitted. */
-  relations(viewer: UserId, userIds: readonly UserId[]): Promise<readonly Relation[]>;
+  getRelations(viewer: UserId, userIds: readonly UserId[]): Promise<readonly Relation[]>;
   /** Returns the changes since that time, according to the clocks of the nodes that made them. */
-  newsSince(timeMs: number): Promise<PeopleNews>;
+  listEventsSince(timeMs: number): Promise<UserEvents>;
   /** Propagates blocks to the log if the original call was interrupted before doing so. */
-  settleContacts(): Promise<void>;
+  reconcileContacts(): Promise<void>;
   /** Rejects with RATE_LIMITED after a few reports per hour. */
-  report(caller: Caller, request: ReportRequest): Promise<MadeReport>;
+  report(caller: Caller, request: ReportRequest): Promise<CreatedReport>;
   /** Advances last-seen times, which never move backward. An invisible user's time does not change. */
-  recordSeen(seen: readonly Seen[]): Promise<void>;
+  recordLastSeen(seen: readonly Seen[]): Promise<void>;
 
-  verificationKeys(): Promise<VerificationKeys>;
+  getVerificationKeys(): Promise<VerificationKeys>;
 
   /** The token is returned only once, and only its hash is stored. */
   createServiceToken(request: {
@@ -489,7 +492,7 @@ export interface IdentityService {
   verifyServiceToken(token: string): Promise<ServiceToken>;
 
   /** Returns the session for a bot or hook token. Rejects with TOKEN_INVALID or SESSION_REVOKED. */
-  botSession(token: string): Promise<BotSession>;
+  getBotSession(token: string): Promise<BotSession>;
   /** Rejects with SCOPE_REQUIRED if the caller is not a bot. */
   setCommands(caller: Caller, commands: readonly BotCommand[]): Promise<User>;
   /** The calling code must check that the caller may manage the conversation's hooks. */
@@ -500,8 +503,8 @@ export interface IdentityService {
   /** Newest first. */
   listHooks(conversationId: string): Promise<readonly Hook[]>;
   revokeHook(conversationId: string, hookId: string): Promise<void>;
-  hookPlaces(): Promise<readonly HookPlace[]>;
-  botUrls(): Promise<readonly BotUrl[]>;
+  listHookTargets(): Promise<readonly HookTarget[]>;
+  listBotUrls(): Promise<readonly BotUrl[]>;
 
   /** Creates a code for PARLEY_SIGNUP=invite that admits `uses` new accounts. */
   createSignupCode(uses: number): Promise<string>;

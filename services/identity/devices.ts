@@ -3,9 +3,9 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { DeviceId, UserId } from '../../core/ids.ts';
 import type { Caller, Device, DeviceInput, DevicePatch } from './contract.ts';
-import { deviceIdOf, newDeviceId } from './new-ids.ts';
+import { parseDeviceId, newDeviceId } from './new-ids.ts';
 import type { DeviceRow, DeviceStore } from './ports.ts';
-import { registrationOf } from './push-registration.ts';
+import { parseRegistration } from './push-registration.ts';
 import type { Sessions } from './sessions.ts';
 import { checkName } from './text-rules.ts';
 
@@ -29,7 +29,7 @@ export class Devices {
   async signIn(userId: UserId, input: DeviceInput): Promise<DeviceId> {
     const name = checkName(input.name ?? '', 'device.name');
     const platform = checkName(input.platform ?? '', 'device.platform');
-    const known = await this.#known(userId, input.deviceId ?? '');
+    const known = await this.#findDevice(userId, input.deviceId ?? '');
     if (known !== undefined) return known.deviceId;
     const nowMs = this.#clock.nowMs();
     const times = {
@@ -44,7 +44,7 @@ export class Devices {
   }
 
   async list(caller: Caller): Promise<readonly Device[]> {
-    return (await this.#rowsOf(caller.userId)).map(deviceOf);
+    return (await this.#listRows(caller.userId)).map(toDevice);
   }
 
   async update(
@@ -53,26 +53,27 @@ export class Devices {
     patch: DevicePatch,
     ifMatch: string | undefined,
   ): Promise<Device> {
-    const row = await this.#own(caller, id);
-    if (ifMatch !== undefined && ifMatch !== etagOf(row.version)) throw conflict();
+    const row = await this.#requireDevice(caller, id);
+    if (ifMatch !== undefined && ifMatch !== formatEtag(row.version)) throw conflictError();
     const changed: DeviceRow = {
       ...row,
       name: patch.name === undefined ? row.name : checkName(patch.name ?? '', 'name'),
       platform:
         patch.platform === undefined ? row.platform : checkName(patch.platform ?? '', 'platform'),
-      push: pushOf(caller, row, patch),
+      push: resolvePush(caller, row, patch),
       updateTimeMs: this.#clock.nowMs(),
       version: row.version + 1,
     };
-    if (row.push === undefined && changed.push !== undefined) await this.#mustFit(caller.userId);
+    if (row.push === undefined && changed.push !== undefined)
+      await this.#assertPushLimit(caller.userId);
     const written = await this.#store.updateDevice(changed, row.version);
-    if (written === undefined) throw conflict();
-    return deviceOf(written);
+    if (written === undefined) throw conflictError();
+    return toDevice(written);
   }
 
   /** Limits the number of devices with push notifications, because every message is pushed to all of them. */
-  async #mustFit(userId: UserId): Promise<void> {
-    const others = await this.#rowsOf(userId);
+  async #assertPushLimit(userId: UserId): Promise<void> {
+    const others = await this.#listRows(userId);
     if (others.filter(({ push }) => push !== undefined).length < PUSHED_MAX) return;
     throw new ParleyError(
       'QUOTA_EXCEEDED',
@@ -82,24 +83,24 @@ export class Devices {
 
   /** Revokes the sessions first, so that a removed device never has a valid session. */
   async remove(caller: Caller, id: string): Promise<void> {
-    const { deviceId } = await this.#own(caller, id);
+    const { deviceId } = await this.#requireDevice(caller, id);
     await this.#sessions.revoke({ userId: caller.userId, deviceId });
     await this.#store.removeDevice(caller.userId, deviceId);
   }
 
-  async #known(userId: UserId, id: string): Promise<DeviceRow | undefined> {
+  async #findDevice(userId: UserId, id: string): Promise<DeviceRow | undefined> {
     if (id === '') return undefined;
-    return this.#store.findDevice(userId, deviceIdOf(id, 'device.deviceId'));
+    return this.#store.findDevice(userId, parseDeviceId(id, 'device.deviceId'));
   }
 
-  async #own(caller: Caller, id: string): Promise<DeviceRow> {
-    const row = await this.#store.findDevice(caller.userId, deviceIdOf(id, 'deviceId'));
+  async #requireDevice(caller: Caller, id: string): Promise<DeviceRow> {
+    const row = await this.#store.findDevice(caller.userId, parseDeviceId(id, 'deviceId'));
     if (row === undefined)
       throw new ParleyError('DEVICE_UNKNOWN', 'you have no device with this id');
     return this.#withoutExpiredPush(row);
   }
 
-  async #rowsOf(userId: UserId): Promise<readonly DeviceRow[]> {
+  async #listRows(userId: UserId): Promise<readonly DeviceRow[]> {
     return (await this.#store.listDevices(userId)).map((row) => this.#withoutExpiredPush(row));
   }
 
@@ -109,7 +110,7 @@ export class Devices {
   }
 }
 
-function deviceOf(row: DeviceRow): Device {
+function toDevice(row: DeviceRow): Device {
   return {
     deviceId: row.deviceId,
     name: row.name,
@@ -117,23 +118,23 @@ function deviceOf(row: DeviceRow): Device {
     ...(row.lastSeenTimeMs === undefined ? {} : { lastSeenTimeMs: row.lastSeenTimeMs }),
     createTimeMs: row.createTimeMs,
     updateTimeMs: row.updateTimeMs,
-    etag: etagOf(row.version),
+    etag: formatEtag(row.version),
     ...(row.push === undefined
       ? {}
       : { push: { provider: row.push.provider, preview: row.push.preview } }),
   };
 }
 
-function etagOf(version: number): string {
+function formatEtag(version: number): string {
   return `v${version}`;
 }
 
-function conflict(): ParleyError {
+function conflictError(): ParleyError {
   return new ParleyError('VERSION_CONFLICT', 'the device was changed concurrently: read it again');
 }
 
 /** Any of the account's devices can turn notifications off, but only the device itself can set their destination. */
-function pushOf(caller: Caller, row: DeviceRow, { push }: DevicePatch): DeviceRow['push'] {
+function resolvePush(caller: Caller, row: DeviceRow, { push }: DevicePatch): DeviceRow['push'] {
   if (push === undefined) return row.push;
   if (push === null) return undefined;
   if (caller.deviceId !== row.deviceId)
@@ -144,5 +145,5 @@ function pushOf(caller: Caller, row: DeviceRow, { push }: DevicePatch): DeviceRo
     );
   // Changing only the preview must not extend the life of a token that another session registered.
   const sessionId = push.token === undefined ? row.push?.sessionId : caller.sessionId;
-  return { ...registrationOf(push, row.push), sessionId };
+  return { ...parseRegistration(push, row.push), sessionId };
 }

@@ -8,7 +8,7 @@ import type { UserId } from '../../core/ids.ts';
 import type { ErasureRow, ErasureStore } from './erasure-store.ts';
 import type { RevokeMatch } from './ports.ts';
 
-interface ErasingParts {
+interface AccountEraserOptions {
   readonly store: Pick<ErasureStore, 'begin' | 'find'>;
   readonly clock: Clock;
   readonly revoke: (match: RevokeMatch) => Promise<unknown>;
@@ -16,16 +16,16 @@ interface ErasingParts {
   readonly erasedMs: number;
 }
 
-export interface AskedErasure {
+export interface ErasureResult {
   readonly erasure: ErasureRow | undefined;
   readonly changed: boolean;
 }
 
-export class Erasing {
-  readonly #parts: ErasingParts;
+export class AccountEraser {
+  readonly #options: AccountEraserOptions;
 
-  constructor(parts: ErasingParts) {
-    this.#parts = parts;
+  constructor(options: AccountEraserOptions) {
+    this.#options = options;
   }
 
   /**
@@ -35,8 +35,8 @@ export class Erasing {
   async begin(
     userId: UserId,
     { by, messages }: { readonly by: string; readonly messages: boolean },
-  ): Promise<AskedErasure> {
-    const { store, clock, revoke, erasedMs } = this.#parts;
+  ): Promise<ErasureResult> {
+    const { store, clock, revoke, erasedMs } = this.#options;
     const nowMs = clock.nowMs();
     const changed = await store.begin({
       userId,
@@ -57,7 +57,7 @@ export class Erasing {
 }
 
 /** Parses the request option that determines whether the user's messages are kept or deleted. */
-export function deletesMessages(messages: string): boolean {
+export function shouldDeleteMessages(messages: string): boolean {
   if (messages === '' || messages === 'keep') return false;
   if (messages === 'delete') return true;
   throw new ParleyError('BAD_FIELD', 'messages must be keep or delete', { field: 'messages' });

@@ -58,7 +58,7 @@ export interface ErasureStore {
    * Messages are also deleted if that was requested originally or if `messages` is true. Returns false if the first
    * erasure has not finished.
    */
-  again(userId: UserId, messages: boolean, nowMs: number): Promise<boolean>;
+  restart(userId: UserId, messages: boolean, nowMs: number): Promise<boolean>;
   /** Returns erasures newest first, starting after the given user. */
   list(after: UserId | undefined, limit: number): Promise<readonly ErasureRow[]>;
   /** Claims an erasure that is due. No other worker can claim it before `untilMs`. */
@@ -74,12 +74,12 @@ export interface ErasureStore {
     options: { readonly keepsName: boolean },
   ): Promise<readonly Omit<ErasedPart, 'timeMs'>[]>;
   /** Returns the names that are still stored for the erased accounts among these users. */
-  heldNames(userIds: readonly string[]): Promise<readonly HeldName[]>;
+  findHeldNames(userIds: readonly string[]): Promise<readonly HeldName[]>;
   /** Erases the ended sessions and the username. */
-  eraseRest(userId: UserId): Promise<void>;
+  eraseRemainder(userId: UserId): Promise<void>;
   /**
    * Rewrites the tables so that their files no longer contain erased data, and completes all erasures in the `traces`
    * stage. This step is added to the record of each erasure.
    */
-  endTraces(timeMs: number): Promise<readonly UserId[]>;
+  purgeTraces(timeMs: number): Promise<readonly UserId[]>;
 }

@@ -8,7 +8,7 @@ import type { AccountRow, AccountStore, RevokeMatch } from './ports.ts';
 import type { Sessions } from './sessions.ts';
 
 /** In-memory accounts. An access token is just its scope string. */
-class House {
+class Fixture {
   readonly rows: Map<UserId, AccountRow> = new Map();
   readonly revoked: RevokeMatch[] = [];
   opened = 0;
@@ -29,7 +29,7 @@ class House {
         return { userId, sessionId: `session ${++this.opened}`, accessToken: 'chat' };
       },
       count: async () => ({ total: this.opened, revoked: this.revoked.length }),
-      forGuest: (tokens: object) => ({ ...tokens, accessToken: 'guest' }),
+      toGuestTokens: (tokens: object) => ({ ...tokens, accessToken: 'guest' }),
       revoke: async (match: RevokeMatch) => void this.revoked.push(match),
     } as unknown as Sessions,
     devices: { signIn: async () => newId('dev', 1) as DeviceId } as unknown as Devices,
@@ -43,7 +43,7 @@ class House {
 
 describe('guests', () => {
   it('the same request yields the same guest, whose id does not reveal the request', async () => {
-    const { guests, rows } = new House();
+    const { guests, rows } = new Fixture();
     const requestId = randomUUID();
     const { user, tokens } = await guests.create({ displayName: 'Gus', requestId });
     const again = await guests.create({ displayName: 'Another', requestId });
@@ -57,7 +57,7 @@ describe('guests', () => {
   });
 
   it('only guest sessions end with a group', async () => {
-    const { guests, rows, revoked } = new House();
+    const { guests, rows, revoked } = new Fixture();
     const { user } = await guests.create({ displayName: 'Gus' });
     const [guest] = rows.values();
     const person = newId('usr', 1) as UserId;
@@ -71,32 +71,32 @@ describe('guests', () => {
     ['erased', { kind: 'deleted' }],
   ] as const)
     it(`a guest who was ${state} cannot sign in by repeating the request`, async () => {
-      const house = new House();
+      const fixture = new Fixture();
       const request = { displayName: 'Gus', requestId: randomUUID() };
-      await house.guests.create(request);
-      house.changeAll(change);
-      await assert.rejects(house.guests.create(request), { reason: 'ACCOUNT_SUSPENDED' });
-      assert.equal(house.opened, 1);
+      await fixture.guests.create(request);
+      fixture.changeAll(change);
+      await assert.rejects(fixture.guests.create(request), { reason: 'ACCOUNT_SUSPENDED' });
+      assert.equal(fixture.opened, 1);
     });
 
   it('a request id does not undo a sign-out, even after the sessions were pruned', async () => {
-    const house = new House();
+    const fixture = new Fixture();
     const request = { displayName: 'Gus', requestId: randomUUID() };
-    const { user } = await house.guests.create(request);
-    await house.guests.end([user.userId as UserId]);
-    await assert.rejects(house.guests.create(request), { reason: 'SESSION_REVOKED' });
-    house.revoked.length = 0;
-    house.opened = 0;
-    house.changeAll({ createTimeMs: 0 });
-    await assert.rejects(house.guests.create(request), { reason: 'SESSION_REVOKED' });
+    const { user } = await fixture.guests.create(request);
+    await fixture.guests.end([user.userId as UserId]);
+    await assert.rejects(fixture.guests.create(request), { reason: 'SESSION_REVOKED' });
+    fixture.revoked.length = 0;
+    fixture.opened = 0;
+    fixture.changeAll({ createTimeMs: 0 });
+    await assert.rejects(fixture.guests.create(request), { reason: 'SESSION_REVOKED' });
   });
 
   it('a guest who is disabled during the request keeps no session', async () => {
-    const house = new House();
-    house.beforeOpen = () => house.changeAll({ isSuspended: true });
-    const created = house.guests.create({ displayName: 'Gus' });
+    const fixture = new Fixture();
+    fixture.beforeOpen = () => fixture.changeAll({ isSuspended: true });
+    const created = fixture.guests.create({ displayName: 'Gus' });
     await assert.rejects(created, { reason: 'ACCOUNT_SUSPENDED' });
-    const [userId] = house.rows.keys();
-    assert.deepEqual(house.revoked, [{ userId, sessionId: 'session 1' }]);
+    const [userId] = fixture.rows.keys();
+    assert.deepEqual(fixture.revoked, [{ userId, sessionId: 'session 1' }]);
   });
 });

@@ -6,16 +6,16 @@ import { createHash } from 'node:crypto';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeUuid, encodeId, type UserId } from '../../core/ids.ts';
-import { newAccount } from './accounts.ts';
-import type { GuestRequest, SignedIn } from './contract.ts';
+import { buildAccountRow } from './accounts.ts';
+import type { GuestRequest, SignInResult } from './contract.ts';
 import type { Devices } from './devices.ts';
-import { newUserId, userIdOf } from './new-ids.ts';
+import { newUserId, parseUserId } from './new-ids.ts';
 import type { AccountRow, AccountStore } from './ports.ts';
-import { userOf } from './profiles.ts';
+import { toUser } from './profiles.ts';
 import type { Sessions } from './sessions.ts';
 import { checkName } from './text-rules.ts';
 
-interface GuestParts {
+interface GuestDependencies {
   readonly store: AccountStore;
   readonly sessions: Sessions;
   readonly devices: Devices;
@@ -29,28 +29,28 @@ interface GuestParts {
 const SESSIONS_KEPT_MS = 24 * 3_600_000;
 
 export class Guests {
-  readonly #parts: GuestParts;
+  readonly #deps: GuestDependencies;
 
-  constructor(parts: GuestParts) {
-    this.#parts = parts;
+  constructor(deps: GuestDependencies) {
+    this.#deps = deps;
   }
 
-  async create(request: GuestRequest): Promise<SignedIn> {
-    const { store, sessions, devices, clock } = this.#parts;
+  async create(request: GuestRequest): Promise<SignInResult> {
+    const { store, sessions, devices, clock } = this.#deps;
     const displayName = checkName(request.displayName, 'displayName');
     const nowMs = clock.nowMs();
     const userId =
-      request.requestId === undefined ? newUserId(nowMs) : userNamed(request.requestId);
+      request.requestId === undefined ? newUserId(nowMs) : deriveUserId(request.requestId);
     const username = `guest.${userId.slice('usr_'.length)}`;
-    const made = newAccount({ username, displayName, passwordHash: '' }, nowMs);
+    const made = buildAccountRow({ username, displayName, passwordHash: '' }, nowMs);
     const row: AccountRow = { ...made, userId, kind: 'guest' };
     const isNew = (await store.insertAccount(row, undefined)) === 'made';
-    if (!isNew) await this.#rejectSignedOut(await this.#activeGuest(userId));
+    if (!isNew) await this.#rejectSignedOut(await this.#requireActiveGuest(userId));
     const deviceId = await devices.signIn(userId, request.device ?? {});
-    const tokens = sessions.forGuest(await sessions.open(userId, deviceId));
+    const tokens = sessions.toGuestTokens(await sessions.open(userId, deviceId));
     try {
       // Disabling an account revokes only the sessions that exist at that moment, so check the account again.
-      return { tokens, user: userOf(await this.#activeGuest(userId), userId) };
+      return { tokens, user: toUser(await this.#requireActiveGuest(userId), userId) };
     } catch (error) {
       await sessions.revoke({ userId, sessionId: tokens.sessionId });
       throw error;
@@ -59,7 +59,7 @@ export class Guests {
 
   /** The request ID is meant for retries. Reusing it must not undo a sign-out or a removal. */
   async #rejectSignedOut({ userId, createTimeMs }: AccountRow): Promise<void> {
-    const { sessions, clock } = this.#parts;
+    const { sessions, clock } = this.#deps;
     const { total, revoked } = await sessions.count(userId);
     const wasPruned = total === 0 && clock.nowMs() - createTimeMs > SESSIONS_KEPT_MS;
     if (revoked === 0 && !wasPruned) return;
@@ -69,8 +69,8 @@ export class Guests {
     );
   }
 
-  async #activeGuest(userId: UserId): Promise<AccountRow> {
-    const [row] = await this.#parts.store.findAccounts([userId]);
+  async #requireActiveGuest(userId: UserId): Promise<AccountRow> {
+    const [row] = await this.#deps.store.findAccounts([userId]);
     if (row?.kind === 'guest' && !row.isSuspended) return row;
     throw new ParleyError(
       'ACCOUNT_SUSPENDED',
@@ -79,7 +79,7 @@ export class Guests {
   }
 
   async end(userIds: readonly UserId[]): Promise<void> {
-    const { store, sessions } = this.#parts;
+    const { store, sessions } = this.#deps;
     for (const { userId, kind } of await store.findAccounts(userIds))
       if (kind === 'guest') await sessions.revoke({ userId });
   }
@@ -89,7 +89,7 @@ export class Guests {
  * Hashes the request ID. Other users can see the user ID and must not be able to derive the request ID from it, because
  * that would let them sign in as the same guest.
  */
-function userNamed(requestId: string): UserId {
+function deriveUserId(requestId: string): UserId {
   const raw = decodeUuid(requestId);
   if (raw === undefined)
     throw new ParleyError('BAD_ID', 'requestId is not a UUID', { field: 'requestId' });
@@ -97,5 +97,5 @@ function userNamed(requestId: string): UserId {
   const id = new Uint8Array(hashed.subarray(0, raw.length));
   id[6] = ((id[6] ?? 0) & 15) | 0x70;
   id[8] = ((id[8] ?? 0) & 63) | 0x80;
-  return userIdOf(encodeId('usr', id), 'requestId');
+  return parseUserId(encodeId('usr', id), 'requestId');
 }

@@ -13,7 +13,7 @@ export interface HoldRow {
 }
 
 /** The current state of the log. */
-export interface HoldingLog {
+export interface LogState {
   readonly shards: number;
   /** A log that starts a new epoch may have lost the holds that it received in the previous one. */
   readonly epoch: number;
@@ -33,14 +33,14 @@ export interface HoldStore {
   removeHold(heldId: string): Promise<HoldRow | undefined>;
   /** Oldest first. */
   listHolds(): Promise<readonly HoldRow[]>;
-  heldIds(log: HoldingLog): Promise<HeldIds>;
+  getHeldIds(log: LogState): Promise<HeldIds>;
   /**
    * Sends the holds to the shards that are out of date. Only one node does this at a time, so that an older list never
    * overwrites a newer one. `tell` returns whether the shard accepted the list.
    */
-  tellShards(
-    log: HoldingLog,
-    tell: (shard: number, held: Uint8Array) => Promise<boolean>,
+  syncShards(
+    log: LogState,
+    send: (shard: number, held: Uint8Array) => Promise<boolean>,
   ): Promise<void>;
   /** Puts a hold on the files that these users sent or that appear in these conversations, and releases the hold on all other files. */
   holdFiles(users: readonly string[], conversations: readonly string[]): Promise<void>;

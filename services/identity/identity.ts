@@ -3,8 +3,8 @@ import type { Clock } from '../../core/clock.ts';
 import type { SessionId, UserId } from '../../core/ids.ts';
 import type { AuditLog } from '../audit/contract.ts';
 import { ACCESS_TOKEN_AUDIENCE, AccessTokenIssuer } from './access-tokens.ts';
-import { AccountActs } from './account-acts.ts';
-import { Accounts, newNobodysHash, newSignupCode } from './accounts.ts';
+import { AccountAudit } from './account-acts.ts';
+import { Accounts, createDummyHash, createSignupCode } from './accounts.ts';
 import { Bots } from './bots.ts';
 import { Contacts } from './contacts.ts';
 import type {
@@ -20,13 +20,13 @@ import type {
   DisabledFilter,
   GuestRequest,
   Hook,
-  HookPlace,
+  HookTarget,
   IdentityService,
   ListContactsRequest,
   LogInRequest,
-  MadeReport,
+  CreatedReport,
   Origin,
-  PeopleNews,
+  UserEvents,
   Relation,
   ReportRequest,
   Revocation,
@@ -34,7 +34,7 @@ import type {
   Seen,
   ServiceToken,
   Session,
-  SignedIn,
+  SignInResult,
   SignupMode,
   SignUpRequest,
   SignupTerms,
@@ -45,7 +45,7 @@ import type {
   VerificationKeys,
 } from './contract.ts';
 import { Devices } from './devices.ts';
-import { deletesMessages, Erasing } from './erasing.ts';
+import { shouldDeleteMessages, AccountEraser } from './erasing.ts';
 import { Guests } from './guests.ts';
 import type {
   AccountKeys,
@@ -57,7 +57,7 @@ import type {
 } from './key-forms.ts';
 import { KnownUsers } from './known-users.ts';
 import { LoginThrottle, type ThrottleLimits } from './login-throttle.ts';
-import type { IdentityStores, KeyWrap, Passwords } from './ports.ts';
+import type { IdentityStores, KeyWrap, PasswordHasher } from './ports.ts';
 import { Profiles } from './profiles.ts';
 import { PublicKeys } from './public-keys.ts';
 import { RefreshTokens } from './refresh-tokens.ts';
@@ -65,10 +65,10 @@ import { Reports } from './reports.ts';
 import { ServiceTokens } from './service-tokens.ts';
 import { Sessions, type SessionLimits } from './sessions.ts';
 import type { Mailer } from './sign-in/email.ts';
-import type { FollowGroups, Provider } from './sign-in/provider.ts';
+import type { SyncGroups, Provider } from './sign-in/provider.ts';
 import { SignIn, type SignInRules } from './sign-in/sign-in.ts';
-import { signInTools, type SignInTools } from './sign-in/sign-in-tools.ts';
-import { openKeys, verificationKeysOf } from './signing-keys.ts';
+import { createSignInTools, type SignInTools } from './sign-in/sign-in-tools.ts';
+import { loadOrCreateKeys, loadVerificationKeys } from './signing-keys.ts';
 import { Vaults } from './vaults.ts';
 
 /** Some of these settings can change at runtime. */
@@ -79,28 +79,28 @@ interface IdentitySettings extends SessionLimits, ThrottleLimits, SignInRules {
   readonly erasedMs: number;
 }
 
-interface IdentityParts {
+interface IdentityOptions {
   readonly stores: IdentityStores;
-  readonly passwords: Passwords;
+  readonly passwords: PasswordHasher;
   readonly keyWrap: KeyWrap;
   readonly clock: Clock;
   readonly settings: IdentitySettings;
   /** Receives every security-relevant account event. */
-  readonly audit: Pick<AuditLog, 'note'>;
+  readonly audit: Pick<AuditLog, 'enqueue'>;
   /** The external identity provider for single sign-on. */
   readonly provider?: Provider | undefined;
-  readonly followGroups?: FollowGroups | undefined;
+  readonly syncGroups?: SyncGroups | undefined;
   readonly mailer?: Mailer | undefined;
   /** Runs a background task and reports any failure. */
   readonly background: (name: string, work: () => Promise<void>) => void;
   /** Called for each revocation once its row is durable. A missed revocation stays pending. */
   readonly onRevoked?: (revocations: readonly Revocation[]) => void;
   /** Sends a contact change to the conversation log, which enforces blocks. */
-  readonly tellLog: (contact: ContactChange) => Promise<void>;
+  readonly propagateContact: (contact: ContactChange) => Promise<void>;
 }
 
 /** The values that `open` loads or creates. */
-interface Made {
+interface IdentitySecrets {
   readonly issuer: AccessTokenIssuer;
   readonly refreshTokens: RefreshTokens;
   readonly nobodysHash: string;
@@ -108,16 +108,16 @@ interface Made {
 
 const REVOCATIONS_MAX = 1_000;
 /** The limit for each kind of change. Any remaining changes are returned by the next call. */
-const NEWS_MAX = 5_000;
+const CHANGES_MAX = 5_000;
 /** Much longer than any token's lifetime. The session list does not show expired sessions anyway. */
 const EXPIRED_KEPT_MS = 24 * 60 * 60_000;
 
 export class Identity implements IdentityService {
-  readonly #parts: IdentityParts;
+  readonly #options: IdentityOptions;
   readonly #sessions: Sessions;
   readonly #devices: Devices;
   readonly #accounts: Accounts;
-  readonly #acts: AccountActs;
+  readonly #actions: AccountAudit;
   readonly #guests: Guests;
   readonly #throttle: LoginThrottle;
   readonly #profiles: Profiles;
@@ -130,41 +130,41 @@ export class Identity implements IdentityService {
   readonly #vaults: Vaults;
   readonly #tools: SignInTools;
   readonly signIn: SignIn;
-  readonly #erasing: Erasing;
+  readonly #eraser: AccountEraser;
 
   /** Loads or creates the keys. The store's schema must already exist. */
-  static async open(parts: IdentityParts): Promise<Identity> {
-    const keys = await openKeys(parts.stores.keys, parts.keyWrap, parts.clock);
-    const issuer = new AccessTokenIssuer(parts.settings.tokenIssuer, keys.signing);
-    const nobodysHash = await newNobodysHash(parts.passwords);
-    return new Identity(parts, {
+  static async open(options: IdentityOptions): Promise<Identity> {
+    const keys = await loadOrCreateKeys(options.stores.keys, options.keyWrap, options.clock);
+    const issuer = new AccessTokenIssuer(options.settings.tokenIssuer, keys.signing);
+    const nobodysHash = await createDummyHash(options.passwords);
+    return new Identity(options, {
       issuer,
       refreshTokens: new RefreshTokens(keys.refresh),
       nobodysHash,
     });
   }
 
-  constructor(parts: IdentityParts, made: Made) {
+  constructor(options: IdentityOptions, made: IdentitySecrets) {
     const { issuer, refreshTokens, nobodysHash } = made;
-    const { stores, clock, settings, passwords } = parts;
-    const onRevoked = parts.onRevoked ?? ((): void => undefined);
+    const { stores, clock, settings, passwords } = options;
+    const onRevoked = options.onRevoked ?? ((): void => undefined);
     const throttle = new LoginThrottle(clock, settings);
-    this.#parts = parts;
+    this.#options = options;
     this.#throttle = throttle;
-    this.#acts = new AccountActs({ audit: parts.audit, accounts: stores.accounts, clock });
+    this.#actions = new AccountAudit({ audit: options.audit, accounts: stores.accounts, clock });
     this.#sessions = new Sessions({
       store: stores.sessions,
       clock,
       issuer,
       refreshTokens,
       onRevoked,
-      onCopied: (session) => this.#acts.copiedToken(session),
+      onTokenReuse: (session) => this.#actions.recordTokenReuse(session),
       limits: settings,
     });
     this.#devices = new Devices(stores.devices, this.#sessions, clock);
     // 2FA has its own failure counts, which a password reset does not clear.
     const factorThrottle = new LoginThrottle(clock, settings);
-    this.#tools = signInTools({ ...parts, throttle: factorThrottle, rules: settings });
+    this.#tools = createSignInTools({ ...options, throttle: factorThrottle, rules: settings });
     this.#accounts = new Accounts({
       store: stores.accounts,
       passwords,
@@ -177,17 +177,17 @@ export class Identity implements IdentityService {
       passwordsAre: settings.passwords,
       newcomers: this.#tools.newcomers,
       factors: this.#tools.factors,
-      acts: this.#acts,
+      acts: this.#actions,
       nobodysHash,
     });
     this.signIn = new SignIn({
       ...this.#tools,
       accounts: this.#accounts,
       sessions: this.#sessions,
-      acts: this.#acts,
+      acts: this.#actions,
       stores,
-      provider: parts.provider,
-      followGroups: parts.followGroups,
+      provider: options.provider,
+      syncGroups: options.syncGroups,
       rules: settings,
     });
     this.#guests = new Guests({
@@ -197,18 +197,23 @@ export class Identity implements IdentityService {
       clock,
     });
     const { accounts, contacts, reports } = stores;
-    this.#contacts = new Contacts({ store: contacts, accounts, clock, tellLog: parts.tellLog });
+    this.#contacts = new Contacts({
+      store: contacts,
+      accounts,
+      clock,
+      propagateContact: options.propagateContact,
+    });
     this.#publicKeys = new PublicKeys(stores.publicKeys, clock);
     this.#reports = new Reports({ store: reports, accounts, keys: this.#publicKeys, clock });
     this.#profiles = new Profiles(accounts, clock, (viewer, userIds) =>
-      this.#contacts.relations(viewer, userIds),
+      this.#contacts.getRelations(viewer, userIds),
     );
     this.#serviceTokens = new ServiceTokens(stores.serviceTokens, clock);
     this.#bots = new Bots({ stores, clock, revoke: (match) => this.#sessions.revoke(match) });
     this.#knownUsers = new KnownUsers(stores.accounts);
     const { vaults, devices } = stores;
     this.#vaults = new Vaults({ store: vaults, devices, limits: settings });
-    this.#erasing = new Erasing({
+    this.#eraser = new AccountEraser({
       store: stores.erasures,
       clock,
       revoke: (match) => this.#sessions.revoke(match),
@@ -219,52 +224,63 @@ export class Identity implements IdentityService {
   signUp(
     request: SignUpRequest,
     origin: Origin,
-  ): Promise<SignedIn & { readonly created: boolean }> {
-    return this.#acts.signIn(request.username, origin, this.#accounts.signUp(request, origin));
+  ): Promise<SignInResult & { readonly created: boolean }> {
+    return this.#actions.recordSignIn(
+      request.username,
+      origin,
+      this.#accounts.signUp(request, origin),
+    );
   }
 
-  signupTerms(): Promise<SignupTerms> {
-    return this.#accounts.signupTerms();
+  getSignupPolicy(): Promise<SignupTerms> {
+    return this.#accounts.getSignupPolicy();
   }
 
-  logIn(request: LogInRequest, origin: Origin): Promise<SignedIn> {
-    return this.#acts.signIn(request.username, origin, this.#accounts.logIn(request, origin));
+  logIn(request: LogInRequest, origin: Origin): Promise<SignInResult> {
+    return this.#actions.recordSignIn(
+      request.username,
+      origin,
+      this.#accounts.logIn(request, origin),
+    );
   }
 
-  async createGuest(request: GuestRequest): Promise<SignedIn> {
+  async createGuest(request: GuestRequest): Promise<SignInResult> {
     const signedIn = await this.#guests.create(request);
-    this.#acts.guest(signedIn);
+    this.#actions.recordGuestSignUp(signedIn);
     return signedIn;
   }
 
-  endGuests(userIds: readonly UserId[]): Promise<void> {
+  revokeGuestSessions(userIds: readonly UserId[]): Promise<void> {
     return this.#guests.end(userIds);
   }
 
-  refresh(refreshToken: string): Promise<SignedIn> {
+  refresh(refreshToken: string): Promise<SignInResult> {
     return this.#accounts.refresh(refreshToken);
   }
 
   changePassword(
     caller: Caller,
     request: { readonly oldPassword: string; readonly newPassword: string },
-  ): Promise<SignedIn> {
-    return this.#acts.changePassword(caller, this.#accounts.changePassword(caller, request));
+  ): Promise<SignInResult> {
+    return this.#actions.recordPasswordChange(
+      caller,
+      this.#accounts.changePassword(caller, request),
+    );
   }
 
   async deleteMe(
     caller: Caller,
     { password, messages }: { readonly password: string; readonly messages: string },
   ): Promise<void> {
-    const deletes = deletesMessages(messages);
-    await this.#accounts.mustBeOwner(caller, password);
-    await this.#erasing.begin(caller.userId, { by: 'self', messages: deletes });
-    this.#acts.deletedAccount(caller, deletes);
+    const deletes = shouldDeleteMessages(messages);
+    await this.#accounts.reauthenticate(caller, password);
+    await this.#eraser.begin(caller.userId, { by: 'self', messages: deletes });
+    this.#actions.recordAccountDeletion(caller, deletes);
   }
 
   /** Lets a user who was locked out by failed attempts try again immediately. */
-  forgetFailures(userId: UserId): void {
-    this.#throttle.forget(userId);
+  clearFailures(userId: UserId): void {
+    this.#throttle.clearFailures(userId);
   }
 
   listSessions(caller: Caller): Promise<readonly Session[]> {
@@ -273,19 +289,19 @@ export class Identity implements IdentityService {
 
   async revokeSession(caller: Caller, sessionId: string): Promise<void> {
     await this.#sessions.revokeOne(caller, sessionId);
-    this.#acts.endedSession(caller, sessionId);
+    this.#actions.recordSessionEnd(caller, sessionId);
   }
 
-  pendingRevocations(limit: number): Promise<readonly Revocation[]> {
-    return this.#parts.stores.sessions.pendingRevocations(Math.min(limit, REVOCATIONS_MAX));
+  listPendingRevocations(limit: number): Promise<readonly Revocation[]> {
+    return this.#options.stores.sessions.listPendingRevocations(Math.min(limit, REVOCATIONS_MAX));
   }
 
   markAnnounced(sessionIds: readonly SessionId[]): Promise<void> {
-    return this.#parts.stores.sessions.markAnnounced(sessionIds, this.#parts.clock.nowMs());
+    return this.#options.stores.sessions.markAnnounced(sessionIds, this.#options.clock.nowMs());
   }
 
-  revokedSince(timeMs: number): Promise<readonly Revocation[]> {
-    return this.#parts.stores.sessions.revokedSince(timeMs);
+  listRevokedSince(timeMs: number): Promise<readonly Revocation[]> {
+    return this.#options.stores.sessions.listRevokedSince(timeMs);
   }
 
   listDevices(caller: Caller): Promise<readonly Device[]> {
@@ -303,7 +319,7 @@ export class Identity implements IdentityService {
 
   async removeDevice(caller: Caller, deviceId: string): Promise<void> {
     await this.#devices.remove(caller, deviceId);
-    this.#acts.removedDevice(caller, deviceId);
+    this.#actions.recordDeviceRemoval(caller, deviceId);
   }
 
   putKeys(caller: Caller, request: PutKeysRequest): Promise<{ readonly packages: number }> {
@@ -353,20 +369,20 @@ export class Identity implements IdentityService {
     return this.#profiles.setStatus(caller, request);
   }
 
-  unknownUsers(userIds: readonly UserId[]): Promise<readonly UserId[]> {
-    return this.#knownUsers.unknown(userIds);
+  findUnknownUsers(userIds: readonly UserId[]): Promise<readonly UserId[]> {
+    return this.#knownUsers.findUnknown(userIds);
   }
 
-  disabledUsers(filter: DisabledFilter): Promise<readonly UserId[]> {
-    return this.#parts.stores.accounts.disabledUsers(filter);
+  findDisabledUsers(filter: DisabledFilter): Promise<readonly UserId[]> {
+    return this.#options.stores.accounts.listDisabledUsers(filter);
   }
 
-  hidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]> {
-    return this.#profiles.hidingReads(userIds);
+  findHidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]> {
+    return this.#profiles.filterHidingReads(userIds);
   }
 
-  presences(userIds: readonly UserId[]): Promise<readonly UserPresence[]> {
-    return this.#profiles.presences(userIds);
+  getPresenceSettings(userIds: readonly UserId[]): Promise<readonly UserPresence[]> {
+    return this.#profiles.getPresences(userIds);
   }
 
   setContact(caller: Caller, userId: string, state: string): Promise<Contact> {
@@ -377,34 +393,34 @@ export class Identity implements IdentityService {
     return this.#contacts.list(caller, request);
   }
 
-  relations(viewer: UserId, userIds: readonly UserId[]): Promise<readonly Relation[]> {
-    return this.#contacts.relations(viewer, userIds);
+  getRelations(viewer: UserId, userIds: readonly UserId[]): Promise<readonly Relation[]> {
+    return this.#contacts.getRelations(viewer, userIds);
   }
 
-  async newsSince(timeMs: number): Promise<PeopleNews> {
-    const { contacts, accounts } = this.#parts.stores;
+  async listEventsSince(timeMs: number): Promise<UserEvents> {
+    const { contacts, accounts } = this.#options.stores;
     const [changed, profiles] = await Promise.all([
-      contacts.changedContacts(timeMs, NEWS_MAX),
-      accounts.changedProfiles(timeMs, NEWS_MAX),
+      contacts.listChangedContacts(timeMs, CHANGES_MAX),
+      accounts.listChangedProfiles(timeMs, CHANGES_MAX),
     ]);
     return { contacts: changed, profiles };
   }
 
-  settleContacts(): Promise<void> {
-    return this.#contacts.settle();
+  reconcileContacts(): Promise<void> {
+    return this.#contacts.reconcile();
   }
 
-  report(caller: Caller, request: ReportRequest): Promise<MadeReport> {
-    return this.#reports.make(caller, request);
+  report(caller: Caller, request: ReportRequest): Promise<CreatedReport> {
+    return this.#reports.create(caller, request);
   }
 
-  recordSeen(seen: readonly Seen[]): Promise<void> {
-    return this.#parts.stores.accounts.recordSeen(seen);
+  recordLastSeen(seen: readonly Seen[]): Promise<void> {
+    return this.#options.stores.accounts.recordSeen(seen);
   }
 
-  async verificationKeys(): Promise<VerificationKeys> {
-    const keys = await verificationKeysOf(this.#parts.stores.keys);
-    return { issuer: this.#parts.settings.tokenIssuer, audience: ACCESS_TOKEN_AUDIENCE, keys };
+  async getVerificationKeys(): Promise<VerificationKeys> {
+    const keys = await loadVerificationKeys(this.#options.stores.keys);
+    return { issuer: this.#options.settings.tokenIssuer, audience: ACCESS_TOKEN_AUDIENCE, keys };
   }
 
   createServiceToken(request: {
@@ -426,8 +442,8 @@ export class Identity implements IdentityService {
     return this.#serviceTokens.verify(token);
   }
 
-  botSession(token: string): Promise<BotSession> {
-    return this.#bots.session(token);
+  getBotSession(token: string): Promise<BotSession> {
+    return this.#bots.getSession(token);
   }
 
   setCommands(caller: Caller, commands: readonly BotCommand[]): Promise<User> {
@@ -449,21 +465,21 @@ export class Identity implements IdentityService {
     return this.#bots.revokeHook(conversationId, hookId);
   }
 
-  hookPlaces(): Promise<readonly HookPlace[]> {
-    return this.#bots.hookPlaces();
+  listHookTargets(): Promise<readonly HookTarget[]> {
+    return this.#bots.listHookTargets();
   }
 
-  botUrls(): Promise<readonly BotUrl[]> {
-    return this.#bots.urls();
+  listBotUrls(): Promise<readonly BotUrl[]> {
+    return this.#bots.listUrls();
   }
 
   createSignupCode(uses: number): Promise<string> {
-    return newSignupCode(this.#parts.stores.accounts, this.#parts.clock, uses);
+    return createSignupCode(this.#options.stores.accounts, this.#options.clock, uses);
   }
 
   async maintain(): Promise<void> {
-    const nowMs = this.#parts.clock.nowMs();
-    await this.#parts.stores.sessions.prune(nowMs - EXPIRED_KEPT_MS);
+    const nowMs = this.#options.clock.nowMs();
+    await this.#options.stores.sessions.prune(nowMs - EXPIRED_KEPT_MS);
     await this.#tools.steps.maintain();
     await this.#contacts.maintain();
     await this.#reports.maintain();

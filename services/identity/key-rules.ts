@@ -1,7 +1,7 @@
 /** Validates the format of keys and vault entries. Each error identifies the field. */
 import { ParleyError } from '../../core/errors.ts';
 
-export function badField(field: string, why: string): ParleyError {
+export function badFieldError(field: string, why: string): ParleyError {
   return new ParleyError('BAD_FIELD', `${field} ${why}`, { field });
 }
 

@@ -2,7 +2,7 @@
 import type { DeviceId, UserId } from '../../core/ids.ts';
 import type { AccountKeys, ClaimedPackage, PutKeysRequest, VaultEntry } from './key-forms.ts';
 
-export interface KeysPut extends PutKeysRequest {
+export interface KeysWrite extends PutKeysRequest {
   readonly userId: UserId;
   /** From then on, this device is considered able to read encrypted conversations. */
   readonly deviceId: DeviceId;
@@ -13,7 +13,7 @@ export interface KeysPut extends PutKeysRequest {
   readonly claimsKeptSinceMs: number;
 }
 
-export interface KeysAsked {
+export interface KeysQuery {
   readonly userIds: readonly UserId[];
   /** The user whose packages are counted. */
   readonly callerId: UserId;
@@ -24,8 +24,8 @@ export interface KeysAsked {
 
 export interface PublicKeyStore {
   /** Returns the number of remaining packages. If the account has a different key, returns `other-key` and does not change anything. */
-  putKeys(put: KeysPut): Promise<number | 'other-key'>;
-  findKeys(asked: KeysAsked): Promise<readonly AccountKeys[]>;
+  putKeys(put: KeysWrite): Promise<number | 'other-key'>;
+  findKeys(query: KeysQuery): Promise<readonly AccountKeys[]>;
   /**
    * Claims one package from each user. If a user has no packages left, that user is omitted, nothing is claimed, and
    * the other users' packages are empty. A package is also empty if another caller has just claimed the last one.
@@ -33,7 +33,7 @@ export interface PublicKeyStore {
   claimPackages(userIds: readonly UserId[], timeMs: number): Promise<readonly ClaimedPackage[]>;
 }
 
-export interface EntryPut extends VaultEntry {
+export interface EntryWrite extends VaultEntry {
   readonly userId: UserId;
   /** The entry is deleted together with this device. */
   readonly deviceId: DeviceId | undefined;
@@ -41,7 +41,7 @@ export interface EntryPut extends VaultEntry {
   readonly bytesMax: number;
 }
 
-export interface EntriesAsked {
+export interface EntriesQuery {
   readonly userId: UserId;
   /** If empty, all entries match. */
   readonly names: readonly string[];
@@ -58,9 +58,9 @@ export interface VaultStore {
    * Writes the entry if its current version is `put.version` (0 if it does not exist) and the vault has room. Returns
    * the new version. An empty `sealed` deletes the entry.
    */
-  putEntry(put: EntryPut): Promise<number | undefined>;
+  putEntry(put: EntryWrite): Promise<number | undefined>;
   /** Determines why `put` failed. */
-  findObstacle(put: EntryPut): Promise<{
+  diagnosePut(put: EntryWrite): Promise<{
     /** 0 if there is no entry. */
     readonly version: number;
     /** True if the entry already has the intended content. */
@@ -69,6 +69,6 @@ export interface VaultStore {
   }>;
   /** Returns entries sorted by name. */
   listEntries(
-    asked: EntriesAsked,
+    query: EntriesQuery,
   ): Promise<{ readonly entries: readonly VaultEntry[]; readonly hasMore: boolean }>;
 }

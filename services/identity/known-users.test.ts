@@ -12,12 +12,12 @@ function newIds(count: number): UserId[] {
 /** Returns a store that contains the given ids and counts the queries it receives. */
 function storeOf(known: readonly UserId[]): {
   asked: number[];
-  existing: (ids: readonly UserId[]) => Promise<readonly UserId[]>;
+  filterExisting: (ids: readonly UserId[]) => Promise<readonly UserId[]>;
 } {
   const asked: number[] = [];
   return {
     asked,
-    existing: async (ids) => {
+    filterExisting: async (ids) => {
       asked.push(ids.length);
       return ids.filter((id) => known.includes(id));
     },
@@ -31,37 +31,37 @@ describe('known users', () => {
     const store = storeOf([a, b, c]);
     const users = new KnownUsers(store);
     const answers = await Promise.all([
-      users.unknown([a, b]),
-      users.unknown([b, stranger]),
-      users.unknown([c, c]),
-      users.unknown([]),
+      users.findUnknown([a, b]),
+      users.findUnknown([b, stranger]),
+      users.findUnknown([c, c]),
+      users.findUnknown([]),
     ]);
     assert.deepEqual(answers, [[], [stranger], [], []]);
     assert.deepEqual(store.asked, [4]);
-    assert.deepEqual(await users.unknown([a, b, c]), []);
+    assert.deepEqual(await users.findUnknown([a, b, c]), []);
     assert.deepEqual(store.asked, [4]);
-    assert.deepEqual(await users.unknown([stranger]), [stranger]);
+    assert.deepEqual(await users.findUnknown([stranger]), [stranger]);
     assert.deepEqual(store.asked, [4, 1], 'a stranger may sign up meanwhile');
   });
 
   it('keep each query within its size limit, no matter how many are requested', async () => {
     const ids = newIds(2_500);
     const store = storeOf([]);
-    assert.equal((await new KnownUsers(store).unknown(ids)).length, 2_500);
+    assert.equal((await new KnownUsers(store).findUnknown(ids)).length, 2_500);
     assert.deepEqual(store.asked, [1_000, 1_000, 500]);
   });
 
   it('fail only the current callers when a query fails', async () => {
     let isAway = true;
     const users = new KnownUsers({
-      existing: async (ids) => {
+      filterExisting: async (ids) => {
         if (isAway) throw new ParleyError('BACKEND_UNAVAILABLE', 'away');
         return ids;
       },
     });
     const ids = newIds(1);
-    await assert.rejects(users.unknown(ids), ParleyError);
+    await assert.rejects(users.findUnknown(ids), ParleyError);
     isAway = false;
-    assert.deepEqual(await users.unknown(ids), []);
+    assert.deepEqual(await users.findUnknown(ids), []);
   });
 });

@@ -17,23 +17,23 @@ interface Batch {
 }
 
 export class KnownUsers {
-  readonly #store: Pick<AccountStore, 'existing'>;
-  readonly #remembered = new BoundedSet<UserId>(REMEMBERED_MAX);
+  readonly #store: Pick<AccountStore, 'filterExisting'>;
+  readonly #cache = new BoundedSet<UserId>(REMEMBERED_MAX);
   #batch: Batch | undefined;
 
-  constructor(store: Pick<AccountStore, 'existing'>) {
+  constructor(store: Pick<AccountStore, 'filterExisting'>) {
     this.#store = store;
   }
 
-  async unknown(userIds: readonly UserId[]): Promise<readonly UserId[]> {
-    const asked = [...new Set(userIds)].filter((id) => !this.#remembered.has(id));
+  async findUnknown(userIds: readonly UserId[]): Promise<readonly UserId[]> {
+    const uncached = [...new Set(userIds)].filter((id) => !this.#cache.has(id));
     const answers: Promise<UserId[]>[] = [];
-    for (let from = 0; from < asked.length; from += BATCH_MAX)
-      answers.push(this.#ask(asked.slice(from, from + BATCH_MAX)));
+    for (let from = 0; from < uncached.length; from += BATCH_MAX)
+      answers.push(this.#lookUp(uncached.slice(from, from + BATCH_MAX)));
     return (await Promise.all(answers)).flat();
   }
 
-  async #ask(ids: readonly UserId[]): Promise<UserId[]> {
+  async #lookUp(ids: readonly UserId[]): Promise<UserId[]> {
     const batch = this.#openBatch(ids.length);
     for (const id of ids) batch.ids.add(id);
     const found = await batch.found;
@@ -52,8 +52,8 @@ export class KnownUsers {
   async #query(batch: Batch): Promise<ReadonlySet<UserId>> {
     if (this.#batch === batch) this.#batch = undefined;
     invariant(batch.ids.size > 0 && batch.ids.size <= BATCH_MAX, 'known-users.batch-size');
-    const found = await this.#store.existing([...batch.ids]);
-    for (const id of found) this.#remembered.add(id);
+    const found = await this.#store.filterExisting([...batch.ids]);
+    for (const id of found) this.#cache.add(id);
     return new Set(found);
   }
 }

@@ -6,7 +6,7 @@
 import { BoundedMap } from '../../core/bounded-map.ts';
 import type { SessionId } from '../../core/ids.ts';
 
-interface Run {
+interface Streak {
   /** The number of the newest token that was presented again after a long delay. */
   readonly count: number;
   readonly length: number;
@@ -16,18 +16,18 @@ interface Run {
 const IN_A_ROW_MAX = 2;
 const SESSIONS_MAX = 10_000;
 
-export class LateRepeats {
-  readonly #runs = new BoundedMap<SessionId, Run>(SESSIONS_MAX);
+export class TokenReuseDetector {
+  readonly #streaks = new BoundedMap<SessionId, Streak>(SESSIONS_MAX);
 
   /**
    * Call this when a token is presented long after its successor was issued. Returns true if that happens too often to
    * be explained by lost responses.
    */
   isShared(sessionId: SessionId, count: number): boolean {
-    const run = this.#runs.get(sessionId);
+    const run = this.#streaks.get(sessionId);
     if (run?.count === count) return false;
     const length = run?.count === count - 1 ? run.length + 1 : 1;
-    this.#runs.set(sessionId, { count, length });
+    this.#streaks.set(sessionId, { count, length });
     return length > IN_A_ROW_MAX;
   }
 }

@@ -23,7 +23,7 @@ describe('password guesses from many addresses', () => {
     for (let i = 0; i < 100; i++) {
       const origin = { address: `2001:db8:0:${i}::/64` };
       throttle.check(target, origin);
-      throttle.failed(target, origin);
+      throttle.recordFailure(target, origin);
     }
   }
 
@@ -39,19 +39,19 @@ describe('password guesses from many addresses', () => {
   });
 
   it('do not lock the owner out of a familiar address, a session or a password reset', () => {
-    throttle.succeeded(ANN, HOME);
+    throttle.recordSuccess(ANN, HOME);
     guess100(ANN);
     throttle.check(ANN, HOME);
     throttle.check(ANN, { address: 'session', isSignedIn: true });
-    throttle.succeeded(ANN, HOME);
+    throttle.recordSuccess(ANN, HOME);
     assert.throws(() => throttle.check(ANN, ELSEWHERE), LIMITED);
-    throttle.forget(ANN);
+    throttle.clearFailures(ANN);
     throttle.check(ANN, ELSEWHERE);
   });
 
   it('are counted for an address that knew only the previous password', () => {
-    throttle.succeeded(ANN, ELSEWHERE);
-    throttle.forget(ANN);
+    throttle.recordSuccess(ANN, ELSEWHERE);
+    throttle.clearFailures(ANN);
     guess100(ANN);
     assert.throws(() => throttle.check(ANN, ELSEWHERE), LIMITED);
   });

@@ -17,7 +17,7 @@ export interface ThrottleLimits {
 /** An account is identified by its ID, because its owner can change the username. */
 type Target = UserId | { readonly unknownUsername: string };
 
-interface GuessOrigin extends Origin {
+interface AttemptOrigin extends Origin {
   /** True if the attempt comes from one of the account's sessions. */
   readonly isSignedIn?: boolean;
 }
@@ -41,7 +41,7 @@ export class LoginThrottle {
   readonly #byAddress: Counts = new BoundedMap(ENTRIES_MAX);
   readonly #byAccount: Counts = new BoundedMap(ENTRIES_MAX);
   /** The (account, address) pairs that have signed in successfully, least recent first. */
-  readonly #familiar = new BoundedSet<string>(ENTRIES_MAX);
+  readonly #trusted = new BoundedSet<string>(ENTRIES_MAX);
 
   constructor(clock: Clock, limits: ThrottleLimits) {
     this.#clock = clock;
@@ -49,44 +49,48 @@ export class LoginThrottle {
   }
 
   /** Throws RATE_LIMITED after too many failed attempts. Call this before verifying the password. */
-  check(target: Target, origin: GuessOrigin): void {
+  check(target: Target, origin: AttemptOrigin): void {
     const { loginFailuresMax } = this.#limits;
-    const key = keyOf(target, origin);
+    const key = getPairKey(target, origin);
     this.#enforce(this.#byAddress, key, loginFailuresMax);
-    if (origin.isSignedIn === true || this.#familiar.has(key)) return;
-    this.#enforce(this.#byAccount, nameOf(target), loginFailuresMax * ACCOUNT_FAILURES_FACTOR);
+    if (origin.isSignedIn === true || this.#trusted.has(key)) return;
+    this.#enforce(
+      this.#byAccount,
+      getTargetKey(target),
+      loginFailuresMax * ACCOUNT_FAILURES_FACTOR,
+    );
   }
 
-  failed(target: Target, origin: Origin): void {
+  recordFailure(target: Target, origin: Origin): void {
     const { loginWindowMs } = this.#limits;
-    this.#count(this.#byAddress, keyOf(target, origin), loginWindowMs);
-    this.#count(this.#byAccount, nameOf(target), loginWindowMs * ACCOUNT_WINDOW_FACTOR);
+    this.#increment(this.#byAddress, getPairKey(target, origin), loginWindowMs);
+    this.#increment(this.#byAccount, getTargetKey(target), loginWindowMs * ACCOUNT_WINDOW_FACTOR);
   }
 
   /** Clears the failures from all addresses once the user has a new password. */
-  forget(userId: UserId): void {
-    const prefix = keyOf(userId, { address: '' });
+  clearFailures(userId: UserId): void {
+    const prefix = getPairKey(userId, { address: '' });
     for (const key of this.#byAddress.keys())
       if (key.startsWith(prefix)) this.#byAddress.delete(key);
     this.#byAccount.delete(userId);
-    this.forgetAddresses(userId);
+    this.clearTrustedAddresses(userId);
   }
 
   /** Removes the exemption for addresses that signed in with the previous password, because one of them may belong to an attacker. */
-  forgetAddresses(userId: UserId): void {
-    const prefix = keyOf(userId, { address: '' });
-    for (const key of this.#familiar) if (key.startsWith(prefix)) this.#familiar.delete(key);
+  clearTrustedAddresses(userId: UserId): void {
+    const prefix = getPairKey(userId, { address: '' });
+    for (const key of this.#trusted) if (key.startsWith(prefix)) this.#trusted.delete(key);
   }
 
   /** Keeps the account's count, so that the owner's sign-ins do not give an attacker more guesses. */
-  succeeded(target: Target, origin: Origin): void {
-    const key = keyOf(target, origin);
+  recordSuccess(target: Target, origin: Origin): void {
+    const key = getPairKey(target, origin);
     this.#byAddress.delete(key);
-    this.#familiar.add(key);
+    this.#trusted.add(key);
   }
 
   #enforce(counts: Counts, key: string, failuresMax: number): void {
-    const found = this.#current(counts, key);
+    const found = this.#getFailures(counts, key);
     if (found === undefined || found.count < failuresMax) return;
     throw new ParleyError(
       'RATE_LIMITED',
@@ -96,8 +100,8 @@ export class LoginThrottle {
     );
   }
 
-  #count(counts: Counts, key: string, windowMs: number): void {
-    const found = this.#current(counts, key);
+  #increment(counts: Counts, key: string, windowMs: number): void {
+    const found = this.#getFailures(counts, key);
     if (found !== undefined) {
       found.count += 1;
       return;
@@ -105,7 +109,7 @@ export class LoginThrottle {
     counts.set(key, { count: 1, windowEndMs: this.#clock.monotonicMs() + windowMs });
   }
 
-  #current(counts: Counts, key: string): Failures | undefined {
+  #getFailures(counts: Counts, key: string): Failures | undefined {
     const found = counts.get(key);
     if (found === undefined || found.windowEndMs > this.#clock.monotonicMs()) return found;
     counts.delete(key);
@@ -113,10 +117,10 @@ export class LoginThrottle {
   }
 }
 
-function nameOf(target: Target): string {
+function getTargetKey(target: Target): string {
   return typeof target === 'string' ? target : `@${target.unknownUsername}`;
 }
 
-function keyOf(target: Target, origin: Origin): string {
-  return `${nameOf(target)}\n${origin.address}`;
+function getPairKey(target: Target, origin: Origin): string {
+  return `${getTargetKey(target)}\n${origin.address}`;
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash, generateKeyPairSync, sign } from 'node:crypto';
 import { describe, it } from 'mocha';
-import { proofOf } from './message-proof.ts';
+import { verifyProof } from './message-proof.ts';
 
 const hash = (text: string): Buffer => createHash('sha256').update(text).digest();
 
@@ -15,17 +15,20 @@ describe('a recipient’s proof of an encrypted message', () => {
   const shown = { bound, content: Buffer.from(written), signature: sign(null, signed, privateKey) };
 
   it('proves that the sender sent exactly this text in exactly this place', () => {
-    assert.equal(proofOf(shown, keys, 2_000), 'holds');
+    assert.equal(verifyProof(shown, keys, 2_000), 'holds');
     const content = Buffer.from(written.replace('find', 'miss'));
-    assert.equal(proofOf({ ...shown, content }, keys, 2_000), 'fails');
-    assert.equal(proofOf({ ...shown, bound: bound.replace('|7|', '|8|') }, keys, 2_000), 'fails');
-    assert.equal(proofOf({ ...shown, signature: Buffer.from('none') }, keys, 2_000), 'fails');
+    assert.equal(verifyProof({ ...shown, content }, keys, 2_000), 'fails');
+    assert.equal(
+      verifyProof({ ...shown, bound: bound.replace('|7|', '|8|') }, keys, 2_000),
+      'fails',
+    );
+    assert.equal(verifyProof({ ...shown, signature: Buffer.from('none') }, keys, 2_000), 'fails');
   });
 
   it('cannot be verified after the sender’s keys have changed', () => {
     const other = generateKeyPairSync('ed25519').publicKey.export({ format: 'jwk' }).x ?? '';
-    const anew = { accountKey: Buffer.from(other, 'base64url'), sinceTimeMs: 3_000 };
-    assert.equal(proofOf(shown, anew, 2_000), 'unknown');
-    assert.equal(proofOf(shown, undefined, 2_000), 'unknown');
+    const again = { accountKey: Buffer.from(other, 'base64url'), sinceTimeMs: 3_000 };
+    assert.equal(verifyProof(shown, again, 2_000), 'unknown');
+    assert.equal(verifyProof(shown, undefined, 2_000), 'unknown');
   });
 });

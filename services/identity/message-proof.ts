@@ -3,17 +3,17 @@
  * "Formats"). The server cannot read the message, but it knows the sender's public key and the message's position.
  */
 import { createHash, createPublicKey, verify } from 'node:crypto';
-import type { Proof, ShownContent } from './contract.ts';
+import type { SignatureStatus, DisclosedContent } from './contract.ts';
 import type { AccountKeys } from './key-forms.ts';
 
 const SIGNED = 'parley message 1|';
 
 /** `keys` are the sender's current keys. */
-export function proofOf(
-  { bound, content, signature }: ShownContent,
+export function verifyProof(
+  { bound, content, signature }: DisclosedContent,
   keys: Pick<AccountKeys, 'accountKey' | 'sinceTimeMs'> | undefined,
   timeMs: number,
-): Proof {
+): SignatureStatus {
   if (keys === undefined) return 'unknown';
   const signed = Buffer.concat([Buffer.from(SIGNED), sha256(bound), sha256(content)]);
   const x = Buffer.from(keys.accountKey).toString('base64url');

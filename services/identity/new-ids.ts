@@ -22,21 +22,21 @@ export function newSessionId(nowMs: number): SessionId {
   return newId('ses', nowMs) as SessionId;
 }
 
-export function userIdOf(text: unknown, field: string): UserId {
-  return idOf('usr', text, field) as UserId;
+export function parseUserId(text: unknown, field: string): UserId {
+  return checkId('usr', text, field) as UserId;
 }
 
-export function deviceIdOf(text: unknown, field: string): DeviceId {
-  return idOf('dev', text, field) as DeviceId;
+export function parseDeviceId(text: unknown, field: string): DeviceId {
+  return checkId('dev', text, field) as DeviceId;
 }
 
-export function sessionIdOf(text: unknown, field: string): SessionId {
-  return idOf('ses', text, field) as SessionId;
+export function parseSessionId(text: unknown, field: string): SessionId {
+  return checkId('ses', text, field) as SessionId;
 }
 /* oxlint-enable typescript/no-unsafe-type-assertion */
 
 /** Returns the text unchanged. Throws BAD_ID with the field name unless it is an ID with that prefix. */
-export function idOf(prefix: IdPrefix, text: unknown, field: string): string {
+export function checkId(prefix: IdPrefix, text: unknown, field: string): string {
   const given = typeof text === 'string' ? text : '';
   parseId(prefix, given, field);
   return given;

@@ -7,7 +7,7 @@ const GROUPS = 4;
 const GROUP_LETTERS = 4;
 
 /** Returns a password with 79 random bits that can be read out over the phone. */
-export function newPassword(): string {
+export function generatePassword(): string {
   const letter = (): string => LETTERS.charAt(randomInt(LETTERS.length));
   const group = (): string => Array.from({ length: GROUP_LETTERS }, letter).join('');
   return Array.from({ length: GROUPS }, group).join('-');

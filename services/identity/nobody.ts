@@ -4,7 +4,7 @@ import { encodeId, type DeviceId, type SessionId, type UserId } from '../../core
 import type { Caller } from './contract.ts';
 
 /* oxlint-disable typescript/no-unsafe-type-assertion -- no account, device or session has the all-zero ID */
-export const NOBODY: Caller = {
+export const ANONYMOUS_CALLER: Caller = {
   userId: encodeId('usr', NO_ID) as UserId,
   deviceId: encodeId('dev', NO_ID) as DeviceId,
   sessionId: encodeId('ses', NO_ID) as SessionId,

@@ -30,7 +30,7 @@ export interface KeyWrap {
 }
 
 /** Deliberately slow, and runs on dedicated threads. Rejects with OVERLOADED if the queue is full. */
-export interface Passwords {
+export interface PasswordHasher {
   hash(password: string): Promise<string>;
   verify(passwordHash: string, password: string): Promise<boolean>;
   stop(): Promise<void>;
@@ -111,7 +111,7 @@ export interface AccountStore {
    */
   searchAccounts(query: string, limit: number): Promise<readonly AccountRow[]>;
   /** Returns the first searchable users, sorted by username. */
-  firstAccounts(limit: number): Promise<readonly AccountRow[]>;
+  listFirstAccounts(limit: number): Promise<readonly AccountRow[]>;
   updateProfile(write: ProfileWrite): Promise<AccountRow | 'stale' | 'taken'>;
   /** Returns false if the stored hash no longer equals `replaced`, which means that the password was changed concurrently. */
   setPasswordHash(
@@ -119,19 +119,19 @@ export interface AccountStore {
     hashes: { readonly replaced: string; readonly passwordHash: string },
   ): Promise<boolean>;
   /** Filters the given users down to those that others can message, which excludes guests. */
-  existing(userIds: readonly UserId[]): Promise<readonly UserId[]>;
+  filterExisting(userIds: readonly UserId[]): Promise<readonly UserId[]>;
   /** Returns disabled and erased users. The filter selects either from a list of users or from all users disabled since a given time. */
-  disabledUsers(filter: DisabledFilter): Promise<readonly UserId[]>;
-  hidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]>;
+  listDisabledUsers(filter: DisabledFilter): Promise<readonly UserId[]>;
+  filterHidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]>;
   /** Returns the users whose profile has changed since the given time, oldest change first. */
-  changedProfiles(
+  listChangedProfiles(
     sinceMs: number,
     limit: number,
   ): Promise<readonly { readonly userId: UserId; readonly updateTimeMs: number }[]>;
   recordSeen(seen: readonly Seen[]): Promise<void>;
   insertSignupCode(codeHash: Uint8Array, uses: number, timeMs: number): Promise<void>;
   /** Consumes one use of the code. Returns false if it is unknown, revoked or used up. */
-  takeSignupCode(codeHash: Uint8Array): Promise<boolean>;
+  consumeSignupCode(codeHash: Uint8Array): Promise<boolean>;
 }
 
 export interface DeviceRow {
@@ -207,9 +207,9 @@ export interface SessionStore {
   countSessions(userId: UserId): Promise<{ readonly total: number; readonly revoked: number }>;
   /** Revokes the user's matching live sessions and returns them. */
   revoke(match: RevokeMatch, timeMs: number): Promise<readonly Revocation[]>;
-  pendingRevocations(limit: number): Promise<readonly Revocation[]>;
+  listPendingRevocations(limit: number): Promise<readonly Revocation[]>;
   markAnnounced(sessionIds: readonly SessionId[], timeMs: number): Promise<void>;
-  revokedSince(timeMs: number): Promise<readonly Revocation[]>;
+  listRevokedSince(timeMs: number): Promise<readonly Revocation[]>;
   /** Deletes sessions that expired before the given time, except those whose revocation has not been announced yet. */
   prune(expiredBeforeMs: number): Promise<void>;
 }
@@ -253,20 +253,20 @@ export interface ContactStore {
    */
   setContact(change: ContactChange, countMax: number): Promise<ContactChange | 'full'>;
   /** Records that the log has received this row. The row stays marked while another call for the same pair is still pending. */
-  settled(change: ContactChange): Promise<void>;
+  markSettled(change: ContactChange): Promise<void>;
   /** Returns the rows written before the given time that the log has not received yet. */
-  unsettled(beforeMs: number, limit: number): Promise<readonly ContactChange[]>;
+  listUnsettled(beforeMs: number, limit: number): Promise<readonly ContactChange[]>;
   /** Records that the log has received the row's current state. Does nothing if the row has changed. */
-  allSettled(change: ContactChange): Promise<void>;
-  listContacts(ownerId: UserId, page: ContactsAsked): Promise<readonly KeyedContact[]>;
+  markAllSettled(change: ContactChange): Promise<void>;
+  listContacts(ownerId: UserId, page: ContactsQuery): Promise<readonly KeyedContact[]>;
   /** Returns all rows between the user and these other users, in both directions. */
-  between(userId: UserId, others: readonly UserId[]): Promise<readonly ContactChange[]>;
-  changedContacts(sinceMs: number, limit: number): Promise<readonly ContactChange[]>;
+  listBetween(userId: UserId, others: readonly UserId[]): Promise<readonly ContactChange[]>;
+  listChangedContacts(sinceMs: number, limit: number): Promise<readonly ContactChange[]>;
   /** Deletes contacts that ended before the given time. */
   pruneContacts(endedBeforeMs: number): Promise<void>;
 }
 
-export interface ContactsAsked {
+export interface ContactsQuery {
   /** Selects the contacts changed since this time, including ended ones. If undefined, selects all current contacts. */
   readonly sinceMs: number | undefined;
   /** The hex key of the last contact seen, or '' to start from the beginning. */

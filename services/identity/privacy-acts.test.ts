@@ -4,20 +4,25 @@ import { encodeId, newRawId } from '../../core/ids.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { ErasureRow, ErasureStore } from './erasure-store.ts';
 import type { HoldStore } from './hold-store.ts';
-import { userIdOf } from './new-ids.ts';
-import { PrivacyActs } from './privacy-acts.ts';
+import { parseUserId } from './new-ids.ts';
+import { PrivacyActions } from './privacy-acts.ts';
 
 describe('operator privacy actions', () => {
   it('erase an already erased account again, as is needed after a restore', async () => {
-    const userId = userIdOf(encodeId('usr', newRawId(1)), 'user');
+    const userId = parseUserId(encodeId('usr', newRawId(1)), 'user');
     const asked = { askedBy: 'self', askTimeMs: 1, walked: '', parts: [], endTimeMs: 2 };
     let row: ErasureRow = { userId, ...asked, messages: false, stage: 'done', dueMs: undefined };
     const unused = (): never => assert.fail('not asked for');
     const erasures: ErasureStore = {
       ...{ begin: unused, list: unused, claim: unused, save: unused },
-      ...{ eraseAccount: unused, eraseRest: unused, endTraces: unused, heldNames: unused },
+      ...{
+        eraseAccount: unused,
+        eraseRemainder: unused,
+        purgeTraces: unused,
+        findHeldNames: unused,
+      },
       find: async () => row,
-      again: async (_, messages, dueMs) => {
+      restart: async (_, messages, dueMs) => {
         if (row.stage !== 'done') return false;
         row = { ...row, messages, stage: 'rest', dueMs };
         return true;
@@ -25,11 +30,11 @@ describe('operator privacy actions', () => {
     };
     const holds: HoldStore = {
       ...{ addHold: unused, removeHold: unused, listHolds: unused },
-      ...{ heldIds: unused, tellShards: unused, holdFiles: unused },
+      ...{ getHeldIds: unused, syncShards: unused, holdFiles: unused },
     };
     const stores = { erasures, holds };
     const clock = new VirtualTime();
-    const acts = new PrivacyActs({ stores, clock, erasedMs: 1, user: unused, revoke: unused });
+    const acts = new PrivacyActions({ stores, clock, erasedMs: 1, user: unused, revoke: unused });
     const request = { operator: 'eve', messages: true };
     const again = await acts.erase(userId, request);
     assert.deepEqual([again.changed, again.erasure.stage], [true, 'rest']);

@@ -4,13 +4,13 @@ import { ParleyError } from '../../core/errors.ts';
 import { parseId, type UserId } from '../../core/ids.ts';
 import type { UserRecord } from './administration-store.ts';
 import type { ErasureRow, ErasureStore, HeldName } from './erasure-store.ts';
-import { Erasing, type AskedErasure } from './erasing.ts';
+import { AccountEraser, type ErasureResult } from './erasing.ts';
 import type { HoldRow, HoldStore } from './hold-store.ts';
-import { userIdOf } from './new-ids.ts';
+import { parseUserId } from './new-ids.ts';
 import type { RevokeMatch } from './ports.ts';
-import { checkName, checkWords } from './text-rules.ts';
+import { checkName, checkFreeText } from './text-rules.ts';
 
-interface PrivacyActsParts {
+interface PrivacyActionsOptions {
   readonly stores: { readonly erasures: ErasureStore; readonly holds: HoldStore };
   readonly clock: Clock;
   /** After this long, the last traces of an erased account are removed. */
@@ -20,31 +20,31 @@ interface PrivacyActsParts {
   readonly revoke: (match: RevokeMatch) => Promise<number>;
 }
 
-export class PrivacyActs {
-  readonly #parts: PrivacyActsParts;
+export class PrivacyActions {
+  readonly #options: PrivacyActionsOptions;
 
-  constructor(parts: PrivacyActsParts) {
-    this.#parts = parts;
+  constructor(options: PrivacyActionsOptions) {
+    this.#options = options;
   }
 
   /** If called again with the user's ID, reports the progress and removes anything that a restored backup has brought back. */
   async erase(
     named: string,
     { operator, messages }: { readonly operator: string; readonly messages: boolean },
-  ): Promise<AskedErasure & { readonly erasure: ErasureRow; readonly ended: number }> {
-    const { stores, clock, erasedMs, user } = this.#parts;
-    const known = await this.#known(named);
+  ): Promise<ErasureResult & { readonly erasure: ErasureRow; readonly ended: number }> {
+    const { stores, clock, erasedMs, user } = this.#options;
+    const known = await this.#findErasure(named);
     if (known !== undefined) {
-      const changed = await stores.erasures.again(known.userId, messages, clock.nowMs());
+      const changed = await stores.erasures.restart(known.userId, messages, clock.nowMs());
       const erasure = (await stores.erasures.find(known.userId)) ?? known;
       return { erasure, changed, ended: 0 };
     }
     const { userId } = await user(named);
     let ended = 0;
     const revoke = async (match: RevokeMatch): Promise<void> => {
-      ended = await this.#parts.revoke(match);
+      ended = await this.#options.revoke(match);
     };
-    const erasing = new Erasing({ store: stores.erasures, clock, erasedMs, revoke });
+    const erasing = new AccountEraser({ store: stores.erasures, clock, erasedMs, revoke });
     const by = checkName(operator, 'operator') || 'operator';
     const { erasure, changed } = await erasing.begin(userId, { by, messages });
     if (erasure !== undefined) return { erasure, changed, ended };
@@ -53,27 +53,27 @@ export class PrivacyActs {
     });
   }
 
-  async erasure(userId: string): Promise<ErasureRow> {
-    const found = await this.#parts.stores.erasures.find(userIdOf(userId, 'user'));
+  async getErasure(userId: string): Promise<ErasureRow> {
+    const found = await this.#options.stores.erasures.find(parseUserId(userId, 'user'));
     if (found !== undefined) return found;
     throw new ParleyError('USER_UNKNOWN', 'no account with this id was erased');
   }
 
   /** Newest first. */
-  async erasures(after: string, limit: number): Promise<readonly ErasureRow[]> {
-    const behind = after === '' ? undefined : userIdOf(after, 'after');
-    return this.#parts.stores.erasures.list(behind, limit);
+  async listErasures(after: string, limit: number): Promise<readonly ErasureRow[]> {
+    const behind = after === '' ? undefined : parseUserId(after, 'after');
+    return this.#options.stores.erasures.list(behind, limit);
   }
 
   async addHold(
     of: string,
     { reason, operator }: { readonly reason: string; readonly operator: string },
   ): Promise<{ readonly hold: HoldRow; readonly changed: boolean }> {
-    const { stores, clock } = this.#parts;
-    const heldId = await this.#heldId(of);
+    const { stores, clock } = this.#options;
+    const heldId = await this.#resolveHeldId(of);
     const hold = {
       heldId,
-      reason: reason === '' ? '' : checkWords(reason, 'reason'),
+      reason: reason === '' ? '' : checkFreeText(reason, 'reason'),
       addedBy: checkName(operator, 'operator'),
       addTimeMs: clock.nowMs(),
     };
@@ -82,16 +82,16 @@ export class PrivacyActs {
     return { hold: all.find((one) => one.heldId === heldId) ?? hold, changed };
   }
 
-  holds(): Promise<readonly HoldRow[]> {
-    return this.#parts.stores.holds.listHolds();
+  listHolds(): Promise<readonly HoldRow[]> {
+    return this.#options.stores.holds.listHolds();
   }
 
-  heldNames(userIds: readonly string[]): Promise<readonly HeldName[]> {
-    return this.#parts.stores.erasures.heldNames(userIds);
+  findHeldNames(userIds: readonly string[]): Promise<readonly HeldName[]> {
+    return this.#options.stores.erasures.findHeldNames(userIds);
   }
 
   async removeHold(of: string): Promise<HoldRow> {
-    const removed = await this.#parts.stores.holds.removeHold(await this.#heldId(of));
+    const removed = await this.#options.stores.holds.removeHold(await this.#resolveHeldId(of));
     if (removed !== undefined) return removed;
     throw new ParleyError('BAD_FIELD', 'there is no such hold; run "hold list" to see holds', {
       field: 'of',
@@ -99,17 +99,17 @@ export class PrivacyActs {
   }
 
   /** An erased user can be identified only by ID. */
-  async #heldId(of: string): Promise<string> {
+  async #resolveHeldId(of: string): Promise<string> {
     if (of.startsWith('cnv_')) {
       parseId('cnv', of, 'of');
       return of;
     }
-    return (await this.#known(of))?.userId ?? (await this.#parts.user(of)).userId;
+    return (await this.#findErasure(of))?.userId ?? (await this.#options.user(of)).userId;
   }
 
-  async #known(named: string): Promise<ErasureRow | undefined> {
+  async #findErasure(named: string): Promise<ErasureRow | undefined> {
     if (!/^usr_[0-9a-z]{26}$/.test(named)) return undefined;
-    const userId: UserId = userIdOf(named, 'user');
-    return this.#parts.stores.erasures.find(userId);
+    const userId: UserId = parseUserId(named, 'user');
+    return this.#options.stores.erasures.find(userId);
   }
 }

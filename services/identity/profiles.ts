@@ -3,8 +3,8 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { UserId } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import { isBlank, onOneLine } from '../../core/texts.ts';
-import { commandsIn } from './bot-commands.ts';
+import { isBlank, toSingleLine } from '../../core/texts.ts';
+import { parseCommands } from './bot-commands.ts';
 import type {
   Caller,
   LastSeenPrivacy,
@@ -17,9 +17,9 @@ import type {
   UserPresence,
   UserStatus,
 } from './contract.ts';
-import { idOf, userIdOf } from './new-ids.ts';
+import { checkId, parseUserId } from './new-ids.ts';
 import type { AccountRow, AccountStore, ProfileFields } from './ports.ts';
-import { quietHoursIn, quietHoursText } from './quiet-hours.ts';
+import { parseQuietHours, formatQuietHours } from './quiet-hours.ts';
 import { checkName, checkStatusText, checkUrl, checkUsername } from './text-rules.ts';
 
 /** The maximum number of users that one call reads by ID. */
@@ -35,23 +35,23 @@ const READS: readonly ReadsPrivacy[] = ['all', 'none'];
 const LAST_SEEN: readonly LastSeenPrivacy[] = ['all', 'contacts', 'none'];
 
 /** Returns the contact relationships between a viewer and these users. */
-type Relations = (viewer: UserId, userIds: readonly UserId[]) => Promise<readonly Relation[]>;
+type RelationLookup = (viewer: UserId, userIds: readonly UserId[]) => Promise<readonly Relation[]>;
 
 export class Profiles {
   readonly #store: AccountStore;
   readonly #clock: Clock;
-  readonly #relations: Relations;
+  readonly #getRelations: RelationLookup;
   /** The most recent search of each user who has a search in progress. */
   readonly #searches = new Map<UserId, Promise<unknown>>();
 
-  constructor(store: AccountStore, clock: Clock, relations: Relations) {
+  constructor(store: AccountStore, clock: Clock, relations: RelationLookup) {
     this.#store = store;
     this.#clock = clock;
-    this.#relations = relations;
+    this.#getRelations = relations;
   }
 
   async get(caller: Caller, userId: string): Promise<User> {
-    const [user] = await this.#seenBy(caller, [await this.#row(caller, userId)]);
+    const [user] = await this.#toVisibleUsers(caller, [await this.#requireRow(caller, userId)]);
     invariant(user !== undefined, 'profiles.one-for-one');
     return user;
   }
@@ -61,19 +61,19 @@ export class Profiles {
       throw new ParleyError('BAD_FIELD', `at most ${USERS_MAX} ids are allowed per request`, {
         field: 'ids',
       });
-    const ids = userIds.map((id) => userIdOf(id, 'ids'));
-    return this.#seenBy(caller, await this.#store.findAccounts([...new Set(ids)]));
+    const ids = userIds.map((id) => parseUserId(id, 'ids'));
+    return this.#toVisibleUsers(caller, await this.#store.findAccounts([...new Set(ids)]));
   }
 
-  async hidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]> {
+  async filterHidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]> {
     if (userIds.length > HIDING_MAX)
       throw new ParleyError('BAD_FIELD', `at most ${HIDING_MAX} ids are allowed per request`, {
         field: 'ids',
       });
-    return this.#store.hidingReads(userIds);
+    return this.#store.filterHidingReads(userIds);
   }
 
-  async presences(userIds: readonly UserId[]): Promise<readonly UserPresence[]> {
+  async getPresences(userIds: readonly UserId[]): Promise<readonly UserPresence[]> {
     if (userIds.length > PRESENCES_MAX)
       throw new ParleyError('BAD_FIELD', `at most ${PRESENCES_MAX} ids are allowed per request`, {
         field: 'ids',
@@ -98,20 +98,20 @@ export class Profiles {
   async search(caller: Caller, request: SearchUsersRequest): Promise<readonly User[]> {
     const query = checkName(request.query, 'query').trim().replace(/^@/, '');
     const limit = Math.min(SEARCH_MAX, Math.max(1, Math.trunc(request.pageSize ?? SEARCH_MAX)));
-    const rows = await this.#inTurn(caller.userId, () =>
-      query === '' ? this.#everybody(limit) : this.#store.searchAccounts(query, limit),
+    const rows = await this.#runSerially(caller.userId, () =>
+      query === '' ? this.#listAll(limit) : this.#store.searchAccounts(query, limit),
     );
-    return this.#seenBy(caller, rows);
+    return this.#toVisibleUsers(caller, rows);
   }
 
   async updateMe(caller: Caller, patch: UserPatch, ifMatch: string | undefined): Promise<User> {
-    return userOf(await this.#change(caller, patch, ifMatch), caller.userId);
+    return toUser(await this.#applyPatch(caller, patch, ifMatch), caller.userId);
   }
 
   async getStatus(caller: Caller, userId: string): Promise<Status> {
-    const row = await this.#row(caller, userId);
-    const [relation] = await this.#relations(caller.userId, [row.userId]);
-    return statusOf(row, caller.userId, relation);
+    const row = await this.#requireRow(caller, userId);
+    const [relation] = await this.#getRelations(caller.userId, [row.userId]);
+    return getVisibleStatus(row, caller.userId, relation);
   }
 
   async setStatus(
@@ -119,14 +119,18 @@ export class Profiles {
     request: { readonly status?: string; readonly statusText?: string },
   ): Promise<Status> {
     const patch: UserPatch = {
-      ...(request.status === undefined ? {} : { status: statusFrom(request.status) }),
+      ...(request.status === undefined ? {} : { status: parseStatus(request.status) }),
       ...(request.statusText === undefined ? {} : { statusText: request.statusText }),
     };
-    return statusOf(await this.#change(caller, patch, undefined), caller.userId, undefined);
+    return getVisibleStatus(
+      await this.#applyPatch(caller, patch, undefined),
+      caller.userId,
+      undefined,
+    );
   }
 
   /** Runs each user's searches sequentially, because a search may take 0.1 s of database time and there are only a few connections. */
-  async #inTurn<T>(userId: UserId, search: () => Promise<T>): Promise<T> {
+  async #runSerially<T>(userId: UserId, search: () => Promise<T>): Promise<T> {
     const before = this.#searches.get(userId) ?? Promise.resolve();
     const own = before.then(search, search);
     this.#searches.set(userId, own);
@@ -137,28 +141,28 @@ export class Profiles {
     }
   }
 
-  async #seenBy({ userId }: Caller, rows: readonly AccountRow[]): Promise<readonly User[]> {
+  async #toVisibleUsers({ userId }: Caller, rows: readonly AccountRow[]): Promise<readonly User[]> {
     const ids = rows.map((row) => row.userId).filter((id) => id !== userId);
-    const relations = ids.length === 0 ? [] : await this.#relations(userId, ids);
+    const relations = ids.length === 0 ? [] : await this.#getRelations(userId, ids);
     const known = new Map(relations.map((relation) => [relation.userId, relation]));
-    return rows.map((row) => userOf(row, userId, known.get(row.userId)));
+    return rows.map((row) => toUser(row, userId, known.get(row.userId)));
   }
 
-  async #everybody(limit: number): Promise<readonly AccountRow[]> {
-    const rows = await this.#store.firstAccounts(SEARCH_MAX + 1);
+  async #listAll(limit: number): Promise<readonly AccountRow[]> {
+    const rows = await this.#store.listFirstAccounts(SEARCH_MAX + 1);
     return rows.length > SEARCH_MAX ? [] : rows.slice(0, limit);
   }
 
-  async #change(
+  async #applyPatch(
     caller: Caller,
     patch: UserPatch,
     ifMatch: string | undefined,
   ): Promise<AccountRow> {
     for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
-      const row = await this.#row(caller, 'me');
-      if (ifMatch !== undefined && ifMatch !== etagOf(row)) break;
+      const row = await this.#requireRow(caller, 'me');
+      if (ifMatch !== undefined && ifMatch !== formatEtag(row)) break;
       const { userId, version } = row;
-      const fields = patched(row, patch);
+      const fields = patchProfile(row, patch);
       const nowMs = this.#clock.nowMs();
       const hides = fields.status === 'invisible' && row.status !== 'invisible';
       // To other users, this looks like the user going offline. They cannot see when a status was chosen.
@@ -178,8 +182,8 @@ export class Profiles {
     );
   }
 
-  async #row(caller: Caller, id: string): Promise<AccountRow> {
-    const userId: UserId = id === 'me' ? caller.userId : userIdOf(id, 'userId');
+  async #requireRow(caller: Caller, id: string): Promise<AccountRow> {
+    const userId: UserId = id === 'me' ? caller.userId : parseUserId(id, 'userId');
     const [row] = await this.#store.findAccounts([userId]);
     if (row === undefined) throw new ParleyError('USER_UNKNOWN', 'there is no user with this id');
     return row;
@@ -187,38 +191,38 @@ export class Profiles {
 }
 
 /** Returns the profile as visible to `viewer`. */
-export function userOf(row: AccountRow, viewer: UserId, relation?: Relation): User {
+export function toUser(row: AccountRow, viewer: UserId, relation?: Relation): User {
   const isSelf = row.userId === viewer;
   const { lastSeenTimeMs } = row;
-  const showsSeen = lastSeenTimeMs !== undefined && (isSelf || isOpenTo(row, relation));
+  const showsSeen = lastSeenTimeMs !== undefined && (isSelf || canSeeLastSeen(row, relation));
   const privacy = { reads: row.readsPrivacy, lastSeen: row.lastSeenPrivacy };
   return {
     userId: row.userId,
     kind: row.kind,
     username: row.username,
-    displayName: nameShown(row),
+    displayName: getDisplayName(row),
     ...(row.pictureMediaId === '' ? {} : { pictureMediaId: row.pictureMediaId }),
     ...(row.pictureUrl === '' ? {} : { pictureUrl: row.pictureUrl }),
     ...(row.statusText === '' ? {} : { statusText: row.statusText }),
     ...(showsSeen ? { lastSeenTimeMs } : {}),
-    ...(isSelf ? { privacy, ...ownQuietHours(row) } : {}),
+    ...(isSelf ? { privacy, ...getQuietHoursField(row) } : {}),
     ...(isSelf && row.role !== '' ? { role: row.role } : {}),
-    ...(row.commands === '' ? {} : { commands: commandsIn(row.commands) }),
+    ...(row.commands === '' ? {} : { commands: parseCommands(row.commands) }),
     createTimeMs: row.createTimeMs,
     updateTimeMs: row.updateTimeMs,
-    etag: etagOf(row),
+    etag: formatEtag(row),
   };
 }
 
 /** Whether the viewer may see the user's last seen time. */
-function isOpenTo({ lastSeenPrivacy }: AccountRow, relation: Relation | undefined): boolean {
+function canSeeLastSeen({ lastSeenPrivacy }: AccountRow, relation: Relation | undefined): boolean {
   if (relation?.isBlocked === true || lastSeenPrivacy === 'none') return false;
   return lastSeenPrivacy === 'all' || relation?.isFriend === true;
 }
 
 /** Names stored by an older version may contain line breaks or have no visible characters. */
-function nameShown({ username, displayName }: AccountRow): string {
-  const name = onOneLine(displayName);
+function getDisplayName({ username, displayName }: AccountRow): string {
+  const name = toSingleLine(displayName);
   return isBlank(name) ? username : name;
 }
 
@@ -226,20 +230,20 @@ function nameShown({ username, displayName }: AccountRow): string {
  * Returns the status that the user set. Others see only `away` and `busy`. A user who set `online` may or may not be
  * connected, and looks the same as an invisible user.
  */
-function statusOf(row: AccountRow, viewer: UserId, relation: Relation | undefined): Status {
+function getVisibleStatus(row: AccountRow, viewer: UserId, relation: Relation | undefined): Status {
   const { userId, status, statusText, lastSeenTimeMs } = row;
-  const isOpen = userId === viewer || isOpenTo(row, relation);
-  const isTold = userId === viewer || (isOpen && (status === 'away' || status === 'busy'));
+  const isOpen = userId === viewer || canSeeLastSeen(row, relation);
+  const isVisible = userId === viewer || (isOpen && (status === 'away' || status === 'busy'));
   return {
     userId,
-    status: isTold ? status : 'offline',
+    status: isVisible ? status : 'offline',
     statusText,
     ...(isOpen && lastSeenTimeMs !== undefined ? { lastSeenTimeMs } : {}),
   };
 }
 
 /** Updates the keys that are present. null clears a field. */
-function patched(row: AccountRow, patch: UserPatch): ProfileFields {
+function patchProfile(row: AccountRow, patch: UserPatch): ProfileFields {
   if (patch.username !== undefined && row.kind === 'guest')
     throw new ParleyError(
       'SCOPE_REQUIRED',
@@ -248,29 +252,37 @@ function patched(row: AccountRow, patch: UserPatch): ProfileFields {
   const privacy = patch.privacy === null ? { reads: null, lastSeen: null } : (patch.privacy ?? {});
   return {
     username: patch.username === undefined ? row.username : checkUsername(patch.username),
-    displayName: changed(row.displayName, patch.displayName, (text) =>
+    displayName: patchField(row.displayName, patch.displayName, (text) =>
       checkName(text, 'displayName'),
     ),
-    pictureMediaId: changed(row.pictureMediaId, patch.pictureMediaId, (text) =>
-      text === '' ? '' : idOf('med', text, 'pictureMediaId'),
+    pictureMediaId: patchField(row.pictureMediaId, patch.pictureMediaId, (text) =>
+      text === '' ? '' : checkId('med', text, 'pictureMediaId'),
     ),
-    pictureUrl: changed(row.pictureUrl, patch.pictureUrl, (text) => checkUrl(text, 'pictureUrl')),
-    statusText: changed(row.statusText, patch.statusText, (text) =>
+    pictureUrl: patchField(row.pictureUrl, patch.pictureUrl, (text) =>
+      checkUrl(text, 'pictureUrl'),
+    ),
+    statusText: patchField(row.statusText, patch.statusText, (text) =>
       checkStatusText(text, 'statusText'),
     ),
-    status: patch.status === undefined ? row.status : statusFrom(patch.status ?? 'online'),
-    readsPrivacy: oneOf(READS, privacy.reads, row.readsPrivacy, 'privacy.reads'),
-    lastSeenPrivacy: oneOf(LAST_SEEN, privacy.lastSeen, row.lastSeenPrivacy, 'privacy.lastSeen'),
-    quietHours: patch.quietHours === undefined ? row.quietHours : quietHoursText(patch.quietHours),
+    status: patch.status === undefined ? row.status : parseStatus(patch.status ?? 'online'),
+    readsPrivacy: parseEnum(READS, privacy.reads, row.readsPrivacy, 'privacy.reads'),
+    lastSeenPrivacy: parseEnum(
+      LAST_SEEN,
+      privacy.lastSeen,
+      row.lastSeenPrivacy,
+      'privacy.lastSeen',
+    ),
+    quietHours:
+      patch.quietHours === undefined ? row.quietHours : formatQuietHours(patch.quietHours),
   };
 }
 
-function ownQuietHours(row: AccountRow): Pick<User, 'quietHours'> {
-  const quietHours = quietHoursIn(row.quietHours);
+function getQuietHoursField(row: AccountRow): Pick<User, 'quietHours'> {
+  const quietHours = parseQuietHours(row.quietHours);
   return quietHours === undefined ? {} : { quietHours };
 }
 
-function changed(
+function patchField(
   now: string,
   given: string | null | undefined,
   check: (text: string) => string,
@@ -278,12 +290,12 @@ function changed(
   return given === undefined ? now : check(given ?? '');
 }
 
-function statusFrom(text: string): UserStatus {
-  return oneOf(STATUSES, text, 'online', 'status');
+function parseStatus(text: string): UserStatus {
+  return parseEnum(STATUSES, text, 'online', 'status');
 }
 
 /** Undefined keeps the current value. null and '' select the first item of the set, which is the default. */
-function oneOf<T extends string>(
+function parseEnum<T extends string>(
   set: readonly T[],
   given: string | null | undefined,
   kept: T,
@@ -297,6 +309,6 @@ function oneOf<T extends string>(
   });
 }
 
-function etagOf(row: AccountRow): string {
+function formatEtag(row: AccountRow): string {
   return `v${row.version}`;
 }

@@ -6,9 +6,9 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Caller } from './contract.ts';
 import type { AccountKeys, ClaimedPackage, PutKeysRequest } from './key-forms.ts';
-import { badField, checkSize } from './key-rules.ts';
+import { badFieldError, checkSize } from './key-rules.ts';
 import type { PublicKeyStore } from './key-stores.ts';
-import { userIdOf } from './new-ids.ts';
+import { parseUserId } from './new-ids.ts';
 
 const ACCOUNT_KEY_BYTES = 32;
 const PACKAGE_BYTES_MAX = 4096;
@@ -35,11 +35,11 @@ export class PublicKeys {
     const { userId, deviceId } = caller;
     const { accountKey, packages, lastPackage, replace } = request;
     if (accountKey.length !== ACCOUNT_KEY_BYTES)
-      throw badField('accountKey', `must be ${ACCOUNT_KEY_BYTES} bytes long`);
+      throw badFieldError('accountKey', `must be ${ACCOUNT_KEY_BYTES} bytes long`);
     if (packages.length > PACKAGES_MAX)
-      throw badField('packages', `must have at most ${PACKAGES_MAX} entries`);
+      throw badFieldError('packages', `must have at most ${PACKAGES_MAX} entries`);
     for (const [i, one] of packages.entries()) {
-      if (one.length === 0) throw badField(`packages[${i}]`, 'is empty');
+      if (one.length === 0) throw badFieldError(`packages[${i}]`, 'is empty');
       checkSize(one, PACKAGE_BYTES_MAX, `packages[${i}]`);
     }
     checkSize(lastPackage, PACKAGE_BYTES_MAX, 'lastPackage');
@@ -67,7 +67,7 @@ export class PublicKeys {
   find(caller: Caller, ids: readonly string[]): Promise<readonly AccountKeys[]> {
     const timeMs = this.#clock.nowMs();
     return this.#store.findKeys({
-      userIds: ids.length === 0 ? [caller.userId] : userIdsOf(ids),
+      userIds: ids.length === 0 ? [caller.userId] : parseUserIds(ids),
       callerId: caller.userId,
       timeMs,
       activeSinceMs: timeMs - ACTIVE_MS,
@@ -76,7 +76,7 @@ export class PublicKeys {
 
   /** Claims one package per user, or rejects with KEYS_EXHAUSTED. */
   async claim(ids: readonly string[]): Promise<readonly ClaimedPackage[]> {
-    const userIds = userIdsOf(ids);
+    const userIds = parseUserIds(ids);
     const found = await this.#store.claimPackages(userIds, this.#clock.nowMs());
     const claimed = new Map(found.map((one) => [one.userId, one]));
     const lacking =
@@ -94,7 +94,8 @@ export class PublicKeys {
 }
 
 /** Removes duplicates. */
-function userIdsOf(ids: readonly string[]): ReturnType<typeof userIdOf>[] {
-  if (ids.length > USERS_MAX) throw badField('userIds', `must have at most ${USERS_MAX} entries`);
-  return [...new Set(ids.map((id, i) => userIdOf(id, `userIds[${i}]`)))];
+function parseUserIds(ids: readonly string[]): ReturnType<typeof parseUserId>[] {
+  if (ids.length > USERS_MAX)
+    throw badFieldError('userIds', `must have at most ${USERS_MAX} entries`);
+  return [...new Set(ids.map((id, i) => parseUserId(id, `userIds[${i}]`)))];
 }

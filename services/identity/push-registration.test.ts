@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { registrationOf } from './push-registration.ts';
+import { parseRegistration } from './push-registration.ts';
 
 const KEYS = {
   p256dh: Buffer.alloc(65, 4).toString('base64url'),
@@ -8,18 +8,18 @@ const KEYS = {
 };
 const SUBSCRIPTION = { endpoint: 'https://push.example/1', keys: KEYS };
 const refused = (given: object, message: RegExp): void =>
-  assert.throws(() => registrationOf(given, undefined), { reason: 'BAD_FIELD', message });
+  assert.throws(() => parseRegistration(given, undefined), { reason: 'BAD_FIELD', message });
 
 describe('registering a device for push notifications', () => {
   it('accepts a browser’s subscription as is and stores only the required fields', () => {
     const token = JSON.stringify({ ...SUBSCRIPTION, expirationTime: null });
-    const kept = registrationOf({ provider: 'webpush', token }, undefined);
+    const kept = parseRegistration({ provider: 'webpush', token }, undefined);
     assert.deepEqual(kept, {
       provider: 'webpush',
       preview: 'full',
       token: JSON.stringify(SUBSCRIPTION),
     });
-    assert.deepEqual(registrationOf({ preview: 'none' }, kept), { ...kept, preview: 'none' });
+    assert.deepEqual(parseRegistration({ preview: 'none' }, kept), { ...kept, preview: 'none' });
   });
 
   it('explains what is wrong with each kind of invalid token', () => {
@@ -39,6 +39,6 @@ describe('registering a device for push notifications', () => {
 
   it('requires a new token when the provider changes', () => {
     const kept = { provider: 'apns', preview: 'full', token: 'aa' } as const;
-    assert.throws(() => registrationOf({ provider: 'fcm' }, kept), /missing/);
+    assert.throws(() => parseRegistration({ provider: 'fcm' }, kept), /missing/);
   });
 });

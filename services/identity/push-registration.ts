@@ -13,59 +13,63 @@ const KEY_BYTES = 65;
 const SECRET_BYTES = 16;
 
 /** Returns the registration to store. Omitted fields keep their previous values. */
-export function registrationOf(
+export function parseRegistration(
   given: { readonly provider?: string; readonly token?: string; readonly preview?: string },
   kept: DevicePush | undefined,
 ): DevicePush {
-  const provider = oneOf(PROVIDERS, given.provider ?? kept?.provider, 'push.provider');
-  const preview = oneOf(PREVIEWS, given.preview ?? kept?.preview ?? 'full', 'push.preview');
+  const provider = parseEnum(PROVIDERS, given.provider ?? kept?.provider, 'push.provider');
+  const preview = parseEnum(PREVIEWS, given.preview ?? kept?.preview ?? 'full', 'push.preview');
   const isNew = given.token !== undefined || provider !== kept?.provider;
   const token = isNew ? checkToken(provider, given.token ?? '') : kept.token;
   return { provider, preview, token };
 }
 
-function oneOf<T extends string>(set: readonly T[], given: string | undefined, field: string): T {
+function parseEnum<T extends string>(
+  set: readonly T[],
+  given: string | undefined,
+  field: string,
+): T {
   const found = set.find((each) => each === given);
   if (found !== undefined) return found;
   throw new ParleyError('BAD_FIELD', `${field} must be one of ${set.join(', ')}`, { field });
 }
 
 function checkToken(provider: PushProvider, token: string): string {
-  if (token === '') throw badToken('is missing');
-  if (token.length > TOKEN_CHARACTERS_MAX) throw badToken('is too long');
+  if (token === '') throw badTokenError('is missing');
+  if (token.length > TOKEN_CHARACTERS_MAX) throw badTokenError('is too long');
   if (provider === 'apns') {
-    if (!APNS_TOKEN.test(token)) throw badToken('must be a hexadecimal device token');
+    if (!APNS_TOKEN.test(token)) throw badTokenError('must be a hexadecimal device token');
     return token.toLowerCase();
   }
   if (provider === 'fcm') {
-    if (!FCM_TOKEN.test(token)) throw badToken('is not an FCM registration token');
+    if (!FCM_TOKEN.test(token)) throw badTokenError('is not an FCM registration token');
     return token;
   }
-  return JSON.stringify(subscriptionOf(token));
+  return JSON.stringify(parseSubscription(token));
 }
 
 /** Parses the output of `PushSubscription.toJSON()` and drops the unused fields. */
-function subscriptionOf(token: string): object {
+function parseSubscription(token: string): object {
   let read: unknown;
   try {
     read = JSON.parse(token);
   } catch {
-    throw badToken('must be the subscription as JSON: {"endpoint":"https://…","keys":{…}}');
+    throw badTokenError('must be the subscription as JSON: {"endpoint":"https://…","keys":{…}}');
   }
   const { endpoint, keys } = (read ?? {}) as { endpoint?: unknown; keys?: Record<string, unknown> };
   if (typeof endpoint !== 'string' || !URL.canParse(endpoint) || !/^https?:/.test(endpoint))
-    throw badToken('must have an https URL as its endpoint');
-  const p256dh = keyOf(keys?.['p256dh'], KEY_BYTES, 'p256dh');
-  const auth = keyOf(keys?.['auth'], SECRET_BYTES, 'auth');
+    throw badTokenError('must have an https URL as its endpoint');
+  const p256dh = parseKey(keys?.['p256dh'], KEY_BYTES, 'p256dh');
+  const auth = parseKey(keys?.['auth'], SECRET_BYTES, 'auth');
   return { endpoint, keys: { p256dh, auth } };
 }
 
-function keyOf(given: unknown, bytes: number, name: string): string {
+function parseKey(given: unknown, bytes: number, name: string): string {
   const key = typeof given === 'string' ? Buffer.from(given, 'base64url') : Buffer.alloc(0);
   if (key.length === bytes) return key.toString('base64url');
-  throw badToken(`needs keys.${name}: ${bytes} bytes in base64url`);
+  throw badTokenError(`needs keys.${name}: ${bytes} bytes in base64url`);
 }
 
-function badToken(what: string): ParleyError {
+function badTokenError(what: string): ParleyError {
   return new ParleyError('BAD_FIELD', `push.token ${what}`, { field: 'push.token' });
 }

@@ -5,18 +5,18 @@ import type { QuietHours } from './contract.ts';
 const TIME = /^([01]\d|2[0-3]):[0-5]\d$/;
 
 /** Returns '' for no quiet hours. Throws BAD_FIELD. */
-export function quietHoursText(given: Partial<QuietHours> | null): string {
+export function formatQuietHours(given: Partial<QuietHours> | null): string {
   if (given === null) return '';
   const { from = '', to = '', timeZone = '' } = given;
   for (const [field, time] of Object.entries({ from, to }))
-    if (!TIME.test(time)) throw bad(field, 'must be a time such as 22:00');
-  if (from === to) throw bad('to', 'must differ from quietHours.from');
+    if (!TIME.test(time)) throw badFieldError(field, 'must be a time such as 22:00');
+  if (from === to) throw badFieldError('to', 'must differ from quietHours.from');
   if (!isTimeZone(timeZone))
-    throw bad('timeZone', 'must be a time zone name such as Europe/Berlin');
+    throw badFieldError('timeZone', 'must be a time zone name such as Europe/Berlin');
   return [from, to, timeZone].join(' ');
 }
 
-export function quietHoursIn(text: string): QuietHours | undefined {
+export function parseQuietHours(text: string): QuietHours | undefined {
   const [from = '', to = '', timeZone = ''] = text.split(' ');
   return text === '' ? undefined : { from, to, timeZone };
 }
@@ -30,7 +30,7 @@ function isTimeZone(name: string): boolean {
   }
 }
 
-function bad(field: string, what: string): ParleyError {
+function badFieldError(field: string, what: string): ParleyError {
   return new ParleyError('BAD_FIELD', `quietHours.${field} ${what}`, {
     field: `quietHours.${field}`,
   });

@@ -8,7 +8,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { decodeId, encodeId, ID_BYTES, type SessionId } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
 
-interface PresentedRefresh {
+interface ParsedRefreshToken {
   readonly sessionId: SessionId;
   readonly count: number;
 }
@@ -25,24 +25,24 @@ export class RefreshTokens {
     this.#key = key;
   }
 
-  make(sessionId: SessionId, count: number): string {
+  create(sessionId: SessionId, count: number): string {
     const raw = decodeId('ses', sessionId);
     invariant(raw !== undefined, 'refresh-tokens.session-id');
     const head = Buffer.alloc(HEAD_BYTES);
     head.set(raw, 0);
     head.writeUInt32BE(count, ID_BYTES);
-    return PREFIX + Buffer.concat([head, this.#mac(head)]).toString('base64url');
+    return PREFIX + Buffer.concat([head, this.#computeMac(head)]).toString('base64url');
   }
 
   /** Throws TOKEN_INVALID for any token that was not created with this key. */
-  parse(text: unknown): PresentedRefresh {
+  parse(text: unknown): ParsedRefreshToken {
     const bytes =
       typeof text === 'string' && text.startsWith(PREFIX) && text.length < 200
         ? Buffer.from(text.slice(PREFIX.length), 'base64url')
         : Buffer.alloc(0);
     const head = bytes.subarray(0, HEAD_BYTES);
     const mac = bytes.subarray(HEAD_BYTES);
-    if (mac.length !== MAC_BYTES || !timingSafeEqual(mac, this.#mac(head)))
+    if (mac.length !== MAC_BYTES || !timingSafeEqual(mac, this.#computeMac(head)))
       throw new ParleyError('TOKEN_INVALID', 'this refresh token is not valid for this server');
     // Decode boundary: the MAC authenticates the embedded session ID.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
@@ -50,7 +50,7 @@ export class RefreshTokens {
     return { sessionId, count: head.readUInt32BE(ID_BYTES) };
   }
 
-  #mac(head: Uint8Array): Buffer {
+  #computeMac(head: Uint8Array): Buffer {
     return createHmac('sha256', this.#key).update('parley.refresh.v1\0').update(head).digest();
   }
 }

@@ -1,8 +1,8 @@
 /** Storage for user reports and the operators' actions on them. */
 import type { UserId } from '../../core/ids.ts';
-import type { MadeReport, ReportedMessage } from './contract.ts';
+import type { CreatedReport, ReportedMessage } from './contract.ts';
 
-export interface ReportRow extends MadeReport {
+export interface ReportRow extends CreatedReport {
   readonly reporterId: UserId;
   readonly userId: UserId;
   readonly conversationId: string;
@@ -12,7 +12,7 @@ export interface ReportRow extends MadeReport {
 }
 
 /** Records that an operator viewed or closed a report. */
-export interface ReportAct {
+export interface ReportAction {
   readonly timeMs: number;
   readonly act: 'read' | 'closed';
   /** The operator's name, as reported by the operator's machine. */
@@ -30,7 +30,7 @@ export interface NewReport {
 
 export interface ReportStore {
   /** A repeated request returns the existing report. */
-  insertReport(report: NewReport): Promise<MadeReport | 'limited'>;
+  insertReport(report: NewReport): Promise<CreatedReport | 'limited'>;
   /** Returns reports newest first. `after` is the ID of the last report seen, or '' to start from the beginning. */
   listReports(page: {
     readonly after: string;
@@ -40,8 +40,8 @@ export interface ReportStore {
   findReport(reportId: string): Promise<ReportRow | undefined>;
   /** Returns false if the report was already closed. */
   closeReport(reportId: string, timeMs: number): Promise<boolean>;
-  noteAct(reportId: string, act: ReportAct): Promise<void>;
+  recordAction(reportId: string, act: ReportAction): Promise<void>;
   /** Oldest first. */
-  listActs(reportId: string): Promise<readonly ReportAct[]>;
+  listActions(reportId: string): Promise<readonly ReportAction[]>;
   pruneReports(closedBeforeMs: number): Promise<void>;
 }

@@ -3,19 +3,19 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeUuid, newId } from '../../core/ids.ts';
 import { isZero } from '../../core/bytes.ts';
-import type { Caller, MadeReport, ReportedMessage, ReportRequest } from './contract.ts';
-import { proofOf } from './message-proof.ts';
-import { userIdOf } from './new-ids.ts';
+import type { Caller, CreatedReport, ReportedMessage, ReportRequest } from './contract.ts';
+import { verifyProof } from './message-proof.ts';
+import { parseUserId } from './new-ids.ts';
 import type { AccountStore } from './ports.ts';
 import type { PublicKeys } from './public-keys.ts';
 import type { ReportStore } from './report-store.ts';
-import { checkWords } from './text-rules.ts';
+import { checkFreeText } from './text-rules.ts';
 
 const HOUR_MS = 3_600_000;
 const REPORTS_PER_HOUR_MAX = 10;
 const CLOSED_KEPT_MS = 90 * 24 * HOUR_MS;
 
-interface ReportsParts {
+interface ReportsDependencies {
   readonly store: ReportStore;
   readonly accounts: Pick<AccountStore, 'findAccounts'>;
   readonly keys: Pick<PublicKeys, 'find'>;
@@ -28,25 +28,25 @@ export class Reports {
   readonly #keys: Pick<PublicKeys, 'find'>;
   readonly #clock: Clock;
 
-  constructor({ store, accounts, keys, clock }: ReportsParts) {
+  constructor({ store, accounts, keys, clock }: ReportsDependencies) {
     this.#store = store;
     this.#accounts = accounts;
     this.#keys = keys;
     this.#clock = clock;
   }
 
-  async make(caller: Caller, request: ReportRequest): Promise<MadeReport> {
+  async create(caller: Caller, request: ReportRequest): Promise<CreatedReport> {
     const { requestId, conversationId } = request;
     const raw = decodeUuid(requestId);
     if (raw === undefined || isZero(raw))
       throw new ParleyError('BAD_ID', 'requestId is not a UUID', { field: 'requestId' });
-    const userId = userIdOf(request.userId, 'userId');
+    const userId = parseUserId(request.userId, 'userId');
     if (userId === caller.userId)
       throw new ParleyError('BAD_FIELD', 'you cannot report yourself', { field: 'userId' });
-    const text = checkWords(request.text, 'text');
+    const text = checkFreeText(request.text, 'text');
     if ((await this.#accounts.findAccounts([userId])).length === 0)
       throw new ParleyError('USER_UNKNOWN', 'there is no user with this id');
-    const messages = await this.#judged(caller, request);
+    const messages = await this.#verifyMessages(caller, request);
     const nowMs = this.#clock.nowMs();
     const made = await this.#store.insertReport({
       row: {
@@ -72,14 +72,16 @@ export class Reports {
     );
   }
 
-  async #judged(
+  async #verifyMessages(
     caller: Caller,
     { userId, messages }: ReportRequest,
   ): Promise<readonly ReportedMessage[]> {
     const isShown = messages.some(({ shown }) => shown !== undefined);
     const [keys] = isShown ? await this.#keys.find(caller, [userId]) : [];
     return messages.map(({ shown, ...message }) =>
-      shown === undefined ? message : { ...message, proof: proofOf(shown, keys, message.timeMs) },
+      shown === undefined
+        ? message
+        : { ...message, proof: verifyProof(shown, keys, message.timeMs) },
     );
   }
 

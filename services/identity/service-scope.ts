@@ -3,7 +3,7 @@ import { ParleyError } from '../../core/errors.ts';
 import type { IdentityService, ServiceScope, ServiceToken } from './contract.ts';
 
 /** Rejects with TOKEN_INVALID or SCOPE_REQUIRED. */
-export async function mustHaveScope(
+export async function requireScope(
   identity: Pick<IdentityService, 'verifyServiceToken'>,
   serviceToken: string,
   scope: ServiceScope,

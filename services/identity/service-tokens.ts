@@ -25,14 +25,14 @@ export class ServiceTokens {
   }): Promise<{ readonly token: string; readonly serviceToken: ServiceToken }> {
     const name = checkName(request.name, 'name');
     if (name.trim() === '') throw new ParleyError('BAD_FIELD', 'name is empty', { field: 'name' });
-    const scopes = [...new Set(request.scopes.map(scopeOf))];
+    const scopes = [...new Set(request.scopes.map(parseScope))];
     if (scopes.length === 0)
       throw new ParleyError('BAD_FIELD', 'a token needs at least one scope', { field: 'scopes' });
     const nowMs = this.#clock.nowMs();
     const tokenId = encodeUuid(newRawId(nowMs));
     const token = PREFIX + randomBytes(32).toString('base64url');
     const serviceToken: ServiceToken = { tokenId, name, scopes, createTimeMs: nowMs };
-    await this.#store.insertServiceToken(serviceToken, hashOf(token));
+    await this.#store.insertServiceToken(serviceToken, hashToken(token));
     return { token, serviceToken };
   }
 
@@ -52,7 +52,9 @@ export class ServiceTokens {
   }
 
   async verify(token: string): Promise<ServiceToken> {
-    const found = TEXT.test(token) ? await this.#store.findServiceToken(hashOf(token)) : undefined;
+    const found = TEXT.test(token)
+      ? await this.#store.findServiceToken(hashToken(token))
+      : undefined;
     if (found === undefined || found.revokeTimeMs !== undefined)
       throw new ParleyError('TOKEN_INVALID', 'this service token is unknown or revoked');
     return found;
@@ -60,11 +62,11 @@ export class ServiceTokens {
 }
 
 /** With 256 random bits, a slow hash is not needed. */
-function hashOf(token: string): Uint8Array {
+function hashToken(token: string): Uint8Array {
   return createHash('sha256').update(token).digest();
 }
 
-function scopeOf(text: string): ServiceScope {
+function parseScope(text: string): ServiceScope {
   const scope = SERVICE_SCOPES.find((each) => each === text);
   if (scope !== undefined) return scope;
   throw new ParleyError('BAD_FIELD', `scope must be one of ${SERVICE_SCOPES.join(', ')}`, {

@@ -10,7 +10,7 @@ const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;
 
 /** Stores one session, as PostgreSQL would. */
-class House {
+class Fixture {
   nowMs = 1_800_000_000_000;
   row: SessionRow | undefined;
   readonly #store = {
@@ -34,7 +34,7 @@ class House {
     issuer: { issue: () => 'access' } as unknown as AccessTokenIssuer,
     refreshTokens: new RefreshTokens(new Uint8Array(32).fill(7)),
     onRevoked: () => undefined,
-    onCopied: () => undefined,
+    onTokenReuse: () => undefined,
   });
 
   async signIn(): Promise<string> {
@@ -50,35 +50,35 @@ class House {
 
 describe('refresh tokens of one session', () => {
   it('end the session within three tokens if a thief alternates refreshes with the owner', async () => {
-    const house = new House();
-    let owners = await house.signIn();
+    const fixture = new Fixture();
+    let owners = await fixture.signIn();
     let thiefs = owners;
     const both = async (): Promise<void> => {
       for (let i = 0; i < 3; i++) {
-        owners = await house.refresh(owners, 5 * MINUTE);
-        thiefs = await house.refresh(thiefs, 4 * MINUTE);
+        owners = await fixture.refresh(owners, 5 * MINUTE);
+        thiefs = await fixture.refresh(thiefs, 4 * MINUTE);
       }
     };
     await assert.rejects(both(), { reason: 'REFRESH_REUSED' });
-    await assert.rejects(house.refresh(owners, MINUTE), { reason: 'SESSION_REVOKED' });
+    await assert.rejects(fixture.refresh(owners, MINUTE), { reason: 'SESSION_REVOKED' });
   });
 
   it('keep working for a device that loses two responses in a row, and more later', async () => {
-    const house = new House();
-    let token = await house.signIn();
+    const fixture = new Fixture();
+    let token = await fixture.signIn();
     for (let i = 0; i < 12; i++) {
       const isLost = i % 3 < 2;
-      if (isLost) for (const waitMs of [10 * MINUTE, MINUTE]) await house.refresh(token, waitMs);
-      token = await house.refresh(token, 10 * MINUTE);
+      if (isLost) for (const waitMs of [10 * MINUTE, MINUTE]) await fixture.refresh(token, waitMs);
+      token = await fixture.refresh(token, 10 * MINUTE);
     }
   });
 
   it('tolerate any number of concurrent refreshes from several tabs', async () => {
-    const house = new House();
-    let token = await house.signIn();
+    const fixture = new Fixture();
+    let token = await fixture.signIn();
     for (let i = 0; i < 10; i++) {
-      const next = await house.refresh(token, 10 * MINUTE);
-      assert.equal(await house.refresh(token, 3_000), next);
+      const next = await fixture.refresh(token, 10 * MINUTE);
+      assert.equal(await fixture.refresh(token, 3_000), next);
       token = next;
     }
   });

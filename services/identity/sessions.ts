@@ -10,8 +10,8 @@ import { ParleyError } from '../../core/errors.ts';
 import type { DeviceId, SessionId, UserId } from '../../core/ids.ts';
 import type { AccessTokenIssuer } from './access-tokens.ts';
 import type { Caller, Revocation, Session, Tokens } from './contract.ts';
-import { LateRepeats } from './late-repeats.ts';
-import { newSessionId, sessionIdOf } from './new-ids.ts';
+import { TokenReuseDetector } from './late-repeats.ts';
+import { newSessionId, parseSessionId } from './new-ids.ts';
 import type { RevokeMatch, SessionRow, SessionStore } from './ports.ts';
 import type { RefreshTokens } from './refresh-tokens.ts';
 
@@ -21,7 +21,7 @@ export interface SessionLimits {
   readonly refreshTotalTtlMs: number;
 }
 
-interface SessionParts {
+interface SessionOptions {
   readonly store: SessionStore;
   readonly clock: Clock;
   readonly limits: SessionLimits;
@@ -33,7 +33,7 @@ interface SessionParts {
    */
   readonly onRevoked: (revocations: readonly Revocation[]) => void;
   /** Called when someone has a copy of this session's tokens. */
-  readonly onCopied: (session: SessionRow) => void;
+  readonly onTokenReuse: (session: SessionRow) => void;
 }
 
 /** The token scopes for users and for guests. */
@@ -45,16 +45,16 @@ const GUEST_SCOPE = 'guest';
 const TOGETHER_MS = 10_000;
 
 export class Sessions {
-  readonly #parts: SessionParts;
-  readonly #lateRepeats = new LateRepeats();
+  readonly #options: SessionOptions;
+  readonly #reuseDetector = new TokenReuseDetector();
 
-  constructor(parts: SessionParts) {
-    this.#parts = parts;
+  constructor(options: SessionOptions) {
+    this.#options = options;
   }
 
   async open(userId: UserId, deviceId: DeviceId): Promise<Tokens> {
-    const nowMs = this.#parts.clock.nowMs();
-    const { refreshTtlMs, refreshTotalTtlMs } = this.#parts.limits;
+    const nowMs = this.#options.clock.nowMs();
+    const { refreshTtlMs, refreshTotalTtlMs } = this.#options.limits;
     const row: SessionRow = {
       sessionId: newSessionId(nowMs),
       userId,
@@ -67,13 +67,13 @@ export class Sessions {
       lastSeenTimeMs: nowMs,
       isRevoked: false,
     };
-    await this.#parts.store.insertSession(row);
-    return this.#tokens(row);
+    await this.#options.store.insertSession(row);
+    return this.#issueTokens(row);
   }
 
-  async mustBeNew(sessionId: SessionId): Promise<void> {
-    const row = await this.#parts.store.findSession(sessionId);
-    if (this.#parts.clock.nowMs() - (row?.createTimeMs ?? 0) <= NEW_MS) return;
+  async requireRecentSignIn(sessionId: SessionId): Promise<void> {
+    const row = await this.#options.store.findSession(sessionId);
+    if (this.#options.clock.nowMs() - (row?.createTimeMs ?? 0) <= NEW_MS) return;
     throw new ParleyError(
       'STEP_UP_REQUIRED',
       'this action cannot be undone and requires a recent sign-in: sign in again',
@@ -81,14 +81,14 @@ export class Sessions {
   }
 
   async refresh(refreshToken: string): Promise<Tokens> {
-    const { store, clock, limits, refreshTokens } = this.#parts;
+    const { store, clock, limits, refreshTokens } = this.#options;
     const presented = refreshTokens.parse(refreshToken);
     const timeMs = clock.nowMs();
     const { sessionId, count: refreshCount } = presented;
     const rotation = { sessionId, refreshCount, timeMs, refreshTtlMs: limits.refreshTtlMs };
     const rotated = await store.rotate(rotation);
-    if (rotated !== undefined) return this.#tokens(rotated);
-    return this.#tokens(await this.#judgeOld(sessionId, refreshCount));
+    if (rotated !== undefined) return this.#issueTokens(rotated);
+    return this.#issueTokens(await this.#checkOldToken(sessionId, refreshCount));
   }
 
   /**
@@ -96,26 +96,28 @@ export class Sessions {
    * the token just before the current one would be accepted as a retry after a lost response.
    */
   async renew({ sessionId }: Caller): Promise<Tokens> {
-    const { store, clock, limits } = this.#parts;
+    const { store, clock, limits } = this.#options;
     const renewal = { sessionId, timeMs: clock.nowMs(), refreshTtlMs: limits.refreshTtlMs };
-    // If nothing was updated, the session has ended, and `#live` throws an error with the reason.
-    return this.#tokens((await store.skipToken(renewal)) ?? (await this.#live(sessionId)));
+    // If nothing was updated, the session has ended, and `#requireLive` throws an error with the reason.
+    return this.#issueTokens(
+      (await store.skipToken(renewal)) ?? (await this.#requireLive(sessionId)),
+    );
   }
 
   /** Returns the same tokens, but with a guest-scoped access token. */
-  forGuest(tokens: Tokens): Tokens {
+  toGuestTokens(tokens: Tokens): Tokens {
     const { userId, deviceId, sessionId, expiresInMs: ttlMs } = tokens;
-    const nowMs = this.#parts.clock.nowMs();
+    const nowMs = this.#options.clock.nowMs();
     const request = { userId, deviceId, sessionId, scope: GUEST_SCOPE, nowMs, ttlMs };
-    return { ...tokens, accessToken: this.#parts.issuer.issue(request) };
+    return { ...tokens, accessToken: this.#options.issuer.issue(request) };
   }
 
   count(userId: UserId): ReturnType<SessionStore['countSessions']> {
-    return this.#parts.store.countSessions(userId);
+    return this.#options.store.countSessions(userId);
   }
 
   async list(caller: Caller): Promise<readonly Session[]> {
-    const rows = await this.#parts.store.listSessions(caller.userId, this.#parts.clock.nowMs());
+    const rows = await this.#options.store.listSessions(caller.userId, this.#options.clock.nowMs());
     return rows.map((row) => ({
       sessionId: row.sessionId,
       deviceId: row.deviceId,
@@ -132,12 +134,12 @@ export class Sessions {
    * response does not distinguish between the two.
    */
   async revokeOne(caller: Caller, sessionId: string): Promise<void> {
-    const id = sessionId === 'current' ? caller.sessionId : sessionIdOf(sessionId, 'sessionId');
+    const id = sessionId === 'current' ? caller.sessionId : parseSessionId(sessionId, 'sessionId');
     await this.revoke({ userId: caller.userId, sessionId: id });
   }
 
   async revoke(match: RevokeMatch): Promise<void> {
-    const { store, clock, onRevoked } = this.#parts;
+    const { store, clock, onRevoked } = this.#options;
     const revocations = await store.revoke(match, clock.nowMs());
     if (revocations.length > 0) onRevoked(revocations);
   }
@@ -146,8 +148,8 @@ export class Sessions {
    * Returns the row if the token's successor is the current token. Otherwise throws, and revokes the session if the
    * token was copied.
    */
-  async #judgeOld(sessionId: SessionId, count: number): Promise<SessionRow> {
-    const row = await this.#live(sessionId);
+  async #checkOldToken(sessionId: SessionId, count: number): Promise<SessionRow> {
+    const row = await this.#requireLive(sessionId);
     // If the token's successor had been presented, the current number would be higher.
     if (count === row.refreshCount - 1 && !this.#isShared(row, count)) return row;
     // A number above the current one means that the database was restored. That is not theft, but the token is still
@@ -155,7 +157,7 @@ export class Sessions {
     if (count >= row.refreshCount)
       throw new ParleyError('TOKEN_INVALID', 'unknown refresh token: sign in again');
     await this.revoke({ userId: row.userId, sessionId });
-    this.#parts.onCopied(row);
+    this.#options.onTokenReuse(row);
     throw new ParleyError(
       'REFRESH_REUSED',
       'an old refresh token was reused: the session was signed out',
@@ -163,28 +165,28 @@ export class Sessions {
   }
 
   #isShared({ sessionId, rotateTimeMs }: SessionRow, count: number): boolean {
-    const isLate = this.#parts.clock.nowMs() - rotateTimeMs > TOGETHER_MS;
-    return isLate && this.#lateRepeats.isShared(sessionId, count);
+    const isLate = this.#options.clock.nowMs() - rotateTimeMs > TOGETHER_MS;
+    return isLate && this.#reuseDetector.isShared(sessionId, count);
   }
 
-  async #live(sessionId: SessionId): Promise<SessionRow> {
-    const row = await this.#parts.store.findSession(sessionId);
-    if (row === undefined || row.isRevoked) throw revoked();
-    const nowMs = this.#parts.clock.nowMs();
+  async #requireLive(sessionId: SessionId): Promise<SessionRow> {
+    const row = await this.#options.store.findSession(sessionId);
+    if (row === undefined || row.isRevoked) throw revokedError();
+    const nowMs = this.#options.clock.nowMs();
     if (row.refreshExpireTimeMs <= nowMs || row.expireTimeMs <= nowMs)
       throw new ParleyError('TOKEN_EXPIRED', 'the session has expired: sign in again');
     return row;
   }
 
-  #tokens(row: SessionRow): Tokens {
-    const { clock, limits, issuer, refreshTokens } = this.#parts;
+  #issueTokens(row: SessionRow): Tokens {
+    const { clock, limits, issuer, refreshTokens } = this.#options;
     const nowMs = clock.nowMs();
     const ttlMs = Math.min(limits.accessTokenTtlMs, Math.max(0, row.expireTimeMs - nowMs));
     const { userId, deviceId, sessionId } = row;
     const scope = PERSON_SCOPE;
     return {
       accessToken: issuer.issue({ userId, deviceId, sessionId, scope, nowMs, ttlMs }),
-      refreshToken: refreshTokens.make(sessionId, row.refreshCount),
+      refreshToken: refreshTokens.create(sessionId, row.refreshCount),
       expiresInMs: ttlMs,
       userId,
       deviceId,
@@ -193,6 +195,6 @@ export class Sessions {
   }
 }
 
-function revoked(): ParleyError {
+function revokedError(): ParleyError {
   return new ParleyError('SESSION_REVOKED', 'this session was signed out: sign in again');
 }

@@ -20,14 +20,14 @@ const FIRST_SIGNING_KEY = 'sign-1';
 const REFRESH_KEY = 'refresh-1';
 
 /** Reads the keys, creating the initial keys if the store is empty. */
-export async function openKeys(
+export async function loadOrCreateKeys(
   store: KeyStore,
   wrap: KeyWrap,
   clock: Clock,
 ): Promise<IdentityKeys> {
   const stored = await store.listKeys();
   if (!stored.some((key) => key.kind === 'sign'))
-    await store.insertKey(newSigningKey(FIRST_SIGNING_KEY, wrap, clock.nowMs()));
+    await store.insertKey(generateSigningKey(FIRST_SIGNING_KEY, wrap, clock.nowMs()));
   if (!stored.some((key) => key.kind === 'refresh'))
     await store.insertKey({
       keyId: REFRESH_KEY,
@@ -44,26 +44,26 @@ export async function openKeys(
   };
   const signing = newest('sign');
   return {
-    signing: { keyId: signing.keyId, privateKey: open(wrap, signing) },
-    refresh: open(wrap, newest('refresh')),
+    signing: { keyId: signing.keyId, privateKey: unwrapKey(wrap, signing) },
+    refresh: unwrapKey(wrap, newest('refresh')),
   };
 }
 
-export async function verificationKeysOf(store: KeyStore): Promise<readonly VerificationKey[]> {
+export async function loadVerificationKeys(store: KeyStore): Promise<readonly VerificationKey[]> {
   const keys = await store.listKeys();
   return keys
     .filter((key) => key.kind === 'sign')
     .map(({ keyId, publicKey }) => ({ keyId, publicKey }));
 }
 
-function newSigningKey(keyId: string, wrap: KeyWrap, createTimeMs: number): StoredKey {
+function generateSigningKey(keyId: string, wrap: KeyWrap, createTimeMs: number): StoredKey {
   const { privateKey, publicKey } = generateKeyPairSync('ed25519');
   const { x } = publicKey.export({ format: 'jwk' });
   const secret = privateKey.export({ format: 'der', type: 'pkcs8' });
   return { keyId, kind: 'sign', wrapped: wrap.wrap(secret), publicKey: x ?? '', createTimeMs };
 }
 
-function open(wrap: KeyWrap, key: StoredKey): Uint8Array {
+function unwrapKey(wrap: KeyWrap, key: StoredKey): Uint8Array {
   try {
     return wrap.unwrap(key.wrapped);
   } catch (cause) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import type { SessionId } from '../../core/ids.ts';
-import { newSessionId, newUserId, sessionIdOf, userIdOf } from './new-ids.ts';
+import { newSessionId, newUserId, parseSessionId, parseUserId } from './new-ids.ts';
 import { LoginThrottle } from './login-throttle.ts';
 import { RefreshTokens } from './refresh-tokens.ts';
 import { checkName, checkStatusText, checkUrl, foldName } from './text-rules.ts';
@@ -73,13 +73,13 @@ describe('account text fields', () => {
 
   it('an id of another kind is invalid', () => {
     const user = newUserId(1);
-    assert.equal(userIdOf(user, 'userId'), user);
+    assert.equal(parseUserId(user, 'userId'), user);
     assert.equal(
-      reasonOf(() => sessionIdOf(user, 'sessionId')),
+      reasonOf(() => parseSessionId(user, 'sessionId')),
       'BAD_ID',
     );
     assert.equal(
-      reasonOf(() => userIdOf(undefined, 'userId')),
+      reasonOf(() => parseUserId(undefined, 'userId')),
       'BAD_ID',
     );
   });
@@ -89,7 +89,7 @@ describe('refresh token format', () => {
   it('matches the golden bytes for session, number and MAC under a fixed key', () => {
     const tokens = new RefreshTokens(new Uint8Array(32).fill(9));
     const session = 'ses_01m7xxxxxxe00000000000000g' as SessionId;
-    const text = tokens.make(session, 7);
+    const text = tokens.create(session, 7);
     assert.equal(
       text,
       'prt_AaH73ve9cAAAAAAAAAAAEAAAAAc2cDDdde4rJmw4QTsBg8NT5alj-iNJu880Hmp7MrBEUw',
@@ -104,7 +104,7 @@ describe('refresh token format', () => {
 
   it('detects every flipped bit', () => {
     const tokens = new RefreshTokens(new Uint8Array(32));
-    const bytes = Buffer.from(tokens.make(newSessionId(1), 1).slice(4), 'base64url');
+    const bytes = Buffer.from(tokens.create(newSessionId(1), 1).slice(4), 'base64url');
     for (let i = 0; i < bytes.length; i++) {
       const damaged = Buffer.from(bytes);
       damaged[i] = (damaged[i] ?? 0) ^ 4;
@@ -124,7 +124,7 @@ describe('the limit on failed sign-ins', () => {
     const throttle = new LoginThrottle(clock, { loginFailuresMax: 1, loginWindowMs: 10 });
     const user = (i: number): { unknownUsername: string } => ({ unknownUsername: String(i) });
     const origin = { address: '203.0.113.7' };
-    for (let i = 0; i <= 50_000; i++) throttle.failed(user(i), origin);
+    for (let i = 0; i <= 50_000; i++) throttle.recordFailure(user(i), origin);
     assert.equal(
       reasonOf(() => throttle.check(user(0), origin)),
       'none',
@@ -133,7 +133,7 @@ describe('the limit on failed sign-ins', () => {
       reasonOf(() => throttle.check(user(50_000), origin)),
       'RATE_LIMITED',
     );
-    throttle.succeeded(user(50_000), origin);
+    throttle.recordSuccess(user(50_000), origin);
     assert.equal(
       reasonOf(() => throttle.check(user(50_000), origin)),
       'none',

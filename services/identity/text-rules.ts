@@ -1,7 +1,7 @@
 /** Validation rules for names, passwords and other text. Errors name the field but do not include its value. */
 import { ParleyError } from '../../core/errors.ts';
-import { folded } from '../../core/search-words.ts';
-import { isBlank, onOneLine, withLineFeeds } from '../../core/texts.ts';
+import { foldText } from '../../core/search-words.ts';
+import { isBlank, toSingleLine, normalizeLineEnds } from '../../core/texts.ts';
 
 const USERNAME = /^[a-z0-9._-]{3,50}$/;
 const NAME_CODE_POINTS_MAX = 100;
@@ -16,7 +16,7 @@ const CONTROL = /[\u0000-\u0008\u000b-\u001f]/;
 
 export function checkUsername(username: unknown): string {
   if (typeof username !== 'string' || !USERNAME.test(username))
-    throw badText('username', 'a username must have 3 to 50 characters from a-z 0-9 . _ -');
+    throw badTextError('username', 'a username must have 3 to 50 characters from a-z 0-9 . _ -');
   return username;
 }
 
@@ -26,10 +26,10 @@ export function checkUsername(username: unknown): string {
  * as a single code point, another as `u` plus a combining diaeresis.
  */
 export function checkPassword(password: unknown, field = 'password'): string {
-  if (typeof password !== 'string' || LONE_SURROGATE.test(password)) throw weak(field);
+  if (typeof password !== 'string' || LONE_SURROGATE.test(password)) throw weakPasswordError(field);
   const composed = password.normalize('NFC');
-  const count = codePointsOf(composed);
-  if (count < PASSWORD_MIN || count > PASSWORD_MAX) throw weak(field);
+  const count = countCodePoints(composed);
+  if (count < PASSWORD_MIN || count > PASSWORD_MAX) throw weakPasswordError(field);
   return composed;
 }
 
@@ -37,39 +37,39 @@ export function checkPassword(password: unknown, field = 'password'): string {
  * Returns the forms of a typed password to compare, in order: composed, as used for new hashes, then as typed and
  * decomposed, as older hashes may have used. Most passwords have only one form.
  */
-export function passwordForms(password: string): readonly string[] {
+export function getPasswordForms(password: string): readonly string[] {
   return [...new Set([password.normalize('NFC'), password, password.normalize('NFD')])];
 }
 
 /** Returns the name in its stored form: as typed but on a single line, or '' if it has no visible characters. */
 export function checkName(text: unknown, field: string): string {
-  return checked(text, field, onOneLine);
+  return checkText(text, field, toSingleLine);
 }
 
 /** Returns a status text in its stored form. It may have several lines. */
 export function checkStatusText(text: unknown, field: string): string {
-  return checked(text, field, withLineFeeds);
+  return checkText(text, field, normalizeLineEnds);
 }
 
 /** Validates a user's message to the server's operators. It may have several lines and must contain a visible character. */
-export function checkWords(text: unknown, field: string): string {
-  const words = checked(text, field, withLineFeeds, WORDS_CODE_POINTS_MAX);
-  if (words === '') throw badText(field, `${field} is empty`);
+export function checkFreeText(text: unknown, field: string): string {
+  const words = checkText(text, field, normalizeLineEnds, WORDS_CODE_POINTS_MAX);
+  if (words === '') throw badTextError(field, `${field} is empty`);
   return words;
 }
 
-function checked(
+function checkText(
   text: unknown,
   field: string,
   kept: (text: string) => string,
   codePointsMax: number = NAME_CODE_POINTS_MAX,
 ): string {
-  if (typeof text !== 'string') throw badText(field, `${field} must be text`);
+  if (typeof text !== 'string') throw badTextError(field, `${field} must be text`);
   const written = kept(text);
   if (LONE_SURROGATE.test(written) || CONTROL.test(written))
-    throw badText(field, `${field} has a lone surrogate or a control character`);
-  if (codePointsOf(written) > codePointsMax)
-    throw badText(field, `${field} has more than ${codePointsMax} characters`);
+    throw badTextError(field, `${field} has a lone surrogate or a control character`);
+  if (countCodePoints(written) > codePointsMax)
+    throw badTextError(field, `${field} has more than ${codePointsMax} characters`);
   return isBlank(written) ? '' : written;
 }
 
@@ -86,20 +86,20 @@ export function checkUrl(text: unknown, field: string): string {
 
 /** Folds search text the same way that names are folded for operator searches. */
 export function foldName(text: string): string {
-  return folded(text).trim();
+  return foldText(text).trim();
 }
 
-export function codePointsOf(text: string): number {
+export function countCodePoints(text: string): number {
   let count = 0;
   for (const _ of text) count += 1;
   return count;
 }
 
-function badText(field: string, message: string): ParleyError {
+function badTextError(field: string, message: string): ParleyError {
   return new ParleyError('BAD_TEXT', message, { field });
 }
 
-function weak(field: string): ParleyError {
+function weakPasswordError(field: string): ParleyError {
   return new ParleyError(
     'WEAK_PASSWORD',
     `a password must have ${PASSWORD_MIN} to ${PASSWORD_MAX} characters`,

@@ -6,12 +6,12 @@ import { ParleyError } from '../../core/errors.ts';
 import type { DeviceId } from '../../core/ids.ts';
 import type { Caller } from './contract.ts';
 import type { GetVaultRequest, VaultEntry, VaultPage } from './key-forms.ts';
-import { badField, checkSize } from './key-rules.ts';
+import { badFieldError, checkSize } from './key-rules.ts';
 import type { VaultStore } from './key-stores.ts';
-import { deviceIdOf } from './new-ids.ts';
+import { parseDeviceId } from './new-ids.ts';
 import type { DeviceStore } from './ports.ts';
 
-interface VaultsParts {
+interface VaultsOptions {
   readonly store: VaultStore;
   readonly devices: Pick<DeviceStore, 'findDevice'>;
   /** The limit for all of an account's entries combined. */
@@ -31,25 +31,25 @@ const PAGE_MAX = 200;
 const PAGE_BYTES_MAX: number = 384 * 1024;
 
 export class Vaults {
-  readonly #parts: VaultsParts;
+  readonly #options: VaultsOptions;
 
-  constructor(parts: VaultsParts) {
-    this.#parts = parts;
+  constructor(options: VaultsOptions) {
+    this.#options = options;
   }
 
   /** Returns the entry's new version, or 0 if it was deleted. */
   async put(caller: Caller, entry: VaultEntry): Promise<{ readonly version: number }> {
-    const { store, limits } = this.#parts;
+    const { store, limits } = this.#options;
     const { vaultBytesMax: bytesMax } = limits;
     const { name, sealed, version } = entry;
     checkName(name, 'name');
-    if (version < 0) throw badField('version', 'is negative');
+    if (version < 0) throw badFieldError('version', 'is negative');
     checkSize(sealed, ENTRY_BYTES_MAX, 'sealed');
-    const deviceId = await this.#deviceOf(caller, name);
+    const deviceId = await this.#findDevice(caller, name);
     const put = { userId: caller.userId, name, sealed, version, deviceId, bytesMax };
     const written = await store.putEntry(put);
     if (written !== undefined) return { version: sealed.length === 0 ? 0 : written };
-    const found = await store.findObstacle(put);
+    const found = await store.diagnosePut(put);
     // This is a retry of a call whose response was lost.
     if (found.isWritten) return { version: found.version };
     if (found.version === version && !found.hasRoom)
@@ -61,14 +61,15 @@ export class Vaults {
 
   async get(caller: Caller, request: GetVaultRequest): Promise<VaultPage> {
     const { names, prefix, pageToken } = request;
-    if (names.length > NAMES_MAX) throw badField('names', `must have at most ${NAMES_MAX} entries`);
+    if (names.length > NAMES_MAX)
+      throw badFieldError('names', `must have at most ${NAMES_MAX} entries`);
     for (const [i, name] of names.entries()) checkName(name, `names[${i}]`);
-    if (!PREFIX.test(prefix)) throw badField('prefix', 'is not a valid name prefix');
+    if (!PREFIX.test(prefix)) throw badFieldError('prefix', 'is not a valid name prefix');
     if (names.length > 0 && prefix !== '')
-      throw badField('prefix', 'cannot be combined with names');
+      throw badFieldError('prefix', 'cannot be combined with names');
     if (!PREFIX.test(pageToken))
       throw new ParleyError('BAD_PAGE_TOKEN', 'this page token is not valid for this list');
-    const { entries, hasMore } = await this.#parts.store.listEntries({
+    const { entries, hasMore } = await this.#options.store.listEntries({
       userId: caller.userId,
       names,
       prefix,
@@ -80,16 +81,16 @@ export class Vaults {
   }
 
   /** Returns the device that the name refers to. The device must belong to the caller. */
-  async #deviceOf({ userId }: Caller, name: string): Promise<DeviceId | undefined> {
+  async #findDevice({ userId }: Caller, name: string): Promise<DeviceId | undefined> {
     const [, id] = OF_DEVICE.exec(name) ?? [];
     if (id === undefined) return undefined;
-    const deviceId = deviceIdOf(id, 'name');
-    if ((await this.#parts.devices.findDevice(userId, deviceId)) !== undefined) return deviceId;
+    const deviceId = parseDeviceId(id, 'name');
+    if ((await this.#options.devices.findDevice(userId, deviceId)) !== undefined) return deviceId;
     throw new ParleyError('DEVICE_UNKNOWN', 'you have no device with this id');
   }
 }
 
 function checkName(name: string, field: string): void {
   if (!NAME.test(name))
-    throw badField(field, 'must have 1 to 100 characters from a-z A-Z 0-9 . _ / -');
+    throw badFieldError(field, 'must have 1 to 100 characters from a-z A-Z 0-9 . _ / -');
 }

@@ -12,7 +12,7 @@ export interface KafkaMessage {
 /** Kafka accepts 1 MiB per batch by default. */
 const BATCH_CHARS_MAX = 250_000;
 
-export function messageOf(
+export function toKafkaMessage(
   event: TopicEvent,
   { prefix, source }: { readonly prefix: string; readonly source: string },
 ): KafkaMessage {
@@ -34,7 +34,9 @@ export function messageOf(
 }
 
 /** Splits messages, in order, into batches that are guaranteed to fit Kafka's limit, assuming up to four bytes per character. */
-export function batchesOf(messages: readonly KafkaMessage[]): readonly (readonly KafkaMessage[])[] {
+export function splitIntoBatches(
+  messages: readonly KafkaMessage[],
+): readonly (readonly KafkaMessage[])[] {
   const batches: KafkaMessage[][] = [];
   let chars = Infinity;
   for (const message of messages) {

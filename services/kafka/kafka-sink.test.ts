@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Timers } from '../../core/clock.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { TopicEvent } from '../events/contract.ts';
-import { batchesOf, messageOf, type KafkaMessage } from './kafka-messages.ts';
+import { splitIntoBatches, toKafkaMessage, type KafkaMessage } from './kafka-messages.ts';
 import { KafkaSink } from './kafka-sink.ts';
 
 const TIMERS: Timers = {
@@ -41,7 +41,7 @@ describe('copying events to Kafka', () => {
           committed = Number(position);
         },
       },
-      open: async () => ({
+      openProducer: async () => ({
         send: async (messages) => {
           sent.push(messages.map(({ headers }) => headers['ce_id']).join(' '));
           if (failures-- > 0) throw new Error('away');
@@ -50,10 +50,10 @@ describe('copying events to Kafka', () => {
       }),
       positions: {
         prepare: async () => undefined,
-        hold: async () => [0],
+        acquire: async () => [0],
         release: async () => undefined,
       },
-      ...{ prefix, source: '/parley', timers: TIMERS, log: SILENT },
+      ...{ prefix, source: '/parley', timers: TIMERS, log: NOOP_LOGGER },
     });
     sink.start();
     await waitFor(() => committed >= 3);
@@ -64,9 +64,9 @@ describe('copying events to Kafka', () => {
 
   it('sends no more at once than Kafka accepts', () => {
     const messages = Array.from({ length: 1_000 }, (_, i) =>
-      messageOf(event(i, 'ü'.repeat(20_000)), { prefix, source: '' }),
+      toKafkaMessage(event(i, 'ü'.repeat(20_000)), { prefix, source: '' }),
     );
-    const batches = batchesOf(messages);
+    const batches = splitIntoBatches(messages);
     assert.deepEqual(batches.flat(), messages);
     const bytes = (batch: readonly KafkaMessage[]): number =>
       Buffer.byteLength(JSON.stringify(batch));

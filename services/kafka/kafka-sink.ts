@@ -5,11 +5,11 @@
  */
 import type { Timers } from '../../core/clock.ts';
 import { counter, type Logger, type Metered, type MetricSample } from '../../core/observe.ts';
-import { RENEW_MS, type Positions } from '../consumers/contract.ts';
-import { Turns } from '../consumers/turns.ts';
+import { RENEW_MS, type PositionStore } from '../consumers/contract.ts';
+import { WorkLoops } from '../consumers/turns.ts';
 import { TopicFollower } from '../events/topic-follower.ts';
 import type { Topics } from '../events/topics.ts';
-import { batchesOf, messageOf, type KafkaMessage } from './kafka-messages.ts';
+import { splitIntoBatches, toKafkaMessage, type KafkaMessage } from './kafka-messages.ts';
 
 /** A send resolves once Kafka has stored all messages on the configured number of replicas. */
 export interface KafkaProducer {
@@ -18,11 +18,11 @@ export interface KafkaProducer {
   stop(): Promise<void>;
 }
 
-interface SinkParts {
+interface KafkaSinkOptions {
   readonly topics: Pick<Topics, 'list' | 'read' | 'commit'>;
-  readonly open: () => Promise<KafkaProducer>;
+  readonly openProducer: () => Promise<KafkaProducer>;
   /** The positions store. There is a single slot, which is held by one worker at a time. */
-  readonly positions: Pick<Positions, 'prepare' | 'hold' | 'release'>;
+  readonly positions: Pick<PositionStore, 'prepare' | 'acquire' | 'release'>;
   readonly prefix: string;
   /** Identifies the server as the CloudEvents source. */
   readonly source: string;
@@ -34,39 +34,39 @@ const GROUP = 'kafka';
 const NAME = 'copying events to Kafka';
 
 export class KafkaSink implements Metered {
-  readonly #parts: SinkParts;
-  readonly #turns: Turns;
+  readonly #options: KafkaSinkOptions;
+  readonly #loop: WorkLoops;
   /** Set while this worker holds the slot. */
-  #copying: Turns | undefined;
+  #copyLoops: WorkLoops | undefined;
   #producer: KafkaProducer | undefined;
   #isPrepared = false;
   #events = 0;
 
-  constructor(parts: SinkParts) {
-    const { timers, log } = parts;
-    this.#parts = parts;
-    this.#turns = new Turns({ name: NAME, max: 1, timers, log });
+  constructor(options: KafkaSinkOptions) {
+    const { timers, log } = options;
+    this.#options = options;
+    this.#loop = new WorkLoops({ name: NAME, max: 1, timers, log });
   }
 
   start(): void {
-    this.#turns.repeat(async () => {
-      const { positions } = this.#parts;
+    this.#loop.repeat(async () => {
+      const { positions } = this.#options;
       if (!this.#isPrepared) await positions.prepare();
       this.#isPrepared = true;
-      const isOwn = (await positions.hold()).length > 0;
-      if (!isOwn) await this.#rest();
-      else if (this.#copying === undefined) {
-        this.#producer ??= await this.#parts.open();
-        this.#copying = this.#copy(this.#producer);
+      const isOwn = (await positions.acquire()).length > 0;
+      if (!isOwn) await this.#stopCopying();
+      else if (this.#copyLoops === undefined) {
+        this.#producer ??= await this.#options.openProducer();
+        this.#copyLoops = this.#startCopying(this.#producer);
       }
       return RENEW_MS;
     });
   }
 
   async stop(): Promise<void> {
-    await this.#turns.stop();
-    await this.#rest();
-    if (this.#isPrepared) await this.#parts.positions.release().catch(() => undefined);
+    await this.#loop.stop();
+    await this.#stopCopying();
+    if (this.#isPrepared) await this.#options.positions.release().catch(() => undefined);
     await this.#producer?.stop();
   }
 
@@ -74,30 +74,30 @@ export class KafkaSink implements Metered {
     return [counter('parley_kafka_events_total', 'Events acknowledged by Kafka', this.#events)];
   }
 
-  #copy(producer: KafkaProducer): Turns {
-    const { topics, timers, log } = this.#parts;
+  #startCopying(producer: KafkaProducer): WorkLoops {
+    const { topics, timers, log } = this.#options;
     const list = topics.list();
-    const copying = new Turns({ name: NAME, max: list.length, timers, log });
+    const copying = new WorkLoops({ name: NAME, max: list.length, timers, log });
     for (const topic of list) {
       const follower = new TopicFollower({
         ...{ topics, topic, group: GROUP },
-        take: async (events) => {
-          const messages = events.map((event) => messageOf(event, this.#parts));
-          for (const batch of batchesOf(messages)) await producer.send(batch);
+        onEvents: async (events) => {
+          const messages = events.map((event) => toKafkaMessage(event, this.#options));
+          for (const batch of splitIntoBatches(messages)) await producer.send(batch);
           this.#events += events.length;
         },
       });
       copying.repeat(async () => {
-        await follower.turn();
+        await follower.poll();
         return 0;
       });
     }
     return copying;
   }
 
-  async #rest(): Promise<void> {
-    const copying = this.#copying;
-    this.#copying = undefined;
+  async #stopCopying(): Promise<void> {
+    const copying = this.#copyLoops;
+    this.#copyLoops = undefined;
     await copying?.stop();
   }
 }

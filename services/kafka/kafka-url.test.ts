@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { isKafkaUrl, kafkaTargetIn } from './kafka-url.ts';
+import { isKafkaUrl, parseKafkaUrl } from './kafka-url.ts';
 
 describe('a Kafka URL', () => {
   it('requires only brokers and has defaults for everything else', () => {
-    assert.deepEqual(kafkaTargetIn('kafka://one.example,two.example:9093'), {
+    assert.deepEqual(parseKafkaUrl('kafka://one.example,two.example:9093'), {
       brokers: ['one.example:9092', 'two.example:9093'],
       isTls: false,
       caFile: '',
@@ -15,7 +15,7 @@ describe('a Kafka URL', () => {
 
   it('can specify a password, a CA and a topic prefix', () => {
     const url = 'kafkas://parley:a%40b@k.example/chat?sasl=scram-sha-512&ca=/etc/ca.pem';
-    assert.deepEqual(kafkaTargetIn(url), {
+    assert.deepEqual(parseKafkaUrl(url), {
       brokers: ['k.example:9092'],
       isTls: true,
       caFile: '/etc/ca.pem',

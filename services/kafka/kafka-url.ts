@@ -25,7 +25,7 @@ const DEFAULT_PREFIX = 'parley';
 
 export function isKafkaUrl(url: string): boolean {
   try {
-    kafkaTargetIn(url);
+    parseKafkaUrl(url);
     return true;
   } catch {
     return false;
@@ -33,7 +33,7 @@ export function isKafkaUrl(url: string): boolean {
 }
 
 /** Throws BAD_FIELD without revealing any part of the URL. */
-export function kafkaTargetIn(url: string): KafkaTarget {
+export function parseKafkaUrl(url: string): KafkaTarget {
   const [whole, tls = '', user, password = '', hosts = '', prefix = '', query = ''] =
     FORM.exec(url) ?? [];
   const options = new URLSearchParams(query);
@@ -56,7 +56,7 @@ export function kafkaTargetIn(url: string): KafkaTarget {
 }
 
 /** Returns the TLS and SASL options for the client library. Throws if the CA file cannot be read. */
-export function securityOf({ isTls, caFile, sasl }: KafkaTarget): {
+export function getSecurityOptions({ isTls, caFile, sasl }: KafkaTarget): {
   tls?: { ca?: Buffer };
   sasl?: NonNullable<KafkaTarget['sasl']>;
 } {

@@ -6,11 +6,11 @@ import type { Topics } from '../events/topics.ts';
 import { Database } from '../database/database.ts';
 import type { DatabaseTarget } from '../database/database-target.ts';
 import { KafkaSink } from './kafka-sink.ts';
-import { kafkaTargetIn } from './kafka-url.ts';
+import { parseKafkaUrl } from './kafka-url.ts';
 import { REAL_TIMERS } from '../system/real-time.ts';
 import type { Secret } from '../system/secret.ts';
 
-interface KafkaCopyParts {
+interface KafkaExportOptions {
   readonly target: DatabaseTarget;
   readonly topics: Topics;
   readonly url: Secret;
@@ -24,19 +24,19 @@ interface KafkaCopyParts {
 
 const STOP_MS = 1_000;
 
-export class KafkaCopy {
+export class KafkaExport {
   readonly #database: Database;
   readonly #sink: KafkaSink;
 
   /** Starts exporting on construction. */
-  constructor({ target, topics, url, publicUrl, worker, isHelper, log }: KafkaCopyParts) {
-    const kafka = kafkaTargetIn(url.reveal());
+  constructor({ target, topics, url, publicUrl, worker, isHelper, log }: KafkaExportOptions) {
+    const kafka = parseKafkaUrl(url.reveal());
     const database = new Database({ target, poolMax: 1 });
     this.#database = database;
     this.#sink = new KafkaSink({
       topics,
       // Loaded on demand to save memory.
-      open: async () => {
+      openProducer: async () => {
         const { TcpProducer } = await import('./tcp-producer.ts');
         return new TcpProducer(kafka);
       },

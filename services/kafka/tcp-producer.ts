@@ -12,7 +12,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { diagnoseKafkaError } from './kafka-errors.ts';
 import type { KafkaMessage } from './kafka-messages.ts';
 import type { KafkaProducer } from './kafka-sink.ts';
-import { securityOf, type KafkaTarget } from './kafka-url.ts';
+import { getSecurityOptions, type KafkaTarget } from './kafka-url.ts';
 
 type TextProducer = Producer<string, string, string, string>;
 
@@ -33,7 +33,7 @@ export class TcpProducer implements KafkaProducer {
   #isStopped = false;
 
   constructor(target: KafkaTarget, requestMs: number = REQUEST_MS) {
-    this.#options = optionsOf(target, requestMs);
+    this.#options = buildClientOptions(target, requestMs);
   }
 
   /** All messages belong to one topic, which is created if it does not exist. */
@@ -57,7 +57,7 @@ export class TcpProducer implements KafkaProducer {
 
   async stop(): Promise<void> {
     this.#isStopped = true;
-    await Promise.all([...this.#producers.values()].map(close));
+    await Promise.all([...this.#producers.values()].map(closeProducer));
   }
 
   async #produce(topic: string, messages: readonly KafkaMessage[]): Promise<void> {
@@ -97,7 +97,10 @@ export async function checkKafka(
 ): Promise<Diagnosis | undefined> {
   let admin: Admin | undefined;
   try {
-    admin = new Admin({ ...optionsOf(target, requestMs), retries: target.brokers.length - 1 });
+    admin = new Admin({
+      ...buildClientOptions(target, requestMs),
+      retries: target.brokers.length - 1,
+    });
     await admin.metadata({ topics: [] });
     return undefined;
   } catch (error) {
@@ -107,11 +110,11 @@ export async function checkKafka(
   }
 }
 
-function optionsOf(target: KafkaTarget, requestMs: number): BaseOptions {
+function buildClientOptions(target: KafkaTarget, requestMs: number): BaseOptions {
   return {
     clientId: 'parley',
     bootstrapBrokers: [...target.brokers],
-    ...securityOf(target),
+    ...getSecurityOptions(target),
     connectTimeout: Math.min(CONNECT_MS, requestMs),
     requestTimeout: requestMs,
     // How long the broker waits for its replicas. The broker times out before the client does, so that its error is
@@ -124,6 +127,6 @@ function optionsOf(target: KafkaTarget, requestMs: number): BaseOptions {
 }
 
 /** Ignores errors, because an already broken connection counts as closed. */
-function close(producer: TextProducer): Promise<void> {
+function closeProducer(producer: TextProducer): Promise<void> {
   return producer.close(true).catch(() => undefined);
 }

@@ -7,7 +7,7 @@ import {
   type Diagnosis,
 } from '../../core/diagnosis.ts';
 import { S3Store } from './adapters/s3-store.ts';
-import { LINK_MS, type FileName, type PartLink } from './ports.ts';
+import { LINK_TTL_MS, type FileRef, type PartLink } from './ports.ts';
 
 const DEADLINE_MS = 4_000;
 const CONTENT = Buffer.from('A test file of parley doctor. You can delete it.');
@@ -50,12 +50,12 @@ export async function checkBucket(url: string, publicUrl: string): Promise<Diagn
 
 async function transfer(
   store: S3Store,
-  file: FileName,
+  file: FileRef,
   publicUrl: string,
 ): Promise<Diagnosis | undefined> {
-  const expiresMs = Date.now() + LINK_MS - 60_000;
+  const expiresMs = Date.now() + LINK_TTL_MS - 60_000;
   const sha256 = createHash('sha256').update(CONTENT).digest();
-  const link = await store.partLink(
+  const link = await store.createPartLink(
     file,
     { number: 1, sizeBytes: file.sizeBytes, sha256 },
     expiresMs,
@@ -63,7 +63,7 @@ async function transfer(
   await request(link.url, { method: 'PUT', headers: link.headers, body: CONTENT });
   await store.finish(file);
   const shown = { mimeType: 'text/plain', name: '', isInline: false, expiresMs };
-  if (!CONTENT.equals(await request(await store.link(file, shown), {})))
+  if (!CONTENT.equals(await request(await store.createLink(file, shown), {})))
     return {
       cause: 'the downloaded test file differs from the uploaded one',
       fix: 'check that the URL is the S3 endpoint, and that no proxy changes responses',

@@ -1,8 +1,8 @@
 /** Random access to a stored file. */
 import { buffer } from 'node:stream/consumers';
 import type { ByteSource } from '../../core/location-metadata.ts';
-import type { FileName, FileStore } from './ports.ts';
+import type { FileRef, FileStore } from './ports.ts';
 
-export function byteSourceOf(files: Pick<FileStore, 'read'>, file: FileName): ByteSource {
+export function createByteSource(files: Pick<FileStore, 'read'>, file: FileRef): ByteSource {
   return { size: file.sizeBytes, read: (from, until) => buffer(files.read(file, { from, until })) };
 }

@@ -24,7 +24,7 @@ export interface MediaSettings {
 }
 
 /** A message that is about to reference files. */
-export interface Naming {
+export interface MediaReferences {
   readonly mediaIds: readonly string[];
   /** Raw ids. */
   readonly conversation: Uint8Array;
@@ -35,14 +35,14 @@ export interface Naming {
   readonly readable: readonly string[];
 }
 
-export interface MediaTrouble {
+export interface MediaProblem {
   readonly mediaId: string;
   /** `foreign`: another user uploaded the file, and the caller's read access has not been established. */
   readonly trouble: 'unknown' | 'not-ready' | 'foreign';
 }
 
 /** A message that references a file. */
-export interface NamedAt {
+export interface ReferencingMessage {
   readonly conversation: Uint8Array;
   readonly sequence: number;
 }
@@ -52,7 +52,7 @@ export interface MediaService {
   /** Can reject with BAD_FIELD, MEDIA_TYPE, PAYLOAD_TOO_LARGE or QUOTA_EXCEEDED. */
   createMedia(
     owner: string,
-    asked: Plain<CreateMediaRequest>,
+    request: Plain<CreateMediaRequest>,
     isGuest?: boolean,
   ): Promise<Fields<Upload>>;
   openMediaParts(
@@ -66,18 +66,18 @@ export interface MediaService {
   showMedia(mediaId: string): Promise<Fields<Media>>;
   isMediaOf(owner: string, mediaId: string): Promise<boolean>;
   /** Returns up to 50 messages that reference or used to reference the file, newest first. */
-  placesOfMedia(mediaId: string): Promise<readonly NamedAt[]>;
+  placesOfMedia(mediaId: string): Promise<readonly ReferencingMessage[]>;
   /** Retains these files for the message. If any file has a problem, none of the files are retained. */
-  nameMedia(owner: string, naming: Naming): Promise<readonly MediaTrouble[]>;
+  nameMedia(owner: string, naming: MediaReferences): Promise<readonly MediaProblem[]>;
   /** Reports that a message may no longer reference its files. */
-  mediaChanged(place: NamedAt): Promise<void>;
+  mediaChanged(place: ReferencingMessage): Promise<void>;
   deleteMedia(owner: string, mediaId: string): Promise<void>;
   /** Returns the URL of a profile or group image. Available to anyone who knows its id. */
-  pictureLink(mediaId: string): Promise<string>;
+  getImageUrl(mediaId: string): Promise<string>;
   /** Stores a part uploaded through a gateway. The last part may be smaller than announced. */
-  takeMediaPart(owner: string, mediaId: string, number: number, bytes: Uint8Array): Promise<void>;
+  putMediaPart(owner: string, mediaId: string, number: number, bytes: Uint8Array): Promise<void>;
   /** Reduces the file's announced size to its actual size. */
-  fitMedia(owner: string, mediaId: string, sizeBytes: number): Promise<void>;
+  setMediaSize(owner: string, mediaId: string, sizeBytes: number): Promise<void>;
   /** Lists the owner's files, newest first. */
   listMedia(owner: string, limit: number): Promise<readonly ListedMedia[]>;
   /**
@@ -88,7 +88,7 @@ export interface MediaService {
 }
 
 /** Methods for callers on the same thread. */
-export interface MediaReading {
+export interface MediaReader {
   /** Returns the bytes of a file as they are served to users. Can reject with MEDIA_UNKNOWN. */
   readMedia(mediaId: string): Promise<AsyncIterable<Uint8Array>>;
   /** Reads a file that is under a hold, regardless of who deleted it. */

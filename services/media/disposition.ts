@@ -1,7 +1,7 @@
 /** Tells browsers whether to display or save a file, and under which name. */
 
 /** Old clients read the plain name, and other clients read the UTF-8 name (RFC 6266 §5). */
-export function dispositionOf(name: string, isInline: boolean): string {
+export function formatDisposition(name: string, isInline: boolean): string {
   const how = isInline ? 'inline' : 'attachment';
   if (name === '') return how;
   const plain = name.replaceAll(/[^\x20-\x7e]|["\\%]/g, '_');

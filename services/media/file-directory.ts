@@ -9,7 +9,7 @@ export interface DirectorySlice {
   readonly linkKey: Uint8Array;
 }
 
-export function directoryStore({ directory, secret, linkKey }: DirectorySlice): {
+export function openDirectoryStore({ directory, secret, linkKey }: DirectorySlice): {
   readonly files: DirectoryStore;
   readonly links: SignedLinks;
 } {

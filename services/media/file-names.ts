@@ -2,25 +2,25 @@
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, encodeUuid } from '../../core/ids.ts';
 import type { MediaRow } from './media-tables.ts';
-import type { FileName } from './ports.ts';
+import type { FileRef } from './ports.ts';
 
-export function fileOf(row: Pick<MediaRow, 'mediaId' | 'uploadId' | 'sizeBytes'>): FileName {
-  return { key: keyOf(row.mediaId), uploadId: row.uploadId, sizeBytes: row.sizeBytes };
+export function toFileRef(row: Pick<MediaRow, 'mediaId' | 'uploadId' | 'sizeBytes'>): FileRef {
+  return { key: toStorageKey(row.mediaId), uploadId: row.uploadId, sizeBytes: row.sizeBytes };
 }
 
-export function renditionFileOf(
+export function toRenditionRef(
   { mediaId }: Pick<MediaRow, 'mediaId'>,
   { name, sizeBytes }: { readonly name: string; readonly sizeBytes: number },
-): FileName {
-  return { key: `${name}-${keyOf(mediaId)}`, uploadId: '', sizeBytes };
+): FileRef {
+  return { key: `${name}-${toStorageKey(mediaId)}`, uploadId: '', sizeBytes };
 }
 
-export function unknownMedia(): ParleyError {
+export function unknownMediaError(): ParleyError {
   return new ParleyError('MEDIA_UNKNOWN', 'file not found');
 }
 
-export function keyOf(mediaId: string): string {
+export function toStorageKey(mediaId: string): string {
   const raw = decodeId('med', mediaId);
-  if (raw === undefined) throw unknownMedia();
+  if (raw === undefined) throw unknownMediaError();
   return encodeUuid(raw);
 }

@@ -6,20 +6,20 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Admission } from '../../gateways/http/admission.ts';
 import {
-  headerOf,
+  getHeader,
   type HttpExchange,
   type HttpResponse,
   type HttpService,
 } from '../../gateways/http/exchange.ts';
-import { HttpRefusal } from '../../gateways/http/refusal.ts';
+import { HttpError } from '../../gateways/http/refusal.ts';
 import { FILES_PATH, type DirectoryStore } from './adapters/directory-store.ts';
-import { dispositionOf } from './disposition.ts';
+import { formatDisposition } from './disposition.ts';
 import type { SignedLinks } from './signed-links.ts';
 
 interface FilePagesOptions {
   readonly files: DirectoryStore;
   readonly links: SignedLinks;
-  readonly admission: Pick<Admission, 'signedLink'>;
+  readonly admission: Pick<Admission, 'admitSignedLink'>;
   readonly clock: Clock;
 }
 
@@ -41,39 +41,39 @@ export class FilePages implements HttpService {
     this.#options = options;
   }
 
-  methods(path: string): readonly string[] {
+  getMethods(path: string): readonly string[] {
     if (FILE.test(path)) return ['GET'];
     return PART.test(path) ? ['PUT'] : [];
   }
 
-  route(path: string): string {
+  getRoute(path: string): string {
     return FILE.test(path) ? `${FILES_PATH}/{key}` : `${FILES_PATH}/{key}/{part}`;
   }
 
-  async answer(exchange: HttpExchange): Promise<HttpResponse> {
+  async handle(exchange: HttpExchange): Promise<HttpResponse> {
     const { request, verb } = exchange;
     const { links, admission, clock } = this.#options;
     try {
-      await admission.signedLink(exchange, async () =>
-        links.check(verb, request.path, request.query, clock.nowMs()),
+      await admission.admitSignedLink(exchange, async () =>
+        links.verify(verb, request.path, request.query, clock.nowMs()),
       );
     } catch (error) {
       if (!(error instanceof ParleyError) || error.reason === 'RATE_LIMITED') throw error;
-      throw new HttpRefusal(error.reason, error.message, { status: 403 });
+      throw new HttpError(error.reason, error.message, { status: 403 });
     }
-    return verb === 'PUT' ? this.#take(exchange) : this.#give(exchange);
+    return verb === 'PUT' ? this.#handleUpload(exchange) : this.#handleDownload(exchange);
   }
 
-  async #take({ request }: HttpExchange): Promise<HttpResponse> {
+  async #handleUpload({ request }: HttpExchange): Promise<HttpResponse> {
     const [, key = '', number = ''] = PART.exec(request.path) ?? [];
     const sizeBytes = Number(request.query.get('size'));
     const sha256 = Buffer.from(request.query.get('sha256') ?? '', 'base64url');
-    const announced = headerOf(request, 'content-length');
+    const announced = getHeader(request, 'content-length');
     if (announced !== '' && Number(announced) !== sizeBytes)
       throw new ParleyError('BAD_FIELD', `this part must have ${sizeBytes} bytes`, {
         field: 'sizeBytes',
       });
-    await this.#options.files.take(
+    await this.#options.files.storePart(
       key,
       { number: Number(number), sizeBytes, sha256 },
       request.body,
@@ -81,7 +81,7 @@ export class FilePages implements HttpService {
     return { status: 204 };
   }
 
-  async #give({ request }: HttpExchange): Promise<HttpResponse> {
+  async #handleDownload({ request }: HttpExchange): Promise<HttpResponse> {
     const { files, clock } = this.#options;
     const { query } = request;
     const [, key = ''] = FILE.exec(request.path) ?? [];
@@ -96,30 +96,30 @@ export class FilePages implements HttpService {
       'content-security-policy': NOTHING_RUNS,
       'cross-origin-resource-policy': 'cross-origin',
     };
-    if (headerOf(request, 'if-none-match') === etag) return { status: 304, headers };
+    if (getHeader(request, 'if-none-match') === etag) return { status: 304, headers };
     // Check before sending anything, because afterwards an error can only be signaled by closing the connection.
     if (!(await files.has(key))) throw new ParleyError('MEDIA_UNKNOWN', 'file not found');
-    const range = rangeOf(request.headers['range'], headerOf(request, 'if-range'), etag, size);
+    const range = parseRange(request.headers['range'], getHeader(request, 'if-range'), etag, size);
     const { from, until } = range ?? { from: 0, until: size };
     return {
       status: range === undefined ? 200 : 206,
       headers: {
         ...headers,
         'content-type': query.get('type') ?? 'application/octet-stream',
-        'content-disposition': dispositionOf(
+        'content-disposition': formatDisposition(
           query.get('name') ?? '',
           query.get('show') === 'inline',
         ),
         'content-length': String(until - from),
         ...(range === undefined ? {} : { 'content-range': `bytes ${from}-${until - 1}/${size}` }),
       },
-      body: files.give({ key }, { from, until }),
+      body: files.readRange({ key }, { from, until }),
     };
   }
 }
 
 /** Returns undefined if the whole file should be sent. A request for multiple ranges gets the whole file (RFC 9110 §14.2). */
-function rangeOf(
+function parseRange(
   header: string | undefined,
   condition: string,
   etag: string,
@@ -132,7 +132,7 @@ function rangeOf(
   const from = first === '' ? Math.max(0, size - Number(last)) : Number(first);
   const until = first === '' || last === '' ? size : Math.min(size, Number(last) + 1);
   if (from < until) return { from, until };
-  throw new HttpRefusal('BAD_FIELD', `the file has ${size} bytes`, {
+  throw new HttpError('BAD_FIELD', `the file has ${size} bytes`, {
     status: 416,
     headers: { 'content-range': `bytes */${size}` },
   });

@@ -4,9 +4,11 @@
  */
 import { ParleyError } from '../../core/errors.ts';
 import { Media } from './media.ts';
-import type { MediaReading, MediaService } from './contract.ts';
+import type { MediaReader, MediaService } from './contract.ts';
 
-export function laterMedia(current: () => MediaService | undefined): MediaService & MediaReading {
+export function createMediaProxy(
+  current: () => MediaService | undefined,
+): MediaService & MediaReader {
   const called =
     (name: string) =>
     async (...args: unknown[]): Promise<unknown> => {
@@ -23,7 +25,7 @@ export function laterMedia(current: () => MediaService | undefined): MediaServic
       return Reflect.apply(Reflect.get(media, name) as () => unknown, media, args);
     };
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-  return new Proxy({} as MediaService & MediaReading, {
+  return new Proxy({} as MediaService & MediaReader, {
     has: (_, name) => name in Media.prototype,
     get: (_, name) => (typeof name === 'symbol' || name === 'then' ? undefined : called(name)),
   });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import type { PublicAnswer, PublicRequest } from '../outside/public-fetch.ts';
-import { LinkCards } from './link-cards.ts';
+import type { PublicResponse, PublicRequest } from '../outside/public-fetch.ts';
+import { LinkPreviews } from './link-cards.ts';
 import type { MediaRow } from './media-tables.ts';
-import { type CardPicture, seenPage } from './page-look.ts';
+import { type PreviewImage, fetchPage } from './page-look.ts';
 
 const ANA = 'usr_ana';
 const BO = 'usr_bo';
@@ -13,7 +13,7 @@ const DAY_MS = 86_400_000;
 
 describe('link previews (R060)', () => {
   /** Responses by URL. All other hosts are unavailable. */
-  const pages = new Map<string, Partial<PublicAnswer>>();
+  const pages = new Map<string, Partial<PublicResponse>>();
   const asked: PublicRequest[] = [];
   const rows: Omit<MediaRow, 'renditions'>[] = [];
   let nowMs = 0;
@@ -21,14 +21,14 @@ describe('link previews (R060)', () => {
   let isDatabaseAway = false;
   let removed = 0;
   let types = ['*'];
-  let cards: LinkCards;
+  let cards: LinkPreviews;
 
-  const html = (text: string): Partial<PublicAnswer> => ({
+  const html = (text: string): Partial<PublicResponse> => ({
     headers: { 'content-type': 'text/html' },
     body: Buffer.from(text),
   });
   const picture = { headers: { 'content-type': 'image/png' }, body: Buffer.from('pixels') };
-  const fetch = (request: PublicRequest): Promise<PublicAnswer> => {
+  const fetch = (request: PublicRequest): Promise<PublicResponse> => {
     asked.push(request);
     const page = pages.get(request.url);
     return page === undefined
@@ -38,7 +38,7 @@ describe('link previews (R060)', () => {
           ...page,
         });
   };
-  const shrink = (bytes: Uint8Array): Promise<CardPicture | undefined> =>
+  const resizeImage = (bytes: Uint8Array): Promise<PreviewImage | undefined> =>
     Promise.resolve(
       Buffer.from(bytes).toString() === 'pixels'
         ? { bytes: Buffer.from('webp'), preview: Buffer.from('tiny'), width: 600, height: 315 }
@@ -54,8 +54,8 @@ describe('link previews (R060)', () => {
     pages.set(PAGE, html('<title>Tides</title><meta property="og:image" content="/tide.png">'));
     pages.set('https://harbour.example/tide.png', picture);
     const done = (): Promise<void> => Promise.resolve();
-    cards = new LinkCards({
-      see: (url) => seenPage(url, { fetch, shrink }),
+    cards = new LinkPreviews({
+      fetchPage: (url) => fetchPage(url, { fetch, resizeImage }),
       tables: {
         insert: (row) => {
           if (isDatabaseAway) return Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'away'));
@@ -82,7 +82,7 @@ describe('link previews (R060)', () => {
   });
 
   it('contain the page’s text and an image stored as a file of the sender', async () => {
-    const card = await cards.make(ANA, `${PAGE}#noon`);
+    const card = await cards.create(ANA, `${PAGE}#noon`);
     assert.deepEqual([card?.url, card?.title, card?.description], [`${PAGE}#noon`, 'Tides', '']);
     const [row] = rows;
     assert.equal(card?.picture?.mediaId, row?.mediaId);
@@ -92,13 +92,13 @@ describe('link previews (R060)', () => {
 
   it('leave no orphaned image file behind', async () => {
     isDatabaseAway = true;
-    await assert.rejects(cards.make(ANA, PAGE), { reason: 'BACKEND_UNAVAILABLE' });
+    await assert.rejects(cards.create(ANA, PAGE), { reason: 'BACKEND_UNAVAILABLE' });
     assert.equal(removed, 1);
   });
 
   it('fetch a site within limits, once a day for all users', async () => {
-    await Promise.all([cards.make(ANA, PAGE), cards.make(BO, PAGE)]);
-    await cards.make(BO, PAGE);
+    await Promise.all([cards.create(ANA, PAGE), cards.create(BO, PAGE)]);
+    await cards.create(BO, PAGE);
     assert.deepEqual(
       asked.map(({ url }) => url),
       [PAGE, 'https://harbour.example/tide.png'],
@@ -107,7 +107,7 @@ describe('link previews (R060)', () => {
     assert.deepEqual([bytesMax, deadlineMs, redirectsMax], [1024 * 1024, 3000, 3]);
     assert.deepEqual([...new Set(rows.map(({ uploaderId }) => uploaderId))], [ANA, BO]);
     nowMs += DAY_MS;
-    await cards.make(ANA, PAGE);
+    await cards.create(ANA, PAGE);
     assert.equal(asked.length, 4);
   });
 
@@ -116,27 +116,27 @@ describe('link previews (R060)', () => {
     pages.set('https://b.example/', html('<p>words</p>'));
     pages.set('https://c.example/', { headers: { 'content-type': 'application/pdf' } });
     for (const host of ['a', 'b', 'c', 'd'])
-      assert.equal(await cards.make(ANA, `https://${host}.example/`), undefined);
+      assert.equal(await cards.create(ANA, `https://${host}.example/`), undefined);
   });
 
   it('retry an unreachable page soon', async () => {
-    assert.equal(await cards.make(ANA, 'https://late.example/'), undefined);
+    assert.equal(await cards.create(ANA, 'https://late.example/'), undefined);
     pages.set('https://late.example/', html('<title>Here</title>'));
-    assert.equal(await cards.make(ANA, 'https://late.example/'), undefined);
+    assert.equal(await cards.create(ANA, 'https://late.example/'), undefined);
     nowMs += 300_000;
-    assert.equal((await cards.make(ANA, 'https://late.example/'))?.title, 'Here');
+    assert.equal((await cards.create(ANA, 'https://late.example/'))?.title, 'Here');
   });
 
   it('show a linked image under its file name', async () => {
     pages.set('https://harbour.example/p/a%20boat.png', picture);
-    const card = await cards.make(ANA, 'https://harbour.example/p/a%20boat.png');
+    const card = await cards.create(ANA, 'https://harbour.example/p/a%20boat.png');
     assert.deepEqual([card?.title, card?.picture?.width], ['a boat.png', 600]);
   });
 
   it('contain only text if the image is invalid, is too large or cannot be stored', async () => {
     const isBare = async (): Promise<void> => {
       nowMs += DAY_MS;
-      const card = await cards.make(ANA, PAGE);
+      const card = await cards.create(ANA, PAGE);
       assert.deepEqual([card?.title, card?.picture], ['Tides', undefined]);
     };
     hasSpace = false;
@@ -152,17 +152,19 @@ describe('link previews (R060)', () => {
   });
 
   it('limit how many fetches one user can trigger', async () => {
-    for (let i = 0; i < 20; i++) await cards.make(ANA, PAGE);
-    await assert.rejects(cards.make(ANA, PAGE), { reason: 'RATE_LIMITED' });
-    assert.ok((await cards.make(BO, PAGE)) !== undefined);
+    for (let i = 0; i < 20; i++) await cards.create(ANA, PAGE);
+    await assert.rejects(cards.create(ANA, PAGE), { reason: 'RATE_LIMITED' });
+    assert.ok((await cards.create(BO, PAGE)) !== undefined);
     nowMs += 60_000;
-    assert.ok((await cards.make(ANA, PAGE)) !== undefined);
+    assert.ok((await cards.create(ANA, PAGE)) !== undefined);
   });
 
   it('limit the number of concurrent page fetches', async () => {
-    const waiting = Array.from({ length: 8 }, (_, i) => cards.make(ANA, `https://a.example/${i}`));
-    await assert.rejects(cards.make(BO, 'https://a.example/9'), { reason: 'OVERLOADED' });
+    const waiting = Array.from({ length: 8 }, (_, i) =>
+      cards.create(ANA, `https://a.example/${i}`),
+    );
+    await assert.rejects(cards.create(BO, 'https://a.example/9'), { reason: 'OVERLOADED' });
     await Promise.all(waiting);
-    assert.equal(await cards.make(BO, 'https://a.example/9'), undefined);
+    assert.equal(await cards.create(BO, 'https://a.example/9'), undefined);
   });
 });

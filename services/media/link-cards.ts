@@ -7,14 +7,14 @@ import type { Clock, Random } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { newId } from '../../core/ids.ts';
 import type { MediaSettings } from './contract.ts';
-import { fileOf, keyOf } from './file-names.ts';
+import { toFileRef, toStorageKey } from './file-names.ts';
 import type { MediaTables } from './media-tables.ts';
 import { isAllowed } from './media-types.ts';
-import type { CardPicture, SeenPage } from './page-look.ts';
+import type { PreviewImage, FetchedPage } from './page-look.ts';
 import type { FileStore } from './ports.ts';
 
-interface LinkCardParts {
-  readonly see: (url: string) => Promise<SeenPage | undefined>;
+interface LinkPreviewOptions {
+  readonly fetchPage: (url: string) => Promise<FetchedPage | undefined>;
   readonly tables: Pick<MediaTables, 'insert'>;
   readonly files: Pick<FileStore, 'begin' | 'put' | 'finish' | 'remove'>;
   readonly settings: Pick<MediaSettings, 'mediaTypes' | 'mediaUserBytesMax'>;
@@ -23,7 +23,7 @@ interface LinkCardParts {
 }
 
 /** A link preview in the form that a message uses. */
-export interface MadeCard {
+export interface LinkPreview {
   readonly url: string;
   readonly title: string;
   readonly description: string;
@@ -37,13 +37,13 @@ export interface MadeCard {
   };
 }
 
-interface Seen {
-  readonly page: SeenPage | undefined;
+interface CachedPage {
+  readonly page: FetchedPage | undefined;
   readonly untilMs: number;
   readonly bytes: number;
 }
 
-interface Window {
+interface RateWindow {
   count: number;
   readonly endMs: number;
 }
@@ -60,41 +60,41 @@ const PER_MINUTE_MAX = 20;
 const USERS_MAX = 10_000;
 const PICTURE_TYPE = 'image/webp';
 
-export class LinkCards {
-  readonly #parts: LinkCardParts;
+export class LinkPreviews {
+  readonly #options: LinkPreviewOptions;
   /** Ordered with the least recently seen page first. */
-  readonly #seen = new Map<string, Seen>();
-  #seenBytes = 0;
-  readonly #looking = new Map<string, Promise<SeenPage | undefined>>();
+  readonly #cache = new Map<string, CachedPage>();
+  #cacheBytes = 0;
+  readonly #inFlight = new Map<string, Promise<FetchedPage | undefined>>();
   /** Ordered by end time. */
-  readonly #windows = new Map<string, Window>();
+  readonly #windows = new Map<string, RateWindow>();
 
-  constructor(parts: LinkCardParts) {
-    this.#parts = parts;
+  constructor(options: LinkPreviewOptions) {
+    this.#options = options;
   }
 
   /**
    * Returns undefined if the page cannot be fetched or has no metadata. Rejects with RATE_LIMITED, or with OVERLOADED
    * while too many pages are being fetched.
    */
-  async make(owner: string, url: string): Promise<MadeCard | undefined> {
-    this.#count(owner);
+  async create(owner: string, url: string): Promise<LinkPreview | undefined> {
+    this.#checkRateLimit(owner);
     if (!URL.canParse(url)) return undefined;
     const address = new URL(url);
     // The fragment identifies a position in the page and is not sent to the site.
     address.hash = '';
-    const page = await this.#page(address.href);
+    const page = await this.#getPage(address.href);
     if (page === undefined) return undefined;
     const { title, description, picture } = page;
-    const mediaId = picture === undefined ? undefined : await this.#keep(owner, picture);
+    const mediaId = picture === undefined ? undefined : await this.#storeImage(owner, picture);
     if (picture === undefined || mediaId === undefined) return { url, title, description };
     const { width, height, preview, bytes } = picture;
     const shown = { mediaId, mimeType: PICTURE_TYPE, sizeBytes: bytes.length };
     return { url, title, description, picture: { ...shown, width, height, preview } };
   }
 
-  #count(user: string): void {
-    const nowMs = this.#parts.clock.monotonicMs();
+  #checkRateLimit(user: string): void {
+    const nowMs = this.#options.clock.monotonicMs();
     for (const [one, { endMs }] of this.#windows) {
       if (endMs > nowMs && this.#windows.size <= USERS_MAX) break;
       this.#windows.delete(one);
@@ -111,45 +111,45 @@ export class LinkCards {
     );
   }
 
-  async #page(url: string): Promise<SeenPage | undefined> {
-    const seen = this.#seen.get(url);
-    if (seen !== undefined && seen.untilMs > this.#parts.clock.monotonicMs()) return seen.page;
-    const looking = this.#looking.get(url);
+  async #getPage(url: string): Promise<FetchedPage | undefined> {
+    const seen = this.#cache.get(url);
+    if (seen !== undefined && seen.untilMs > this.#options.clock.monotonicMs()) return seen.page;
+    const looking = this.#inFlight.get(url);
     if (looking !== undefined) return looking;
-    if (this.#looking.size >= AT_ONCE_MAX)
+    if (this.#inFlight.size >= AT_ONCE_MAX)
       throw new ParleyError(
         'OVERLOADED',
         'too many pages are being fetched',
         {},
         { retryAfterMs: 1000 },
       );
-    const look = this.#parts.see(url).finally(() => this.#looking.delete(url));
-    this.#looking.set(url, look);
-    const page = await look;
-    this.#remember(url, page);
+    const pending = this.#options.fetchPage(url).finally(() => this.#inFlight.delete(url));
+    this.#inFlight.set(url, pending);
+    const page = await pending;
+    this.#addToCache(url, page);
     return page;
   }
 
-  #remember(url: string, page: SeenPage | undefined): void {
-    this.#forget(url);
+  #addToCache(url: string, page: FetchedPage | undefined): void {
+    this.#evict(url);
     const bytes = url.length + (page?.picture?.bytes.length ?? 0);
     const keptMs = page === undefined ? MISSED_MS : DAY_MS;
-    this.#seen.set(url, { page, bytes, untilMs: this.#parts.clock.monotonicMs() + keptMs });
-    this.#seenBytes += bytes;
-    for (const oldest of this.#seen.keys()) {
-      if (this.#seen.size <= SEEN_MAX && this.#seenBytes <= SEEN_BYTES_MAX) break;
-      this.#forget(oldest);
+    this.#cache.set(url, { page, bytes, untilMs: this.#options.clock.monotonicMs() + keptMs });
+    this.#cacheBytes += bytes;
+    for (const oldest of this.#cache.keys()) {
+      if (this.#cache.size <= SEEN_MAX && this.#cacheBytes <= SEEN_BYTES_MAX) break;
+      this.#evict(oldest);
     }
   }
 
-  #forget(url: string): void {
-    this.#seenBytes -= this.#seen.get(url)?.bytes ?? 0;
-    this.#seen.delete(url);
+  #evict(url: string): void {
+    this.#cacheBytes -= this.#cache.get(url)?.bytes ?? 0;
+    this.#cache.delete(url);
   }
 
   /** Returns undefined if the user is out of quota or the operator does not allow images. */
-  async #keep(owner: string, { bytes }: CardPicture): Promise<string | undefined> {
-    const { tables, files, settings, clock, random } = this.#parts;
+  async #storeImage(owner: string, { bytes }: PreviewImage): Promise<string | undefined> {
+    const { tables, files, settings, clock, random } = this.#options;
     if (!isAllowed(PICTURE_TYPE, settings.mediaTypes)) return undefined;
     const nowMs = clock.nowMs();
     const mediaId = newId('med', nowMs, (count) => random.bytes(count));
@@ -166,11 +166,11 @@ export class LinkCards {
       sha256: createHash('sha256').update(sha256).digest(),
       encrypted: false,
       state: 'ready' as const,
-      uploadId: await files.begin(keyOf(mediaId)),
+      uploadId: await files.begin(toStorageKey(mediaId)),
       createTimeMs: nowMs,
     };
     const part = { number: 1, sizeBytes: bytes.length, sha256 };
-    const file = fileOf(row);
+    const file = toFileRef(row);
     await files.put(file, part, bytes);
     await files.finish(file, [part]);
     // The file does not need processing, because this server generated it.

@@ -1,6 +1,13 @@
 /** Stores files' metadata and references in the accounts database (PostgreSQL). */
 import type { Database, Row, Statement, Value } from '../database/database.ts';
-import { idIn, numberIn, optionalTimeIn, textIn, timeIn, uuidOf } from '../database/rows.ts';
+import {
+  readId,
+  readNumber,
+  readOptionalTime,
+  readText,
+  readTime,
+  toUuid,
+} from '../database/rows.ts';
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
 import type { ListedMedia } from './contract.ts';
 import type { NameEncryption } from './name-encryption.ts';
@@ -37,7 +44,7 @@ export interface MediaRow {
   readonly createTimeMs: number;
 }
 
-export interface UseRow {
+export interface ReferenceRow {
   readonly mediaId: string;
   readonly conversation: Uint8Array;
   readonly namedBy: Uint8Array;
@@ -53,9 +60,9 @@ const COLUMNS = `media_id, uploader_id, request_id, kind, mime_type, name, size_
 const USE_COLUMNS = 'media_id, conversation_id, named_by, after_sequence, sequence, created_at';
 const CLAIMED_AT_ONCE = 200;
 /** Used in place of a message ID when a file is used as a group's image. */
-export const GROUP_PICTURE: Uint8Array = new Uint8Array(16);
+export const GROUP_IMAGE: Uint8Array = new Uint8Array(16);
 /** The sequence recorded for a group image that was replaced but is retained under a legal hold. Such an image is not served. */
-export const REPLACED_PICTURE = 1;
+export const REPLACED_IMAGE = 1;
 
 /**
  * The `worked_at` value of a queued file. Claims are recorded in `claimed_at` instead. Version 0.2.0 claims files whose
@@ -185,7 +192,7 @@ const SQL = {
     `select 1 from media m where media_id = $1 and (
        exists (select 1 from users p where p.picture_media_id = m.media_id and p.user_id = m.uploader_id)
        or exists (select 1 from media_uses u where u.media_id = m.media_id and u.named_by = $2
-         and u.sequence is distinct from ${REPLACED_PICTURE}))`,
+         and u.sequence is distinct from ${REPLACED_IMAGE}))`,
   ),
   // Also takes over files that were queued or abandoned by nodes running 0.2.0. A `ready` file is claimed only once.
   claim: write(
@@ -244,11 +251,11 @@ export class MediaTables {
     userBytesMax: number,
     workedMs?: number,
   ): Promise<boolean> {
-    const uuid = uuidOf('med', row.mediaId);
+    const uuid = toUuid('med', row.mediaId);
     const [name, encryptedName] = await this.#names.encode(uuid, row.name);
     const inserted = await this.#database.query(SQL.insert, [
       uuid,
-      uuidOf('usr', row.uploaderId),
+      toUuid('usr', row.uploaderId),
       row.requestId === '' ? null : row.requestId,
       row.kind,
       row.mimeType,
@@ -267,24 +274,27 @@ export class MediaTables {
   }
 
   /** Returns undefined if the operator has not set a custom quota for this user. */
-  async ownBytesMax(userId: string): Promise<number | undefined> {
-    const [row] = await this.#database.query(SQL.ownQuota, [uuidOf('usr', userId)]);
-    return row === undefined ? undefined : numberIn(row, 'bytes_max');
+  async getCustomQuota(userId: string): Promise<number | undefined> {
+    const [row] = await this.#database.query(SQL.ownQuota, [toUuid('usr', userId)]);
+    return row === undefined ? undefined : readNumber(row, 'bytes_max');
   }
 
   find(mediaId: string): Promise<MediaRow | undefined> {
-    return this.#one(SQL.find, [uuidOf('med', mediaId)]);
+    return this.#queryOne(SQL.find, [toUuid('med', mediaId)]);
   }
 
   findRequest(uploaderId: string, requestId: string): Promise<MediaRow | undefined> {
-    return this.#one(SQL.findRequest, [uuidOf('usr', uploaderId), requestId]);
+    return this.#queryOne(SQL.findRequest, [toUuid('usr', uploaderId), requestId]);
   }
 
   /** The announced hashes by part number. */
-  async partHashes(mediaId: string): Promise<ReadonlyMap<number, Uint8Array>> {
-    const rows = await this.#database.query(SQL.partHashes, [uuidOf('med', mediaId)]);
+  async getPartHashes(mediaId: string): Promise<ReadonlyMap<number, Uint8Array>> {
+    const rows = await this.#database.query(SQL.partHashes, [toUuid('med', mediaId)]);
     return new Map(
-      rows.map((row) => [Number(textIn(row, 'key')), Buffer.from(textIn(row, 'value'), 'base64')]),
+      rows.map((row) => [
+        Number(readText(row, 'key')),
+        Buffer.from(readText(row, 'value'), 'base64'),
+      ]),
     );
   }
 
@@ -294,82 +304,82 @@ export class MediaTables {
       Buffer.from(sha256).toString('base64'),
     ]);
     const json = JSON.stringify(Object.fromEntries(hashes));
-    await this.#database.query(SQL.addPartHashes, [uuidOf('med', mediaId), json]);
+    await this.#database.query(SQL.addPartHashes, [toUuid('med', mediaId), json]);
   }
 
   async restartUpload(mediaId: string, uploadId: string): Promise<void> {
-    await this.#database.query(SQL.restartUpload, [uuidOf('med', mediaId), uploadId]);
+    await this.#database.query(SQL.restartUpload, [toUuid('med', mediaId), uploadId]);
   }
 
-  async arrived(mediaId: string, state: MediaState, sha256: Uint8Array): Promise<void> {
-    await this.#database.query(SQL.arrived, [uuidOf('med', mediaId), state, sha256]);
+  async markUploaded(mediaId: string, state: MediaState, sha256: Uint8Array): Promise<void> {
+    await this.#database.query(SQL.arrived, [toUuid('med', mediaId), state, sha256]);
   }
 
-  async isPicture(mediaId: string): Promise<boolean> {
-    const values = [uuidOf('med', mediaId), encodeUuid(GROUP_PICTURE)];
+  async isPublicImage(mediaId: string): Promise<boolean> {
+    const values = [toUuid('med', mediaId), encodeUuid(GROUP_IMAGE)];
     return (await this.#database.query(SQL.isPicture, values)).length > 0;
   }
 
   /** Claims the oldest file that is unclaimed, or whose claim has not been renewed since `beforeMs`. */
   claim(state: MediaState, nowMs: number, beforeMs: number): Promise<MediaRow | undefined> {
-    return this.#one(SQL.claim, [new Date(nowMs), new Date(beforeMs), state]);
+    return this.#queryOne(SQL.claim, [new Date(nowMs), new Date(beforeMs), state]);
   }
 
   async renewClaim(mediaId: string, nowMs: number): Promise<void> {
-    await this.#database.query(SQL.renewClaim, [uuidOf('med', mediaId), new Date(nowMs)]);
+    await this.#database.query(SQL.renewClaim, [toUuid('med', mediaId), new Date(nowMs)]);
   }
 
   /** Returns how many times the file's processing has been interrupted, or 0 if it is no longer `processing`. */
   async countInterruption(mediaId: string): Promise<number> {
-    const [row] = await this.#database.query(SQL.countInterruption, [uuidOf('med', mediaId)]);
-    return row === undefined ? 0 : numberIn(row, 'interruptions');
+    const [row] = await this.#database.query(SQL.countInterruption, [toUuid('med', mediaId)]);
+    return row === undefined ? 0 : readNumber(row, 'interruptions');
   }
 
   /** Makes the file ready and queues it for its renditions. */
   async released(mediaId: string, renditions: readonly StoredRendition[]): Promise<void> {
-    const uuid = uuidOf('med', mediaId);
+    const uuid = toUuid('med', mediaId);
     // A single statement would record the event `media_processed`, which must come after the renditions.
     await this.#database.query(SQL.keepRenditions, [uuid, JSON.stringify(renditions)]);
     await this.#database.query(SQL.release, [uuid]);
   }
 
-  async worked(
+  async markProcessed(
     mediaId: string,
     state: MediaState,
     renditions: readonly StoredRendition[],
     isPlainFile = false,
   ): Promise<void> {
     await this.#database.query(SQL.worked, [
-      uuidOf('med', mediaId),
+      toUuid('med', mediaId),
       state,
       JSON.stringify(renditions),
       isPlainFile,
     ]);
   }
 
-  async fit(mediaId: string, sizeBytes: number): Promise<void> {
-    await this.#database.query(SQL.fit, [uuidOf('med', mediaId), sizeBytes]);
+  async setSize(mediaId: string, sizeBytes: number): Promise<void> {
+    await this.#database.query(SQL.fit, [toUuid('med', mediaId), sizeBytes]);
   }
 
-  async listOf(uploaderId: string, limit: number): Promise<readonly ListedMedia[]> {
-    const rows = await this.#database.query(SQL.listOf, [uuidOf('usr', uploaderId), limit]);
+  async listByUploader(uploaderId: string, limit: number): Promise<readonly ListedMedia[]> {
+    const rows = await this.#database.query(SQL.listOf, [toUuid('usr', uploaderId), limit]);
     return rows.map((row) => ({
-      mediaId: idIn('med', row, 'media_id'),
-      uploaderId: idIn('usr', row, 'uploader_id'),
-      kind: textIn(row, 'kind'),
-      messageId: row['message_id'] === null ? '' : idIn('msg', row, 'message_id'),
-      createTimeMs: timeIn(row, 'created_at'),
+      mediaId: readId('med', row, 'media_id'),
+      uploaderId: readId('usr', row, 'uploader_id'),
+      kind: readText(row, 'kind'),
+      messageId: row['message_id'] === null ? '' : readId('msg', row, 'message_id'),
+      createTimeMs: readTime(row, 'created_at'),
     }));
   }
 
   /** Retains the files for a message. Only ready files are retained. */
-  async name(
+  async addReferences(
     mediaIds: readonly string[],
-    use: Omit<UseRow, 'mediaId'>,
+    use: Omit<ReferenceRow, 'mediaId'>,
     checkTimeMs: number,
   ): Promise<void> {
     await this.#database.query(SQL.name, [
-      mediaIds.map((id) => uuidOf('med', id)),
+      mediaIds.map((id) => toUuid('med', id)),
       new Date(use.createTimeMs),
       encodeUuid(use.conversation),
       encodeUuid(use.namedBy),
@@ -379,34 +389,38 @@ export class MediaTables {
     ]);
   }
 
-  async places(mediaId: string): Promise<readonly UseRow[]> {
-    return (await this.#database.query(SQL.places, [uuidOf('med', mediaId)])).map(useOf);
+  async listReferences(mediaId: string): Promise<readonly ReferenceRow[]> {
+    return (await this.#database.query(SQL.places, [toUuid('med', mediaId)])).map(toReferenceRow);
   }
 
   /** Records the message and its next check. A check that is due before `keepBeforeMs` is never postponed. */
-  async placed(
-    use: UseRow,
+  async resolveReference(
+    use: ReferenceRow,
     at: { readonly sequence: number; readonly messageId: string; readonly checkTimeMs: number },
     keepBeforeMs: number,
   ): Promise<void> {
-    const messageId = at.messageId === '' ? null : uuidOf('msg', at.messageId);
+    const messageId = at.messageId === '' ? null : toUuid('msg', at.messageId);
     const values = [at.sequence, messageId, new Date(at.checkTimeMs), new Date(keepBeforeMs)];
-    await this.#database.query(SQL.placed, [...keyOf(use), ...values]);
+    await this.#database.query(SQL.placed, [...toReferenceKey(use), ...values]);
   }
 
-  async changed(conversation: Uint8Array, sequence: number, checkTimeMs: number): Promise<void> {
+  async scheduleCheck(
+    conversation: Uint8Array,
+    sequence: number,
+    checkTimeMs: number,
+  ): Promise<void> {
     const values = [encodeUuid(conversation), sequence, new Date(checkTimeMs)];
     await this.#database.query(SQL.changed, values);
   }
 
   /** Returns the uses that are due for a check. They are not returned to any other caller before `againTimeMs`. */
-  async due(nowMs: number, againTimeMs: number): Promise<readonly UseRow[]> {
+  async claimDue(nowMs: number, againTimeMs: number): Promise<readonly ReferenceRow[]> {
     const values = [new Date(nowMs), new Date(againTimeMs)];
-    return (await this.#database.query(SQL.due, values)).map(useOf);
+    return (await this.#database.query(SQL.due, values)).map(toReferenceRow);
   }
 
-  async dropUse(use: UseRow): Promise<void> {
-    await this.#database.query(SQL.dropUse, keyOf(use));
+  async dropReference(use: ReferenceRow): Promise<void> {
+    await this.#database.query(SQL.dropUse, toReferenceKey(use));
   }
 
   /**
@@ -417,9 +431,9 @@ export class MediaTables {
     const candidates = evenIfNamed ? SQL.old : SQL.unnamed;
     const gone: MediaRow[] = [];
     for (const row of await this.#database.query(candidates, [new Date(beforeMs)])) {
-      const namedAt = optionalTimeIn(row, 'named_at');
-      const values = [textIn(row, 'media_id'), namedAt === undefined ? null : new Date(namedAt)];
-      const found = await this.#one(SQL.abandon, values);
+      const namedAt = readOptionalTime(row, 'named_at');
+      const values = [readText(row, 'media_id'), namedAt === undefined ? null : new Date(namedAt)];
+      const found = await this.#queryOne(SQL.abandon, values);
       if (found !== undefined) gone.push(found);
     }
     return gone;
@@ -427,59 +441,59 @@ export class MediaTables {
 
   /** Returns false if no hold applies to the file. */
   async hideHeld(mediaId: string): Promise<boolean> {
-    return (await this.#database.query(SQL.hide, [uuidOf('med', mediaId)])).length > 0;
+    return (await this.#database.query(SQL.hide, [toUuid('med', mediaId)])).length > 0;
   }
 
   findHeld(mediaId: string): Promise<MediaRow | undefined> {
-    return this.#one(SQL.findHeld, [uuidOf('med', mediaId)]);
+    return this.#queryOne(SQL.findHeld, [toUuid('med', mediaId)]);
   }
 
   async remove(mediaId: string): Promise<void> {
-    await this.#database.query(SQL.remove, [uuidOf('med', mediaId)]);
+    await this.#database.query(SQL.remove, [toUuid('med', mediaId)]);
   }
 
-  async #one(statement: Statement, values: readonly Value[]): Promise<MediaRow | undefined> {
+  async #queryOne(statement: Statement, values: readonly Value[]): Promise<MediaRow | undefined> {
     const [row] = await this.#database.query(statement, values);
-    return row === undefined ? undefined : mediaOf(row, this.#names.decode(row));
+    return row === undefined ? undefined : toMediaRow(row, this.#names.decode(row));
   }
 }
 
-function keyOf({ mediaId, conversation, namedBy }: UseRow): readonly Value[] {
-  return [uuidOf('med', mediaId), encodeUuid(conversation), encodeUuid(namedBy)];
+function toReferenceKey({ mediaId, conversation, namedBy }: ReferenceRow): readonly Value[] {
+  return [toUuid('med', mediaId), encodeUuid(conversation), encodeUuid(namedBy)];
 }
 
-function mediaOf(row: Row, name: string): MediaRow {
+function toMediaRow(row: Row, name: string): MediaRow {
   const sha256 = row['sha256'];
   const requestId = row['request_id'];
   return {
-    mediaId: idIn('med', row, 'media_id'),
-    uploaderId: idIn('usr', row, 'uploader_id'),
+    mediaId: readId('med', row, 'media_id'),
+    uploaderId: readId('usr', row, 'uploader_id'),
     requestId: typeof requestId === 'string' ? requestId : '',
-    kind: textIn(row, 'kind'),
-    mimeType: textIn(row, 'mime_type'),
+    kind: readText(row, 'kind'),
+    mimeType: readText(row, 'mime_type'),
     name,
-    sizeBytes: numberIn(row, 'size_bytes'),
+    sizeBytes: readNumber(row, 'size_bytes'),
     sha256: sha256 instanceof Uint8Array ? sha256 : undefined,
     encrypted: row['encrypted'] === true,
     // Only this service writes states and renditions.
-    state: textIn(row, 'state') as MediaState,
-    uploadId: textIn(row, 'upload_id'),
-    renditions: JSON.parse(textIn(row, 'renditions')) as readonly StoredRendition[],
-    createTimeMs: timeIn(row, 'created_at'),
+    state: readText(row, 'state') as MediaState,
+    uploadId: readText(row, 'upload_id'),
+    renditions: JSON.parse(readText(row, 'renditions')) as readonly StoredRendition[],
+    createTimeMs: readTime(row, 'created_at'),
   };
 }
 
-function useOf(row: Row): UseRow {
+function toReferenceRow(row: Row): ReferenceRow {
   return {
-    mediaId: idIn('med', row, 'media_id'),
-    conversation: rawIn(row, 'conversation_id'),
-    namedBy: rawIn(row, 'named_by'),
-    after: numberIn(row, 'after_sequence'),
-    sequence: row['sequence'] === null ? 0 : numberIn(row, 'sequence'),
-    createTimeMs: timeIn(row, 'created_at'),
+    mediaId: readId('med', row, 'media_id'),
+    conversation: readRawId(row, 'conversation_id'),
+    namedBy: readRawId(row, 'named_by'),
+    after: readNumber(row, 'after_sequence'),
+    sequence: row['sequence'] === null ? 0 : readNumber(row, 'sequence'),
+    createTimeMs: readTime(row, 'created_at'),
   };
 }
 
-function rawIn(row: Row, column: string): Uint8Array {
-  return decodeUuid(textIn(row, column)) ?? new Uint8Array(16);
+function readRawId(row: Row, column: string): Uint8Array {
+  return decodeUuid(readText(row, column)) ?? new Uint8Array(16);
 }

@@ -10,7 +10,7 @@ const SHOWN =
   /^(image\/(png|jpeg|gif|webp|avif|bmp)|video\/(mp4|webm|ogg|quicktime)|audio\/(mpeg|mp4|aac|ogg|webm|wav|flac|x-m4a))$/;
 
 /** Returns the type in lowercase, without parameters. Throws BAD_FIELD if it is invalid. */
-export function mimeTypeOf(text: string): string {
+export function parseMimeType(text: string): string {
   const type = (text.split(';')[0] ?? '').trim().toLowerCase();
   if (type === '') return 'application/octet-stream';
   if (!MIME.test(type))
@@ -21,7 +21,7 @@ export function mimeTypeOf(text: string): string {
 }
 
 /** Throws BAD_FIELD if the given kind is invalid. */
-export function kindOf(given: string, mimeType: string): MediaKind {
+export function resolveKind(given: string, mimeType: string): MediaKind {
   const natural = KINDS.find((kind) => mimeType.startsWith(`${kind}/`)) ?? 'file';
   if (given === '' || given === natural) return natural;
   if (given === 'file') return 'file';
@@ -40,7 +40,7 @@ export function isAllowed(mimeType: string, patterns: readonly string[]): boolea
 }
 
 /** Returns the type that a file is served with, and whether it is displayed inline or downloaded. */
-export function deliveredAs(file: { readonly mimeType: string; readonly encrypted: boolean }): {
+export function getServedType(file: { readonly mimeType: string; readonly encrypted: boolean }): {
   readonly mimeType: string;
   readonly isInline: boolean;
 } {

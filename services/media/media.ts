@@ -18,39 +18,39 @@ import type {
   Upload,
 } from '../../proto/gen/parley/client/v1/media_pb.ts';
 import type { Media as MediaResource } from '../../proto/gen/parley/v1/types_pb.ts';
-import { byteSourceOf } from './byte-source.ts';
+import { createByteSource } from './byte-source.ts';
 import type {
   ListedMedia,
-  MediaReading,
+  MediaReader,
   MediaService,
   MediaSettings,
-  MediaTrouble,
-  NamedAt,
-  Naming,
+  MediaProblem,
+  ReferencingMessage,
+  MediaReferences,
 } from './contract.ts';
-import { fileOf, keyOf, renditionFileOf, unknownMedia } from './file-names.ts';
-import type { LinkCards } from './link-cards.ts';
-import { deliveredAs, isAllowed, kindOf, mimeTypeOf } from './media-types.ts';
+import { toFileRef, toStorageKey, toRenditionRef, unknownMediaError } from './file-names.ts';
+import type { LinkPreviews } from './link-cards.ts';
+import { getServedType, isAllowed, resolveKind, parseMimeType } from './media-types.ts';
 import { ORIGINAL, type MediaRow, type MediaTables } from './media-tables.ts';
-import type { MediaUses } from './media-uses.ts';
+import type { ReferenceTracker } from './media-uses.ts';
 import { PartHashes } from './part-hashes.ts';
 import type { MediaProcessing } from './processing.ts';
-import { usualBytesMax } from './quota.ts';
+import { getDefaultQuota } from './quota.ts';
 import {
-  LINK_MS,
+  LINK_TTL_MS,
   PART_BYTES,
-  partBytesOf,
-  partCountOf,
+  getPartSize,
+  countParts,
   type FileStore,
   type Part,
 } from './ports.ts';
 
-export interface MediaParts {
+export interface MediaOptions {
   readonly tables: MediaTables;
   readonly files: FileStore;
-  readonly uses: MediaUses;
-  readonly processing: Pick<MediaProcessing, 'look' | 'soon'>;
-  readonly cards: Pick<LinkCards, 'make'>;
+  readonly uses: ReferenceTracker;
+  readonly processing: Pick<MediaProcessing, 'poll' | 'waitFor'>;
+  readonly cards: Pick<LinkPreviews, 'create'>;
   readonly settings: MediaSettings;
   readonly clock: Clock;
   readonly random: Random;
@@ -63,26 +63,26 @@ const HASH_BYTES = 32;
 const NO_HASH = 'must be a SHA-256 hash: 32 bytes in base64';
 const SOON_MS = 10_000;
 
-export class Media implements MediaService, MediaReading {
-  readonly #parts: MediaParts;
+export class Media implements MediaService, MediaReader {
+  readonly #options: MediaOptions;
   readonly #hashes: PartHashes;
 
-  constructor(parts: MediaParts) {
-    this.#parts = parts;
-    this.#hashes = new PartHashes(parts);
+  constructor(options: MediaOptions) {
+    this.#options = options;
+    this.#hashes = new PartHashes(options);
   }
 
   async createMedia(
     owner: string,
-    asked: Plain<CreateMediaRequest>,
+    request: Plain<CreateMediaRequest>,
     isGuest = false,
   ): Promise<Fields<Upload>> {
-    const { tables, files, settings, clock, random } = this.#parts;
-    const { sizeBytes, sha256, encrypted, parts } = asked;
-    const requestId = requestIdOf(asked.requestId);
-    const mimeType = this.#allowedType(asked.mimeType);
-    const kind = kindOf(asked.kind, mimeType);
-    const name = normalizeFileName(asked.name);
+    const { tables, files, settings, clock, random } = this.#options;
+    const { sizeBytes, sha256, encrypted, parts } = request;
+    const requestId = parseRequestId(request.requestId);
+    const mimeType = this.#requireAllowedType(request.mimeType);
+    const kind = resolveKind(request.kind, mimeType);
+    const name = normalizeFileName(request.name);
     if (!(sizeBytes > 0)) throw badField('sizeBytes', 'must be greater than 0');
     if (sizeBytes > settings.mediaFileBytesMax)
       throw new ParleyError(
@@ -92,7 +92,7 @@ export class Media implements MediaService, MediaReading {
       );
     if (sha256.length > 0 && sha256.length !== HASH_BYTES) throw badField('sha256', NO_HASH);
     const known = requestId === '' ? undefined : await tables.findRequest(owner, requestId);
-    if (known !== undefined) return this.#uploadOf(known, parts);
+    if (known !== undefined) return this.#buildUpload(known, parts);
     const nowMs = clock.nowMs();
     const mediaId = newId('med', nowMs, (count) => random.bytes(count));
     const row = {
@@ -106,17 +106,17 @@ export class Media implements MediaService, MediaReading {
       sha256: sha256.length === 0 ? undefined : sha256,
       encrypted,
       state: 'uploading' as const,
-      uploadId: await files.begin(keyOf(mediaId)),
+      uploadId: await files.begin(toStorageKey(mediaId)),
       createTimeMs: nowMs,
     };
-    const bytesMax = usualBytesMax(settings, isGuest);
+    const bytesMax = getDefaultQuota(settings, isGuest);
     if (await tables.insert(row, bytesMax))
-      return this.#uploadOf({ ...row, renditions: [] }, parts, true);
-    await files.remove(fileOf(row));
+      return this.#buildUpload({ ...row, renditions: [] }, parts, true);
+    await files.remove(toFileRef(row));
     const first = requestId === '' ? undefined : await tables.findRequest(owner, requestId);
-    if (first !== undefined) return this.#uploadOf(first, parts);
+    if (first !== undefined) return this.#buildUpload(first, parts);
     throw new ParleyError('QUOTA_EXCEEDED', 'this account’s storage quota is exceeded', {
-      max: String((await tables.ownBytesMax(owner)) ?? bytesMax),
+      max: String((await tables.getCustomQuota(owner)) ?? bytesMax),
     });
   }
 
@@ -125,7 +125,7 @@ export class Media implements MediaService, MediaReading {
     mediaId: string,
     parts: readonly Plain<PartHash>[],
   ): Promise<Fields<Upload>> {
-    return this.#uploadOf(await this.#own(owner, mediaId), parts);
+    return this.#buildUpload(await this.#getOwnedRow(owner, mediaId), parts);
   }
 
   async completeMedia(
@@ -133,18 +133,18 @@ export class Media implements MediaService, MediaReading {
     mediaId: string,
     sha256: Uint8Array,
   ): Promise<Fields<MediaResource>> {
-    const { tables, files } = this.#parts;
-    const row = await this.#own(owner, mediaId);
-    if (row.state !== 'uploading') return this.#shown(row);
-    const file = fileOf(row);
-    const received = await this.#hashes.received(row);
-    const missing = missingOf(row.sizeBytes, new Set(received.map(({ number }) => number)));
+    const { tables, files } = this.#options;
+    const row = await this.#getOwnedRow(owner, mediaId);
+    if (row.state !== 'uploading') return this.#toResourceWithLinks(row);
+    const file = toFileRef(row);
+    const received = await this.#hashes.listParts(row);
+    const missing = findMissingParts(row.sizeBytes, new Set(received.map(({ number }) => number)));
     if (missing.length > 0)
       throw new ParleyError('MEDIA_NOT_READY', 'some parts have not been uploaded yet', {
         parts: missing.slice(0, LINKS_AT_ONCE).join(','),
       });
     const sizes = received.every(
-      ({ number, sizeBytes }) => sizeBytes === partBytesOf(row.sizeBytes, number),
+      ({ number, sizeBytes }) => sizeBytes === getPartSize(row.sizeBytes, number),
     );
     if (!sizes) throw badField('sizeBytes', 'does not match the uploaded parts');
     const hash = createHash('sha256');
@@ -161,106 +161,109 @@ export class Media implements MediaService, MediaReading {
     await files.finish(file, received);
     await this.#hashes.verify(row, received);
     const state = (await this.#needsProcessing(row)) ? 'processing' : 'ready';
-    await tables.arrived(mediaId, state, whole);
+    await tables.markUploaded(mediaId, state, whole);
     if (state === 'processing') {
       // Most files are processed faster than this, and the uploader wants to send the file right away.
-      await this.#parts.processing.soon(mediaId, SOON_MS);
-      return this.#shown(await this.#row(mediaId));
+      await this.#options.processing.waitFor(mediaId, SOON_MS);
+      return this.#toResourceWithLinks(await this.#getRow(mediaId));
     }
-    if (!row.encrypted) this.#parts.processing.look();
-    return this.#shown({ ...row, state, sha256: whole });
+    if (!row.encrypted) this.#options.processing.poll();
+    return this.#toResourceWithLinks({ ...row, state, sha256: whole });
   }
 
   async showMedia(mediaId: string): Promise<Fields<MediaResource>> {
-    return this.#shown(await this.#row(mediaId));
+    return this.#toResourceWithLinks(await this.#getRow(mediaId));
   }
 
   async readMedia(mediaId: string): Promise<AsyncIterable<Uint8Array>> {
-    const row = await this.#row(mediaId);
-    if (row.state !== 'ready') throw unknownMedia();
+    const row = await this.#getRow(mediaId);
+    if (row.state !== 'ready') throw unknownMediaError();
     return this.#read(row);
   }
 
   async readHeldMedia(mediaId: string): Promise<AsyncIterable<Uint8Array>> {
-    const row = await this.#parts.tables.findHeld(mediaId);
-    if (row === undefined) throw unknownMedia();
+    const row = await this.#options.tables.findHeld(mediaId);
+    if (row === undefined) throw unknownMediaError();
     return this.#read(row);
   }
 
   #read(row: MediaRow): AsyncIterable<Uint8Array> {
     const clean = row.renditions.find((one) => one.name === ORIGINAL);
-    return this.#parts.files.read(clean === undefined ? fileOf(row) : renditionFileOf(row, clean));
+    return this.#options.files.read(
+      clean === undefined ? toFileRef(row) : toRenditionRef(row, clean),
+    );
   }
 
-  async pictureLink(mediaId: string): Promise<string> {
-    const row = await this.#row(mediaId);
-    if (row.encrypted || !(await this.#parts.tables.isPicture(mediaId))) throw unknownMedia();
-    return (await this.#shown(row)).url ?? '';
+  async getImageUrl(mediaId: string): Promise<string> {
+    const row = await this.#getRow(mediaId);
+    if (row.encrypted || !(await this.#options.tables.isPublicImage(mediaId)))
+      throw unknownMediaError();
+    return (await this.#toResourceWithLinks(row)).url ?? '';
   }
 
   async isMediaOf(owner: string, mediaId: string): Promise<boolean> {
-    return (await this.#row(mediaId)).uploaderId === owner;
+    return (await this.#getRow(mediaId)).uploaderId === owner;
   }
 
-  async placesOfMedia(mediaId: string): Promise<readonly NamedAt[]> {
-    await this.#row(mediaId);
-    return this.#parts.uses.placesOf(mediaId);
+  async placesOfMedia(mediaId: string): Promise<readonly ReferencingMessage[]> {
+    await this.#getRow(mediaId);
+    return this.#options.uses.findMessages(mediaId);
   }
 
-  async nameMedia(owner: string, naming: Naming): Promise<readonly MediaTrouble[]> {
-    const { tables, uses } = this.#parts;
-    const troubles: MediaTrouble[] = [];
+  async nameMedia(owner: string, naming: MediaReferences): Promise<readonly MediaProblem[]> {
+    const { tables, uses } = this.#options;
+    const problems: MediaProblem[] = [];
     for (const mediaId of new Set(naming.mediaIds)) {
       const row = await tables.find(mediaId);
       // A failed file never becomes ready, so its sender must not wait for it.
       if (row === undefined || row.state === 'failed')
-        troubles.push({ mediaId, trouble: 'unknown' });
+        problems.push({ mediaId, trouble: 'unknown' });
       else if (row.uploaderId !== owner && !naming.readable.includes(mediaId))
-        troubles.push({ mediaId, trouble: 'foreign' });
-      else if (row.state !== 'ready') troubles.push({ mediaId, trouble: 'not-ready' });
+        problems.push({ mediaId, trouble: 'foreign' });
+      else if (row.state !== 'ready') problems.push({ mediaId, trouble: 'not-ready' });
     }
-    if (troubles.length === 0) await uses.name(naming);
-    return troubles;
+    if (problems.length === 0) await uses.addReferences(naming);
+    return problems;
   }
 
-  mediaChanged({ conversation, sequence }: NamedAt): Promise<void> {
-    return this.#parts.uses.changed(conversation, sequence);
+  mediaChanged({ conversation, sequence }: ReferencingMessage): Promise<void> {
+    return this.#options.uses.onMessageChange(conversation, sequence);
   }
 
   async deleteMedia(owner: string, mediaId: string): Promise<void> {
-    const row = await this.#own(owner, mediaId);
-    if (!(await this.#parts.tables.hideHeld(mediaId))) await this.#parts.uses.remove(row);
+    const row = await this.#getOwnedRow(owner, mediaId);
+    if (!(await this.#options.tables.hideHeld(mediaId))) await this.#options.uses.remove(row);
   }
 
-  async takeMediaPart(
+  async putMediaPart(
     owner: string,
     mediaId: string,
     number: number,
     bytes: Uint8Array,
   ): Promise<void> {
-    const row = await this.#own(owner, mediaId);
-    if (row.state !== 'uploading') throw unknownMedia();
+    const row = await this.#getOwnedRow(owner, mediaId);
+    if (row.state !== 'uploading') throw unknownMediaError();
     const isFitting =
-      number <= partCountOf(row.sizeBytes) && bytes.length <= partBytesOf(row.sizeBytes, number);
+      number <= countParts(row.sizeBytes) && bytes.length <= getPartSize(row.sizeBytes, number);
     if (!isFitting) throw badField('sizeBytes', 'exceeds the declared size');
     const sha256 = createHash('sha256').update(bytes).digest();
     const part = { number, sizeBytes: bytes.length, sha256 };
-    await this.#hashes.announce(row, [part]);
-    await this.#parts.files.put(fileOf(row), part, bytes);
+    await this.#hashes.record(row, [part]);
+    await this.#options.files.put(toFileRef(row), part, bytes);
   }
 
-  async fitMedia(owner: string, mediaId: string, sizeBytes: number): Promise<void> {
-    const row = await this.#own(owner, mediaId);
+  async setMediaSize(owner: string, mediaId: string, sizeBytes: number): Promise<void> {
+    const row = await this.#getOwnedRow(owner, mediaId);
     if (sizeBytes > row.sizeBytes) throw badField('sizeBytes', 'exceeds the declared size');
-    await this.#parts.tables.fit(mediaId, sizeBytes);
+    await this.#options.tables.setSize(mediaId, sizeBytes);
   }
 
   listMedia(owner: string, limit: number): Promise<readonly ListedMedia[]> {
-    return this.#parts.tables.listOf(owner, limit);
+    return this.#options.tables.listByUploader(owner, limit);
   }
 
   async makeLinkCard(owner: string, url: string): Promise<Fields<MakeLinkCardResponse>> {
-    const card = await this.#parts.cards.make(owner, url);
+    const card = await this.#options.cards.create(owner, url);
     return card === undefined ? {} : { card };
   }
 
@@ -269,97 +272,99 @@ export class Media implements MediaService, MediaReading {
    * is ready immediately.
    */
   async #needsProcessing(row: MediaRow): Promise<boolean> {
-    const { files, settings } = this.#parts;
+    const { files, settings } = this.#options;
     if (row.encrypted) return false;
     if (row.kind === 'image' || settings.mediaScanCommand !== '') return true;
     if (row.kind !== 'video') return false;
     // The upload is already finished in the store, so an error here must not fail it. Processing retries.
-    return findVideoLocation(byteSourceOf(files, fileOf(row))).then(
+    return findVideoLocation(createByteSource(files, toFileRef(row))).then(
       (patches) => patches.length > 0,
       () => true,
     );
   }
 
-  #allowedType(given: string): string {
-    const mimeType = mimeTypeOf(given);
-    if (!isAllowed(mimeType, this.#parts.settings.mediaTypes))
+  #requireAllowedType(given: string): string {
+    const mimeType = parseMimeType(given);
+    if (!isAllowed(mimeType, this.#options.settings.mediaTypes))
       throw new ParleyError('MEDIA_TYPE', `this server does not accept files of type ${mimeType}`, {
         field: 'mimeType',
       });
     return mimeType;
   }
 
-  async #row(mediaId: string): Promise<MediaRow> {
+  async #getRow(mediaId: string): Promise<MediaRow> {
     parseId('med', mediaId, 'mediaId');
-    const row = await this.#parts.tables.find(mediaId);
-    if (row === undefined) throw unknownMedia();
+    const row = await this.#options.tables.find(mediaId);
+    if (row === undefined) throw unknownMediaError();
     return row;
   }
 
   /** Another user's file is indistinguishable from a nonexistent one. */
-  async #own(owner: string, mediaId: string): Promise<MediaRow> {
-    const row = await this.#row(mediaId);
-    if (row.uploaderId !== owner) throw unknownMedia();
+  async #getOwnedRow(owner: string, mediaId: string): Promise<MediaRow> {
+    const row = await this.#getRow(mediaId);
+    if (row.uploaderId !== owner) throw unknownMediaError();
     return row;
   }
 
-  async #uploadOf(
+  async #buildUpload(
     row: MediaRow,
-    asked: readonly Plain<PartHash>[],
+    request: readonly Plain<PartHash>[],
     isNew = false,
   ): Promise<Fields<Upload>> {
-    if (asked.length > LINKS_AT_ONCE)
+    if (request.length > LINKS_AT_ONCE)
       throw badField('parts', `has more than ${LINKS_AT_ONCE} entries`);
-    const { files, clock } = this.#parts;
+    const { files, clock } = this.#options;
     const { sizeBytes } = row;
-    const file = fileOf(row);
+    const file = toFileRef(row);
     const isOpen = row.state === 'uploading';
-    const received = isNew || !isOpen ? [] : await this.#hashes.received(row);
-    const expiresMs = clock.nowMs() + LINK_MS;
+    const received = isNew || !isOpen ? [] : await this.#hashes.listParts(row);
+    const expiresMs = clock.nowMs() + LINK_TTL_MS;
     const wanted: Part[] = [];
-    for (const [i, { number, sha256 }] of asked.entries()) {
-      if (number < 1 || number > partCountOf(sizeBytes))
+    for (const [i, { number, sha256 }] of request.entries()) {
+      if (number < 1 || number > countParts(sizeBytes))
         throw badField(`parts[${i}].number`, 'is not a part of this file');
       if (sha256.length !== HASH_BYTES) throw badField(`parts[${i}].sha256`, NO_HASH);
       const isThere = received.some(
         (part) => part.number === number && sameBytes(part.sha256, sha256),
       );
       if (isThere || !isOpen) continue;
-      wanted.push({ number, sha256, sizeBytes: partBytesOf(sizeBytes, number) });
+      wanted.push({ number, sha256, sizeBytes: getPartSize(sizeBytes, number) });
     }
-    await this.#hashes.announce(row, wanted);
+    await this.#hashes.record(row, wanted);
     const parts: Fields<PartLink>[] = [];
     for (const part of wanted) {
-      const { url, headers } = await files.partLink(file, part, expiresMs);
+      const { url, headers } = await files.createPartLink(file, part, expiresMs);
       const named = Object.entries(headers).map(([name, value]) => ({ name, value }));
       parts.push({ number: part.number, url, headers: named });
     }
     const receivedParts = received.map(({ number }) => number);
-    const media = isOpen ? { ...resourceOf(row), receivedParts } : await this.#shown(row);
+    const media = isOpen
+      ? { ...toResource(row), receivedParts }
+      : await this.#toResourceWithLinks(row);
     return { media, partBytes: PART_BYTES, parts };
   }
 
-  async #shown(row: MediaRow): Promise<Fields<MediaResource>> {
-    const media = resourceOf(row);
+  async #toResourceWithLinks(row: MediaRow): Promise<Fields<MediaResource>> {
+    const media = toResource(row);
     if (row.state !== 'ready') return media;
-    const { files, clock } = this.#parts;
-    const urlExpireTimeMs = Math.floor(clock.nowMs() / LINK_STEP_MS) * LINK_STEP_MS + LINK_MS;
+    const { files, clock } = this.#options;
+    const urlExpireTimeMs = Math.floor(clock.nowMs() / LINK_STEP_MS) * LINK_STEP_MS + LINK_TTL_MS;
     const clean = row.renditions.find((one) => one.name === ORIGINAL);
     const isConverted = clean?.mimeType === 'image/webp' && row.mimeType !== 'image/webp';
     const name = isConverted ? row.name.replace(/\.\w{1,5}$/, '.webp') : row.name;
-    const isViaCdn = this.#parts.settings.mediaCdnUrl !== '';
-    const delivered = deliveredAs({ ...row, mimeType: clean?.mimeType ?? row.mimeType });
+    const isViaCdn = this.#options.settings.mediaCdnUrl !== '';
+    const delivered = getServedType({ ...row, mimeType: clean?.mimeType ?? row.mimeType });
     const shown = { ...delivered, name, expiresMs: urlExpireTimeMs, isViaCdn };
-    const file = clean === undefined ? fileOf(row) : renditionFileOf(row, clean);
-    const url = this.#viaCdn(await files.link(file, shown));
+    const file = clean === undefined ? toFileRef(row) : toRenditionRef(row, clean);
+    const url = this.#toCdnUrl(await files.createLink(file, shown));
     const renditions = await Promise.all(
       row.renditions
         .filter((one) => one !== clean)
         .map(async (rendition) => ({
           ...rendition,
-          url: this.#viaCdn(
-            await files.link(renditionFileOf(row, rendition), {
-              ...deliveredAs({ mimeType: rendition.mimeType, encrypted: false }),
+          url: this.#toCdnUrl(
+            await files.createLink(toRenditionRef(row, rendition), {
+              ...getServedType({ mimeType: rendition.mimeType, encrypted: false }),
               name: '',
               expiresMs: urlExpireTimeMs,
               isViaCdn,
@@ -373,20 +378,20 @@ export class Media implements MediaService, MediaReading {
   }
 
   /** The signature covers only the store's own host, which is the hostname that a CDN uses to fetch from it. */
-  #viaCdn(url: string): string {
-    const { mediaCdnUrl } = this.#parts.settings;
+  #toCdnUrl(url: string): string {
+    const { mediaCdnUrl } = this.#options.settings;
     return mediaCdnUrl === ''
       ? url
       : url.replace(/^(https?:\/\/[^/]+)?/, mediaCdnUrl.replace(/\/$/, ''));
   }
 }
 
-function resourceOf(row: MediaRow): Fields<MediaResource> {
+function toResource(row: MediaRow): Fields<MediaResource> {
   const { mediaId, kind, mimeType, name, sizeBytes, sha256, encrypted, state, createTimeMs } = row;
   return { mediaId, kind, mimeType, name, sizeBytes, sha256, encrypted, state, createTimeMs };
 }
 
-function requestIdOf(given: string): string {
+function parseRequestId(given: string): string {
   if (given === '') return '';
   const raw = decodeUuid(given);
   if (raw === undefined)
@@ -394,8 +399,8 @@ function requestIdOf(given: string): string {
   return encodeUuid(raw);
 }
 
-function missingOf(sizeBytes: number, received: ReadonlySet<number>): readonly number[] {
-  const numbers = Array.from({ length: partCountOf(sizeBytes) }, (_, i) => i + 1);
+function findMissingParts(sizeBytes: number, received: ReadonlySet<number>): readonly number[] {
+  const numbers = Array.from({ length: countParts(sizeBytes) }, (_, i) => i + 1);
   return numbers.filter((number) => !received.has(number));
 }
 

@@ -5,8 +5,8 @@
  */
 import { hkdfSync } from 'node:crypto';
 import type { Database, Row, Statement } from '../database/database.ts';
-import { textIn } from '../database/rows.ts';
-import { Sealer } from '../database/sealer.ts';
+import { readText } from '../database/rows.ts';
+import { FieldCipher } from '../database/sealer.ts';
 
 const MARKER = 'encrypted file names';
 const BATCH = 200;
@@ -36,7 +36,7 @@ const ENCRYPT: Statement = {
 
 export class NameEncryption {
   readonly #database: Database;
-  readonly #sealer = new Sealer();
+  readonly #sealer = new FieldCipher();
   readonly #areNodesUpgraded: () => Promise<boolean>;
   #isEnabled = false;
 
@@ -44,7 +44,9 @@ export class NameEncryption {
   constructor(database: Database, secret: Uint8Array, areNodesUpgraded: () => Promise<boolean>) {
     this.#database = database;
     this.#areNodesUpgraded = areNodesUpgraded;
-    this.#sealer.use(new Uint8Array(hkdfSync('sha256', secret, '', 'parley.media.names.v1', 32)));
+    this.#sealer.setSecret(
+      new Uint8Array(hkdfSync('sha256', secret, '', 'parley.media.names.v1', 32)),
+    );
   }
 
   /** Returns the values of the columns `name` and `encrypted_name` for the file with this UUID. */
@@ -55,8 +57,8 @@ export class NameEncryption {
 
   decode(row: Row): string {
     const encrypted = row['encrypted_name'];
-    if (!(encrypted instanceof Uint8Array)) return textIn(row, 'name');
-    return String(this.#sealer.open(textIn(row, 'media_id'), encrypted));
+    if (!(encrypted instanceof Uint8Array)) return readText(row, 'name');
+    return String(this.#sealer.open(readText(row, 'media_id'), encrypted));
   }
 
   /**
@@ -71,8 +73,8 @@ export class NameEncryption {
       if (signal.aborted) return false;
       const rows = await this.#database.query(PLAINTEXT, []);
       for (const row of rows) {
-        const uuid = textIn(row, 'media_id');
-        await this.#database.query(ENCRYPT, [uuid, this.#sealer.seal(uuid, textIn(row, 'name'))]);
+        const uuid = readText(row, 'media_id');
+        await this.#database.query(ENCRYPT, [uuid, this.#sealer.seal(uuid, readText(row, 'name'))]);
       }
       found = rows.length;
     }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, it } from 'mocha';
-import { PageEyes } from './page-eyes.ts';
+import { PreviewFetcher } from './page-eyes.ts';
 
 describe('pages in private networks', () => {
   let asked = 0;
@@ -21,9 +21,9 @@ describe('pages in private networks', () => {
   after(() => site.close());
 
   async function titleFor(cardsPrivate: 'off' | 'on'): Promise<string | undefined> {
-    const eyes = new PageEyes({ cardsPrivate }, 0);
+    const eyes = new PreviewFetcher({ cardsPrivate }, 0);
     try {
-      return (await eyes.see(url))?.title;
+      return (await eyes.fetchPage(url))?.title;
     } finally {
       eyes.stop();
     }

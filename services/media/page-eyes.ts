@@ -1,55 +1,55 @@
 /** The dependencies for building link previews: outbound network access, and a process that re-encodes images. */
 import { fileURLToPath } from 'node:url';
-import { threadFile } from '../../core/thread-file.ts';
-import type { CardPicture, SeenPage } from './page-look.ts';
+import { resolveThreadFile } from '../../core/thread-file.ts';
+import type { PreviewImage, FetchedPage } from './page-look.ts';
 import { REAL_NETWORK } from '../outside/public-address.ts';
 import { PublicFetch } from '../outside/public-fetch.ts';
-import { linesOf } from '../system/launched.ts';
-import type { ShrunkPicture } from './shrink-picture.ts';
+import { runProgram } from '../system/launched.ts';
+import type { ResizedImage } from './shrink-picture.ts';
 
-const PROGRAM = fileURLToPath(threadFile('./shrink-picture', import.meta.url));
+const PROGRAM = fileURLToPath(resolveThreadFile('./shrink-picture', import.meta.url));
 const SHRINK_MS_MAX = 10_000;
 
-export class PageEyes {
-  readonly #outside: PublicFetch;
+export class PreviewFetcher {
+  readonly #publicFetch: PublicFetch;
   readonly #priority: number;
   /** Images are resized one at a time, because each may use a process's entire memory limit. */
-  #shrinking: Promise<unknown> = Promise.resolve();
+  #resizing: Promise<unknown> = Promise.resolve();
 
   constructor({ cardsPrivate }: { readonly cardsPrivate: 'off' | 'on' }, priority: number) {
     this.#priority = priority;
     const allowsPrivate = cardsPrivate === 'on';
-    this.#outside = new PublicFetch({ ...REAL_NETWORK, allowsPrivate, allowsCleartext: true });
+    this.#publicFetch = new PublicFetch({ ...REAL_NETWORK, allowsPrivate, allowsCleartext: true });
   }
 
-  async see(url: string): Promise<SeenPage | undefined> {
+  async fetchPage(url: string): Promise<FetchedPage | undefined> {
     // The HTML parser and its encoding decoders take up megabytes of memory, so they are loaded when the first link is
     // previewed.
-    const { seenPage } = await import('./page-look.ts');
-    const fetch = this.#outside.fetch.bind(this.#outside);
-    return seenPage(url, { fetch, shrink: (bytes) => this.#shrunk(bytes) });
+    const { fetchPage } = await import('./page-look.ts');
+    const fetch = this.#publicFetch.fetch.bind(this.#publicFetch);
+    return fetchPage(url, { fetch, resizeImage: (bytes) => this.#enqueueResize(bytes) });
   }
 
   stop(): void {
-    this.#outside.stop();
+    this.#publicFetch.stop();
   }
 
-  #shrunk(bytes: Uint8Array): Promise<CardPicture | undefined> {
-    const made = this.#shrinking.then(() => shrunk(bytes, this.#priority));
-    this.#shrinking = made.catch(() => undefined);
+  #enqueueResize(bytes: Uint8Array): Promise<PreviewImage | undefined> {
+    const made = this.#resizing.then(() => resizeImage(bytes, this.#priority));
+    this.#resizing = made.catch(() => undefined);
     return made;
   }
 }
 
-async function shrunk(input: Uint8Array, priority: number): Promise<CardPicture | undefined> {
-  let made: CardPicture | undefined;
-  for (const line of await linesOf({ path: PROGRAM, input, msMax: SHRINK_MS_MAX, priority })) {
-    const { bytes, preview, ...size } = JSON.parse(line) as ShrunkPicture;
-    made = { ...size, bytes: bytesOf(bytes), preview: bytesOf(preview) };
+async function resizeImage(input: Uint8Array, priority: number): Promise<PreviewImage | undefined> {
+  let made: PreviewImage | undefined;
+  for (const line of await runProgram({ path: PROGRAM, input, msMax: SHRINK_MS_MAX, priority })) {
+    const { bytes, preview, ...size } = JSON.parse(line) as ResizedImage;
+    made = { ...size, bytes: fromBase64(bytes), preview: fromBase64(preview) };
   }
   return made;
 }
 
-function bytesOf(base64: string): Uint8Array {
+function fromBase64(base64: string): Uint8Array {
   return Uint8Array.from(Buffer.from(base64, 'base64'));
 }

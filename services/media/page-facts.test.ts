@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { type PageFacts, pageFacts } from './page-facts.ts';
+import { type PageMetadata, extractMetadata } from './page-facts.ts';
 
 const URL = 'https://harbour.example/news/today?x=1';
 
-function factsOf(html: string | Buffer, contentType = 'text/html'): PageFacts {
-  return pageFacts({ html: Buffer.from(html), url: URL, contentType });
+function factsOf(html: string | Buffer, contentType = 'text/html'): PageMetadata {
+  return extractMetadata({ html: Buffer.from(html), url: URL, contentType });
 }
 
 describe('page metadata', () => {

@@ -4,7 +4,7 @@ import { decodeBuffer, getEncoding } from 'encoding-sniffer';
 import { Parser } from 'htmlparser2';
 import { isBlank, truncate } from '../../core/texts.ts';
 
-export interface PageFacts {
+export interface PageMetadata {
   /** Empty if the page does not have a title. */
   readonly title: string;
   readonly description: string;
@@ -48,7 +48,7 @@ const REFRESH = /^\s*[\d.]+[\s;,]+(?:url\s*=\s*)?["']?([^"']+)/i;
 /** Whitespace, control characters and bidirectional formatting characters. */
 const UNFIT = /[\s\p{Cc}\u202a-\u202e\u2066-\u2069]+/gu;
 
-export function pageFacts({ html, url, contentType }: Page): PageFacts {
+export function extractMetadata({ html, url, contentType }: Page): PageMetadata {
   const [, label] = CHARSET.exec(contentType) ?? [];
   const transport = label === undefined ? {} : { transportLayerEncodingLabel: label };
   const guess = isMostlyUtf8(html) ? 'utf-8' : 'windows-1252';
@@ -59,15 +59,19 @@ export function pageFacts({ html, url, contentType }: Page): PageFacts {
   const declared = getEncoding(Buffer.from(head.charsetTag), { defaultEncoding: guess });
   const encoding = getEncoding(html, { ...transport, defaultEncoding: declared });
   if (encoding !== tentative) head = parseHead(html, encoding);
-  const base = absolute(head.base, url) ?? url;
+  const base = resolveUrl(head.base, url) ?? url;
   const icons = head.icons.toSorted((a, b) => b.side - a.side).map(({ href }) => href);
-  const pictures = [...head.all(PICTURES), ...icons].flatMap((href) => absolute(href, base) ?? []);
-  const refreshUrl = absolute(head.refresh, base);
-  const titles = [...head.all(TITLES), head.title].map((title) => lineOf(title, TITLE_MAX));
+  const pictures = [...head.getValues(PICTURES), ...icons].flatMap(
+    (href) => resolveUrl(href, base) ?? [],
+  );
+  const refreshUrl = resolveUrl(head.refresh, base);
+  const titles = [...head.getValues(TITLES), head.title].map((title) =>
+    toSingleLine(title, TITLE_MAX),
+  );
   return {
     ...(refreshUrl === undefined ? {} : { refreshUrl }),
     title: titles.find((title) => title !== '') ?? '',
-    description: lineOf(head.all(DESCRIPTIONS)[0] ?? '', DESCRIPTION_MAX),
+    description: toSingleLine(head.getValues(DESCRIPTIONS)[0] ?? '', DESCRIPTION_MAX),
     pictures: [...new Set(pictures)],
   };
 }
@@ -81,8 +85,8 @@ function isMostlyUtf8(html: Buffer): boolean {
   return balance >= 0;
 }
 
-function parseHead(html: Buffer, encoding: string): Head {
-  const head = new Head();
+function parseHead(html: Buffer, encoding: string): HeadParser {
+  const head = new HeadParser();
   // Browsers do not display any text in the `replacement` encoding, and TextDecoder rejects it.
   if (encoding === 'replacement') return head;
   const text = decodeBuffer(html, { transportLayerEncodingLabel: encoding });
@@ -94,42 +98,44 @@ function parseHead(html: Buffer, encoding: string): Head {
 }
 
 /** Returns the text as a single line, or '' if it has no visible characters. */
-export function lineOf(text: string, codePointsMax: number): string {
+export function toSingleLine(text: string, codePointsMax: number): string {
   const line = text.replace(UNFIT, ' ').trim();
   return isBlank(line) ? '' : truncate(line, codePointsMax, '…');
 }
 
 /** Handles parser events. If a page specifies a value twice, the first one wins. */
-class Head {
+class HeadParser {
   base = '';
   title = '';
   /** The first encoding declaration, as a tag that the prescan can read. */
   charsetTag = '';
   refresh = '';
   readonly icons: Icon[] = [];
-  readonly #said = new Map<string, string>();
+  readonly #metaValues = new Map<string, string>();
   #isInBody = false;
-  #titles = 0;
+  #titleCount = 0;
   #isInTitle = false;
-  #drawings = 0;
+  #svgDepth = 0;
 
   /** Some pages have additional metadata after the `<head>` element. */
   get isKnown(): boolean {
-    return this.#isInBody && !this.#isInTitle && (this.title !== '' || this.#said.has('og:title'));
+    return (
+      this.#isInBody && !this.#isInTitle && (this.title !== '' || this.#metaValues.has('og:title'))
+    );
   }
 
-  all(names: readonly string[]): string[] {
-    return names.flatMap((name) => this.#said.get(name) ?? []);
+  getValues(names: readonly string[]): string[] {
+    return names.flatMap((name) => this.#metaValues.get(name) ?? []);
   }
 
   onopentag(name: string, attributes: Readonly<Record<string, string>>): void {
-    if (name === 'meta') this.#meta(attributes);
-    else if (name === 'link') this.#link(attributes);
+    if (name === 'meta') this.#onMetaTag(attributes);
+    else if (name === 'link') this.#onLinkTag(attributes);
     else if (name === 'base') this.base ||= attributes['href'] ?? '';
     else if (name === 'body') this.#isInBody = true;
-    else if (name === 'svg') this.#drawings++;
+    else if (name === 'svg') this.#svgDepth++;
     // SVG elements can have `<title>` tags too.
-    else if (name === 'title') this.#isInTitle = this.#drawings === 0 && this.#titles++ === 0;
+    else if (name === 'title') this.#isInTitle = this.#svgDepth === 0 && this.#titleCount++ === 0;
   }
 
   ontext(text: string): void {
@@ -138,10 +144,10 @@ class Head {
 
   onclosetag(name: string): void {
     if (name === 'title') this.#isInTitle = false;
-    else if (name === 'svg') this.#drawings--;
+    else if (name === 'svg') this.#svgDepth--;
   }
 
-  #meta(attributes: Readonly<Record<string, string>>): void {
+  #onMetaTag(attributes: Readonly<Record<string, string>>): void {
     const { property = '', name = '', content = '', charset } = attributes;
     const header = attributes['http-equiv']?.toLowerCase();
     const label = charset ?? (header === 'content-type' ? CHARSET.exec(content)?.[1] : undefined);
@@ -150,10 +156,15 @@ class Head {
     if (content.trim() === '') return;
     // A tag may have both attributes, and `property` is a list.
     for (const key of `${property} ${name}`.toLowerCase().split(/\s+/))
-      if (!this.#said.has(key)) this.#said.set(key, content);
+      if (!this.#metaValues.has(key)) this.#metaValues.set(key, content);
   }
 
-  #link({ rel = '', href = '', sizes = '', type = '' }: Readonly<Record<string, string>>): void {
+  #onLinkTag({
+    rel = '',
+    href = '',
+    sizes = '',
+    type = '',
+  }: Readonly<Record<string, string>>): void {
     const kinds = rel.toLowerCase().split(/\s+/);
     const isTouch = kinds.some((kind) => kind.startsWith('apple-touch-icon'));
     if (!isTouch && !kinds.includes('icon')) return;
@@ -163,7 +174,7 @@ class Head {
   }
 }
 
-function absolute(href: string, base: string): string | undefined {
+function resolveUrl(href: string, base: string): string | undefined {
   if (href === '' || !URL.canParse(href.trim(), base)) return undefined;
   const url = new URL(href.trim(), base);
   return url.protocol === 'https:' || url.protocol === 'http:' ? url.href : undefined;

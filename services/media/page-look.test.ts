@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib';
 import { describe, it } from 'mocha';
-import type { PublicAnswer } from '../outside/public-fetch.ts';
-import { seenPage } from './page-look.ts';
+import type { PublicResponse } from '../outside/public-fetch.ts';
+import { fetchPage } from './page-look.ts';
 
 const PAGE = '<!DOCTYPE html><title>Tides</title>';
 const HTML = { 'content-type': 'text/html' };
 
 /** Returns the preview's title and the requested paths. Each request gets the next response. */
 async function preview(
-  ...responses: Partial<PublicAnswer>[]
+  ...responses: Partial<PublicResponse>[]
 ): Promise<[string | undefined, ...string[]]> {
   const paths: string[] = [];
-  const page = await seenPage('https://harbour.example/a', {
+  const page = await fetchPage('https://harbour.example/a', {
     fetch: ({ url }) => {
       const response = responses[paths.push(new URL(url).pathname) - 1];
       return Promise.resolve({
@@ -24,7 +24,7 @@ async function preview(
         ...response,
       });
     },
-    shrink: () => Promise.resolve(undefined),
+    resizeImage: () => Promise.resolve(undefined),
   });
   return [page?.title, ...paths];
 }

@@ -2,11 +2,11 @@
 import { promisify } from 'node:util';
 import { brotliDecompress, constants, unzip } from 'node:zlib';
 import { ParleyError } from '../../core/errors.ts';
-import type { PublicAnswer, PublicRequest } from '../outside/public-fetch.ts';
-import { lineOf, type PageFacts, pageFacts } from './page-facts.ts';
+import type { PublicResponse, PublicRequest } from '../outside/public-fetch.ts';
+import { toSingleLine, type PageMetadata, extractMetadata } from './page-facts.ts';
 
 /** An image re-encoded as WebP. */
-export interface CardPicture {
+export interface PreviewImage {
   readonly bytes: Uint8Array;
   readonly width: number;
   readonly height: number;
@@ -14,15 +14,15 @@ export interface CardPicture {
   readonly preview: Uint8Array;
 }
 
-export interface SeenPage extends Pick<PageFacts, 'title' | 'description'> {
-  readonly picture: CardPicture | undefined;
+export interface FetchedPage extends Pick<PageMetadata, 'title' | 'description'> {
+  readonly picture: PreviewImage | undefined;
 }
 
-export interface PageLookParts {
+export interface FetchPageDependencies {
   /** Connects only to public addresses, unless the operator allows others. */
-  readonly fetch: (request: PublicRequest) => Promise<PublicAnswer>;
+  readonly fetch: (request: PublicRequest) => Promise<PublicResponse>;
   /** Resolves to undefined if the bytes are not an image. */
-  readonly shrink: (bytes: Uint8Array) => Promise<CardPicture | undefined>;
+  readonly resizeImage: (bytes: Uint8Array) => Promise<PreviewImage | undefined>;
 }
 
 const DEADLINE_MS = 3000;
@@ -41,38 +41,48 @@ const HTML_START = /^\s*<(?:!doctype html|html|head|title|!--)/i;
 const PICTURE = /^image\/(jpeg|png|webp|gif|avif)\b/i;
 
 /** Returns undefined if there is no response or the response has no metadata. */
-export async function seenPage(url: string, parts: PageLookParts): Promise<SeenPage | undefined> {
-  let facts = await fetchFacts(parts, url);
+export async function fetchPage(
+  url: string,
+  deps: FetchPageDependencies,
+): Promise<FetchedPage | undefined> {
+  let facts = await fetchMetadata(deps, url);
   // Link shorteners and moved pages redirect with a page that has no title.
   if (facts?.title === '' && facts.refreshUrl !== undefined)
-    facts = await fetchFacts(parts, facts.refreshUrl);
+    facts = await fetchMetadata(deps, facts.refreshUrl);
   if (facts === undefined || facts.title === '') return undefined;
   const { title, description, pictures } = facts;
   for (const picture of pictures.slice(0, PICTURES_TRIED)) {
-    const found = await asked(parts, picture, PICTURE_BYTES_MAX, 'image/*');
+    const found = await tryFetch(deps, picture, PICTURE_BYTES_MAX, 'image/*');
     const made =
-      found === undefined || found.isCut ? undefined : await parts.shrink(found.body).catch(failed);
+      found === undefined || found.isCut
+        ? undefined
+        : await deps.resizeImage(found.body).catch(ignoreFetchError);
     if (made !== undefined) return { title, description, picture: made };
   }
   return { title, description, picture: undefined };
 }
 
-async function fetchFacts(parts: PageLookParts, link: string): Promise<PageFacts | undefined> {
-  const answer = await asked(parts, link, PAGE_BYTES_MAX, 'text/html,application/xhtml+xml');
+async function fetchMetadata(
+  deps: FetchPageDependencies,
+  link: string,
+): Promise<PageMetadata | undefined> {
+  const answer = await tryFetch(deps, link, PAGE_BYTES_MAX, 'text/html,application/xhtml+xml');
   const html = answer && (await decompress(answer));
   if (answer === undefined || html === undefined) return undefined;
   const { url, headers } = answer;
   const contentType = headers['content-type'] ?? '';
   const isSniffed =
     UNKNOWN_TYPE.test(contentType) && HTML_START.test(html.toString('utf8', 0, 512));
-  if (isSniffed || PAGE.test(contentType)) return pageFacts({ html, url, contentType });
+  if (isSniffed || PAGE.test(contentType)) return extractMetadata({ html, url, contentType });
   const nothing = { title: '', description: '', pictures: [] };
   // A link to an image is previewed with that image.
-  return PICTURE.test(contentType) ? { ...nothing, title: nameIn(url), pictures: [url] } : nothing;
+  return PICTURE.test(contentType)
+    ? { ...nothing, title: getNameFromUrl(url), pictures: [url] }
+    : nothing;
 }
 
 /** Some servers compress even if the request does not ask for it. Returns undefined if the body is corrupt or too large. */
-async function decompress({ headers, body }: PublicAnswer): Promise<Buffer | undefined> {
+async function decompress({ headers, body }: PublicResponse): Promise<Buffer | undefined> {
   const coding = headers['content-encoding']?.toLowerCase() ?? '';
   if (!/^(?:(?:x-)?gzip|deflate|br)$/.test(coding)) return body;
   const isBrotli = coding === 'br';
@@ -87,29 +97,29 @@ async function decompress({ headers, body }: PublicAnswer): Promise<Buffer | und
   );
 }
 
-function nameIn(url: string): string {
+function getNameFromUrl(url: string): string {
   const { pathname, host } = new URL(url);
   const last = pathname.split('/').at(-1) ?? '';
   try {
-    return lineOf(decodeURIComponent(last), NAME_MAX) || host;
+    return toSingleLine(decodeURIComponent(last), NAME_MAX) || host;
   } catch {
     return host;
   }
 }
 
-async function asked(
-  { fetch }: PageLookParts,
+async function tryFetch(
+  { fetch }: FetchPageDependencies,
   url: string,
   bytesMax: number,
   accept: string,
-): Promise<PublicAnswer | undefined> {
+): Promise<PublicResponse | undefined> {
   const headers = { 'user-agent': USER_AGENT, accept };
   const limits = { bytesMax, deadlineMs: DEADLINE_MS, redirectsMax: REDIRECTS_MAX };
-  const answer = await fetch({ url, method: 'GET', headers, ...limits }).catch(failed);
+  const answer = await fetch({ url, method: 'GET', headers, ...limits }).catch(ignoreFetchError);
   return answer?.status === 200 || answer?.status === 203 ? answer : undefined;
 }
 
 /** Ignores rejections and unavailable hosts. Any other error is a bug in our code. */
-function failed(thrown: unknown): undefined {
+function ignoreFetchError(thrown: unknown): undefined {
   if (!(thrown instanceof ParleyError)) throw thrown;
 }

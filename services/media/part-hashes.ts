@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { fileOf } from './file-names.ts';
+import { toFileRef } from './file-names.ts';
 import type { MediaRow, MediaTables } from './media-tables.ts';
 import { PART_BYTES, type FileStore, type Part } from './ports.ts';
 
@@ -27,23 +27,23 @@ export class PartHashes {
   }
 
   /** Returns the stored parts in order, each with its hash. */
-  async received(row: MediaRow): Promise<readonly Part[]> {
-    const file = fileOf(row);
-    const parts = (await this.#files.received(file)).toSorted((a, b) => a.number - b.number);
+  async listParts(row: MediaRow): Promise<readonly Part[]> {
+    const file = toFileRef(row);
+    const parts = (await this.#files.listParts(file)).toSorted((a, b) => a.number - b.number);
     if (this.#files.verifiesHashes(file)) return parts;
-    const announced = await this.#tables.partHashes(row.mediaId);
+    const announced = await this.#tables.getPartHashes(row.mediaId);
     return parts.map((part) => ({ ...part, sha256: announced.get(part.number) ?? part.sha256 }));
   }
 
   /** Call before these parts are stored. Rejects with CHECKSUM_MISMATCH if a part is already stored with a different hash. */
-  async announce(row: MediaRow, parts: readonly Part[]): Promise<void> {
-    if (parts.length === 0 || this.#files.verifiesHashes(fileOf(row))) return;
-    const announced = await this.#tables.partHashes(row.mediaId);
+  async record(row: MediaRow, parts: readonly Part[]): Promise<void> {
+    if (parts.length === 0 || this.#files.verifiesHashes(toFileRef(row))) return;
+    const announced = await this.#tables.getPartHashes(row.mediaId);
     const changed = parts.filter(
       ({ number, sha256 }) => !sameBytes(announced.get(number) ?? sha256, sha256),
     );
     // If the hash of a stored part could be changed, the old bytes would be mistaken for the new ones.
-    const stored = changed.length === 0 ? [] : await this.#files.received(fileOf(row));
+    const stored = changed.length === 0 ? [] : await this.#files.listParts(toFileRef(row));
     if (stored.some(({ number }) => changed.some((part) => part.number === number)))
       throw new ParleyError(
         'CHECKSUM_MISMATCH',
@@ -54,7 +54,7 @@ export class PartHashes {
 
   /** Call after the file is finished. If the file does not match, its upload restarts and this rejects with CHECKSUM_MISMATCH. */
   async verify(row: MediaRow, parts: readonly Part[]): Promise<void> {
-    const file = fileOf(row);
+    const file = toFileRef(row);
     if (this.#files.verifiesHashes(file) || parts.length > VERIFIED_PARTS_MAX) return;
     for (const { number, sizeBytes, sha256 } of parts) {
       const from = (number - 1) * PART_BYTES;

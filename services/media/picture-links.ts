@@ -6,24 +6,24 @@ const PICTURE = /^\/v1\/pictures\/(med_[0-9a-z]{26})$/;
 /** Shorter than the lifetime of the URL that it redirects to. */
 const KEPT_S = 300;
 
-export class PictureLinks implements HttpService {
+export class ImageLinks implements HttpService {
   readonly #media: MediaPort;
 
   constructor(media: MediaPort) {
     this.#media = media;
   }
 
-  methods(path: string): readonly string[] {
+  getMethods(path: string): readonly string[] {
     return PICTURE.test(path) ? ['GET'] : [];
   }
 
-  route(): string {
+  getRoute(): string {
     return '/v1/pictures/{mediaId}';
   }
 
-  async answer({ request }: HttpExchange): Promise<HttpResponse> {
+  async handle({ request }: HttpExchange): Promise<HttpResponse> {
     const [, mediaId = ''] = PICTURE.exec(request.path) ?? [];
-    const location = await this.#media.pictureLink(mediaId);
+    const location = await this.#media.getImageUrl(mediaId);
     return { status: 302, headers: { location, 'cache-control': `public, max-age=${KEPT_S}` } };
   }
 }

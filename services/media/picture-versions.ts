@@ -12,7 +12,7 @@ export interface EncodedImage {
 }
 
 /** If there is no rendition named ORIGINAL, the uploaded file is served as is. */
-export type Converted =
+export type ConversionResult =
   | { readonly renditions: readonly EncodedImage[] }
   | { readonly problem: string };
 
@@ -28,7 +28,7 @@ const KEPT: ReadonlySet<string> = new Set(['jpeg', 'png', 'webp']);
 export async function convertImage(
   content: AsyncIterable<Uint8Array>,
   sizeBytes: number,
-): Promise<Converted> {
+): Promise<ConversionResult> {
   if (sizeBytes > FILE_BYTES_MAX) return { problem: 'the image is larger than 64 MiB' };
   const bytes = await buffer(content);
   return convert(bytes).catch((error: unknown) => {
@@ -37,7 +37,7 @@ export async function convertImage(
   });
 }
 
-async function convert(bytes: Buffer): Promise<Converted> {
+async function convert(bytes: Buffer): Promise<ConversionResult> {
   // Reads only the header.
   const header = await sharp(bytes, { limitInputPixels: false }).metadata();
   const { format, width, height, pages = 1, compression } = header;

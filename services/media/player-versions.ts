@@ -33,7 +33,7 @@ const ENCODE = '-c:v libx264 -preset veryfast -crf 27 -pix_fmt yuv420p -c:a aac 
 const MUX =
   '-map 0:a:0? -map_metadata -1 -map_chapters -1 -movflags frag_keyframe+empty_moov+default_base_moof -f mp4';
 
-export async function filmVersions(url: string, writer: RenditionWriter): Promise<void> {
+export async function writeVideoRenditions(url: string, writer: RenditionWriter): Promise<void> {
   const video = await probeVideo(url);
   if (video === undefined) return;
   const toneMapping = await findToneMapping(video.transfer);
@@ -42,7 +42,7 @@ export async function filmVersions(url: string, writer: RenditionWriter): Promis
     const input = [...QUIET, '-i', url, '-map', '0:v:0', ...filters];
     return runFfmpeg([...input, '-threads', '1', ...output.split(' '), 'pipe:1']);
   };
-  const poster = scaled(video, 360);
+  const poster = scaleDown(video, 360);
   await writer.write(
     { name: 'poster', mimeType: 'image/jpeg', ...poster },
     convert(poster, '-frames:v 1 -pix_fmt yuvj420p -f mjpeg'),
@@ -53,7 +53,7 @@ export async function filmVersions(url: string, writer: RenditionWriter): Promis
     // cannot play.
     const isNeeded = side === 720 && !video.playsEverywhere;
     if (side >= Math.min(video.width, video.height) && !isNeeded) continue;
-    const size = scaled(video, side);
+    const size = scaleDown(video, side);
     await writer.write(
       { name: `${side}p`, mimeType: 'video/mp4', ...size },
       convert(size, `${ENCODE} ${MUX}`),
@@ -61,7 +61,7 @@ export async function filmVersions(url: string, writer: RenditionWriter): Promis
   }
 }
 
-export async function soundVersions(url: string, writer: RenditionWriter): Promise<void> {
+export async function writeAudioRenditions(url: string, writer: RenditionWriter): Promise<void> {
   const peaks: number[] = [];
   const perPeak = WAVE_RATE / 10;
   let loudest = 0;
@@ -130,7 +130,7 @@ async function probeVideo(url: string): Promise<Video | undefined> {
 }
 
 /** Limits the length of the shorter side. H.264 requires even dimensions. */
-function scaled({ width, height }: Size, shorterSide: number): Size {
+function scaleDown({ width, height }: Size, shorterSide: number): Size {
   const factor = Math.min(1, shorterSide / Math.min(width, height));
   const even = (side: number): number => 2 * Math.max(1, Math.round((side * factor) / 2));
   return { width: even(width), height: even(height) };

@@ -9,7 +9,7 @@ export interface Part {
 }
 
 /** Identifies a file in its store, including while it is being uploaded. */
-export interface FileName {
+export interface FileRef {
   /** Letters, digits and hyphens. */
   readonly key: string;
   /** The store's id for the upload, or '' if the store does not need one. */
@@ -24,7 +24,7 @@ export interface PartLink {
 }
 
 /** How a browser should handle a file. */
-export interface ShownAs {
+export interface ServeOptions {
   readonly mimeType: string;
   /** Empty if the file has no name. */
   readonly name: string;
@@ -46,33 +46,33 @@ export interface FileStore {
   /** Starts an upload and returns its `uploadId`. */
   begin(key: string): Promise<string>;
   /** False if the store neither verifies nor lists the hashes of this upload's parts. */
-  verifiesHashes(file: FileName): boolean;
+  verifiesHashes(file: FileRef): boolean;
   /** A link for this part. A store that verifies hashes rejects any other bytes. */
-  partLink(file: FileName, part: Part, expiresMs: number): Promise<PartLink>;
+  createPartLink(file: FileRef, part: Part, expiresMs: number): Promise<PartLink>;
   /** Stores a part uploaded through this server. Can reject with CHECKSUM_MISMATCH. */
-  put(file: FileName, part: Part, bytes: Uint8Array): Promise<void>;
+  put(file: FileRef, part: Part, bytes: Uint8Array): Promise<void>;
   /** Returns the stored parts, by number. */
-  received(file: FileName): Promise<readonly Part[]>;
+  listParts(file: FileRef): Promise<readonly Part[]>;
   /** Assembles a file from its parts, which must all be stored. Idempotent. */
-  finish(file: FileName, parts: readonly Part[]): Promise<void>;
-  link(file: FileName, shown: ShownAs): Promise<string>;
-  read(file: FileName, range?: ByteRange): AsyncIterable<Uint8Array>;
+  finish(file: FileRef, parts: readonly Part[]): Promise<void>;
+  createLink(file: FileRef, shown: ServeOptions): Promise<string>;
+  read(file: FileRef, range?: ByteRange): AsyncIterable<Uint8Array>;
   /** Removes the file or its partial upload. Idempotent. */
-  remove(file: FileName): Promise<void>;
+  remove(file: FileRef): Promise<void>;
 }
 
 /** The maximum lifetime of a link. */
-export const LINK_MS: number = 15 * 60_000;
+export const LINK_TTL_MS: number = 15 * 60_000;
 
 const MIB = 1024 * 1024;
 const SEAL_BYTES = 16;
 /** Eight client-encrypted chunks, so that a client can re-encrypt a part without its neighbors. */
 export const PART_BYTES: number = 8 * (MIB + SEAL_BYTES);
 
-export function partCountOf(sizeBytes: number): number {
+export function countParts(sizeBytes: number): number {
   return Math.max(1, Math.ceil(sizeBytes / PART_BYTES));
 }
 
-export function partBytesOf(sizeBytes: number, number: number): number {
+export function getPartSize(sizeBytes: number, number: number): number {
   return Math.min(PART_BYTES, sizeBytes - (number - 1) * PART_BYTES);
 }

@@ -14,31 +14,34 @@ import {
   findVideoLocation,
 } from '../../core/location-metadata.ts';
 import { DirectoryStore } from './adapters/directory-store.ts';
-import { byteSourceOf } from './byte-source.ts';
+import { createByteSource } from './byte-source.ts';
 import { ORIGINAL } from './media-tables.ts';
 import { SignedLinks } from './signed-links.ts';
 import type { FileStore } from './ports.ts';
-import type { Processed } from './processing.ts';
-import { endIfLarge, type ProcessJob, type ProcessSaid } from './process-job.ts';
-import { filmVersions, soundVersions } from './player-versions.ts';
+import type { ProcessResult } from './processing.ts';
+import { enforceMemoryLimit, type ProcessJob, type ProcessOutput } from './process-job.ts';
+import { writeVideoRenditions, writeAudioRenditions } from './player-versions.ts';
 import { RenditionWriter } from './rendition-writer.ts';
 
-type Result = Omit<Processed, 'renditions'>;
+type Result = Omit<ProcessResult, 'renditions'>;
 
 const DONE: Result = { outcome: 'done', cause: '' };
 
-function report(line: ProcessSaid): void {
+function report(line: ProcessOutput): void {
   process.stdout.write(`${JSON.stringify(line)}\n`);
 }
 
 async function main(): Promise<Result> {
-  endIfLarge((cause) => report({ outcome: 'interrupted', cause }));
+  enforceMemoryLimit((cause) => report({ outcome: 'interrupted', cause }));
   const job = JSON.parse(await text(process.stdin)) as ProcessJob;
-  const store = await storeOf(job.store);
+  const store = await openStore(job.store);
   const { file, kind, step } = job;
   const writer = new RenditionWriter(store, file.key, (rendition) => report({ rendition }));
   if (step === 'renditions') {
-    await (kind === 'video' ? filmVersions : soundVersions)(await urlOf(store, job), writer);
+    await (kind === 'video' ? writeVideoRenditions : writeAudioRenditions)(
+      await serveLocally(store, job),
+      writer,
+    );
     return DONE;
   }
   if (step !== 'first') {
@@ -83,7 +86,7 @@ async function removeLocation(
   writer: RenditionWriter,
 ): Promise<void> {
   const findLocation = kind === 'video' ? findVideoLocation : findImageLocation;
-  const patches = await findLocation(byteSourceOf(store, file));
+  const patches = await findLocation(createByteSource(store, file));
   if (patches.length === 0) return;
   async function* patched(): AsyncGenerator<Uint8Array> {
     let offset = 0;
@@ -95,7 +98,7 @@ async function removeLocation(
   await writer.write({ name: ORIGINAL, mimeType, width: 0, height: 0 }, patched());
 }
 
-async function storeOf(store: ProcessJob['store']): Promise<FileStore> {
+async function openStore(store: ProcessJob['store']): Promise<FileStore> {
   if ('s3Url' in store) {
     const { S3Store } = await import('./adapters/s3-store.ts');
     return new S3Store(store.s3Url, () => Date.now(), { withoutChecksums: true });
@@ -123,7 +126,7 @@ async function scan(command: string, content: AsyncIterable<Uint8Array>): Promis
 }
 
 /** Players need to seek within a file, so serve the file at a local URL that is private to this process. */
-async function urlOf(store: FileStore, { file }: ProcessJob): Promise<string> {
+async function serveLocally(store: FileStore, { file }: ProcessJob): Promise<string> {
   const path = `/${crypto.randomUUID()}`;
   const server = createServer((request, response) => {
     const [, first = '0', last = ''] =

@@ -1,7 +1,7 @@
 /** The input and output of the process that handles one file. */
 import type { StoredRendition } from './media-tables.ts';
-import type { FileName } from './ports.ts';
-import type { Processed, ProcessStep } from './processing.ts';
+import type { FileRef } from './ports.ts';
+import type { ProcessResult, ProcessStep } from './processing.ts';
 
 /** Passed as JSON on the process's standard input. Bytes are Base64-encoded. */
 export interface ProcessJob {
@@ -9,7 +9,7 @@ export interface ProcessJob {
   readonly store:
     | { readonly directory: string; readonly secret: string; readonly linkKey: string }
     | { readonly s3Url: string };
-  readonly file: FileName;
+  readonly file: FileRef;
   readonly kind: string;
   readonly mimeType: string;
   /** A shell command that receives the file, or '' if there is none. */
@@ -18,18 +18,20 @@ export interface ProcessJob {
 }
 
 /** Each result is printed as one line of JSON as soon as it is known. */
-export type ProcessSaid = { readonly rendition: StoredRendition } | Omit<Processed, 'renditions'>;
+export type ProcessOutput =
+  | { readonly rendition: StoredRendition }
+  | Omit<ProcessResult, 'renditions'>;
 
 /** The memory limit of the process itself. */
 const PROCESS_BYTES_MAX: number = 512 * 1024 * 1024;
-const LOOK_MS = 50;
+const CHECK_MS = 50;
 
 /** Called at process startup. Makes the process abandon the file if it uses too much memory. */
-export function endIfLarge(report?: (cause: string) => void): void {
+export function enforceMemoryLimit(report?: (cause: string) => void): void {
   setInterval(() => {
     if (process.memoryUsage.rss() <= PROCESS_BYTES_MAX) return;
     report?.('processing needs more than 512 MiB of memory');
     // `process.exit` would wait for the decoder's threads, which keep allocating.
     process.kill(process.pid, 'SIGKILL');
-  }, LOOK_MS).unref();
+  }, CHECK_MS).unref();
 }

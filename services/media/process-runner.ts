@@ -1,41 +1,41 @@
 /** Starts a process for one step of a file's processing, and collects its results. */
 import { constants } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { threadFile } from '../../core/thread-file.ts';
+import { resolveThreadFile } from '../../core/thread-file.ts';
 import type { StoredRendition } from './media-tables.ts';
-import type { Processed, ProcessPort } from './processing.ts';
-import { fileOf } from './file-names.ts';
-import { linesOf } from '../system/launched.ts';
-import type { ProcessJob, ProcessSaid } from './process-job.ts';
+import type { ProcessResult, ProcessPort } from './processing.ts';
+import { toFileRef } from './file-names.ts';
+import { runProgram } from '../system/launched.ts';
+import type { ProcessJob, ProcessOutput } from './process-job.ts';
 
-const PROGRAM = fileURLToPath(threadFile('./process-file', import.meta.url));
+const PROGRAM = fileURLToPath(resolveThreadFile('./process-file', import.meta.url));
 const PROCESS_MS = 60_000;
 /** A message has to wait for the first step, and on a busy machine a low-priority process may not get any CPU time. */
 const LOW_PRIORITY_MS = 15_000;
 /** Scanning and copying get more time for larger files. */
 const BYTES_PER_MS = 5_000;
 
-export function processRunner(
+export function createProcessRunner(
   to: Pick<ProcessJob, 'store' | 'scan'>,
   configuredPriority: number,
 ): ProcessPort {
   const { PRIORITY_NORMAL } = constants.priority;
   return async (row, step) => {
     const { kind, mimeType, sizeBytes } = row;
-    const job: ProcessJob = { ...to, file: fileOf(row), kind, mimeType, step };
+    const job: ProcessJob = { ...to, file: toFileRef(row), kind, mimeType, step };
     const priority = step === 'retry' || step === 'fallback' ? PRIORITY_NORMAL : configuredPriority;
     const baseMs = priority === PRIORITY_NORMAL ? PROCESS_MS : LOW_PRIORITY_MS;
     const msMax = step === 'renditions' ? PROCESS_MS : baseMs + sizeBytes / BYTES_PER_MS;
     const startMs = performance.now();
-    const lines = await linesOf({ path: PROGRAM, input: JSON.stringify(job), msMax, priority });
+    const lines = await runProgram({ path: PROGRAM, input: JSON.stringify(job), msMax, priority });
     const cause =
       performance.now() - startMs >= msMax
         ? `processing timed out after ${Math.round(msMax / 1000)} s`
         : 'the process crashed or was killed';
     const renditions: StoredRendition[] = [];
-    let result: Omit<Processed, 'renditions'> = { outcome: 'interrupted', cause };
+    let result: Omit<ProcessResult, 'renditions'> = { outcome: 'interrupted', cause };
     for (const line of lines) {
-      const report = JSON.parse(line) as ProcessSaid;
+      const report = JSON.parse(line) as ProcessOutput;
       if ('rendition' in report) renditions.push(report.rendition);
       else if (report.outcome === 'interrupted' && report.cause === '')
         result = { ...report, cause };

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { MediaRow } from './media-tables.ts';
-import { MediaProcessing, type Processed, type ProcessStep } from './processing.ts';
+import { MediaProcessing, type ProcessResult, type ProcessStep } from './processing.ts';
 
-type Outcomes = Partial<Record<ProcessStep, Processed['outcome']>>;
+type Outcomes = Partial<Record<ProcessStep, ProcessResult['outcome']>>;
 
 const ROW: MediaRow = {
   ...{ mediaId: 'med_1', uploaderId: 'usr_1', requestId: '', uploadId: '', name: '' },
@@ -39,7 +39,7 @@ async function processFile(
         events.push('released');
         queued = { ...ROW, kind, state: 'ready', renditions };
       },
-      async worked(_, state, renditions, isPlainFile = false) {
+      async markProcessed(_, state, renditions, isPlainFile = false) {
         const names = renditions.map(({ name }) => name).join('+');
         events.push(`${state}${isPlainFile ? ' as a file' : ''} with ${names}`);
       },
@@ -50,8 +50,8 @@ async function processFile(
       const outcome = outcomes[step] ?? 'interrupted';
       return { outcome, cause: `cause of ${step}`, renditions: [rendition] };
     },
-    ...{ clock: time, timers: time, log: { ...SILENT, info: log, warn: log } },
-  }).look();
+    ...{ clock: time, timers: time, log: { ...NOOP_LOGGER, info: log, warn: log } },
+  }).poll();
   await time.settle();
   return [events.join(', '), logged];
 }

@@ -16,7 +16,7 @@ import type { MediaTables, MediaRow, StoredRendition } from './media-tables.ts';
  */
 export type ProcessStep = 'first' | 'retry' | 'fallback' | 'renditions';
 
-export interface Processed {
+export interface ProcessResult {
   /**
    * - `unconverted`: the file can be delivered, but only as a plain file.
    * - `rejected`: the scanner flagged the file.
@@ -30,12 +30,12 @@ export interface Processed {
   readonly renditions: readonly StoredRendition[];
 }
 
-export type ProcessPort = (row: MediaRow, step: ProcessStep) => Promise<Processed>;
+export type ProcessPort = (row: MediaRow, step: ProcessStep) => Promise<ProcessResult>;
 
-interface ProcessingParts {
+interface ProcessingOptions {
   readonly tables: Pick<
     MediaTables,
-    'claim' | 'renewClaim' | 'countInterruption' | 'worked' | 'released'
+    'claim' | 'renewClaim' | 'countInterruption' | 'markProcessed' | 'released'
   >;
   readonly run: ProcessPort;
   readonly clock: Clock;
@@ -48,27 +48,27 @@ const STATES = ['processing', 'ready'] as const;
 type QueuedState = (typeof STATES)[number];
 
 /** Work left by another node or by a previous run is picked up within this time. */
-const LOOK_MS = 30_000;
+const POLL_MS = 30_000;
 /** A claim that has not been renewed for this long is considered abandoned. */
 const CLAIM_MS = 180_000;
 /** A file is marked as failed after this many `interrupted` attempts, because each attempt delays other uploads. */
 const INTERRUPTIONS_MAX = 3;
 
 export class MediaProcessing {
-  readonly #parts: ProcessingParts;
-  readonly #waiting = new Map<string, Set<() => void>>();
+  readonly #options: ProcessingOptions;
+  readonly #waiters = new Map<string, Set<() => void>>();
   readonly #working = new Map<QueuedState, Promise<void>>();
   /** Queues that may have received a file since they were last polled. */
   readonly #due = new Set<QueuedState>();
   #timer: Timer | undefined;
   #isStopped = false;
 
-  constructor(parts: ProcessingParts) {
-    this.#parts = parts;
+  constructor(options: ProcessingOptions) {
+    this.#options = options;
   }
 
   start(): void {
-    this.#timer ??= this.#parts.timers.every(LOOK_MS, () => this.look());
+    this.#timer ??= this.#options.timers.every(POLL_MS, () => this.poll());
   }
 
   async stop(): Promise<void> {
@@ -78,14 +78,14 @@ export class MediaProcessing {
   }
 
   /** Checks the queues for new work. */
-  look(): void {
+  poll(): void {
     for (const state of STATES) {
       this.#due.add(state);
       if (this.#working.has(state)) continue;
-      const working = this.#workOff(state)
+      const working = this.#drainQueue(state)
         .catch((thrown: unknown) => {
           const { reason } = toParleyError(thrown);
-          this.#parts.log.warn('file processing is delayed', { reason });
+          this.#options.log.warn('file processing is delayed', { reason });
         })
         .finally(() => this.#working.delete(state));
       this.#working.set(state, working);
@@ -93,36 +93,36 @@ export class MediaProcessing {
   }
 
   /** Resolves when the file has been processed, or after `ms`. */
-  soon(mediaId: string, ms: number): Promise<void> {
+  waitFor(mediaId: string, ms: number): Promise<void> {
     return new Promise((resolve) => {
-      const waiting = this.#waiting.get(mediaId) ?? new Set();
-      this.#waiting.set(mediaId, waiting);
+      const waiting = this.#waiters.get(mediaId) ?? new Set();
+      this.#waiters.set(mediaId, waiting);
       const done = (): void => {
         late.cancel();
         waiting.delete(done);
-        if (waiting.size === 0) this.#waiting.delete(mediaId);
+        if (waiting.size === 0) this.#waiters.delete(mediaId);
         resolve();
       };
-      const late = this.#parts.timers.after(ms, done);
+      const late = this.#options.timers.after(ms, done);
       waiting.add(done);
-      this.look();
+      this.poll();
     });
   }
 
-  async #workOff(state: QueuedState): Promise<void> {
-    const { tables, clock } = this.#parts;
+  async #drainQueue(state: QueuedState): Promise<void> {
+    const { tables, clock } = this.#options;
     while (!this.#isStopped && this.#due.delete(state)) {
       const nowMs = clock.nowMs();
       const row = await tables.claim(state, nowMs, nowMs - CLAIM_MS);
       if (row === undefined) continue;
       this.#due.add(state);
       await (state === 'processing' ? this.#prepare(row) : this.#addRenditions(row));
-      for (const done of [...(this.#waiting.get(row.mediaId) ?? [])]) done();
+      for (const done of [...(this.#waiters.get(row.mediaId) ?? [])]) done();
     }
   }
 
   async #prepare(row: MediaRow): Promise<void> {
-    const { tables, log } = this.#parts;
+    const { tables, log } = this.#options;
     const { mediaId } = row;
     const { outcome, cause, renditions } = await this.#runWithRetries(row);
     // The file may still contain location metadata, so it is not served. It is claimed again when the claim expires.
@@ -130,23 +130,23 @@ export class MediaProcessing {
     if (outcome === 'interrupted') {
       if ((await tables.countInterruption(mediaId)) < INTERRUPTIONS_MAX) return;
       log.warn('a file failed after repeated processing attempts', { mediaId, cause });
-      return tables.worked(mediaId, 'failed', renditions);
+      return tables.markProcessed(mediaId, 'failed', renditions);
     }
     if (outcome === 'rejected' || outcome === 'unscanned') {
       log.warn('a file was rejected', { mediaId, cause });
-      return tables.worked(mediaId, 'failed', renditions);
+      return tables.markProcessed(mediaId, 'failed', renditions);
     }
-    if (hasPlayer(row)) {
+    if (isPlayable(row)) {
       await tables.released(mediaId, renditions);
-      return this.look();
+      return this.poll();
     }
     const isPlainFile = outcome === 'unconverted';
     if (isPlainFile) log.info('an image is delivered as a plain file', { mediaId, cause });
-    await tables.worked(mediaId, 'ready', renditions, isPlainFile);
+    await tables.markProcessed(mediaId, 'ready', renditions, isPlainFile);
   }
 
-  async #runWithRetries(row: MediaRow): Promise<Processed> {
-    const { tables, clock, timers, log } = this.#parts;
+  async #runWithRetries(row: MediaRow): Promise<ProcessResult> {
+    const { tables, clock, timers, log } = this.#options;
     const { mediaId } = row;
     const renewal = timers.every(CLAIM_MS / 3, () => {
       // If renewals fail, another node repeats the work, which is harmless.
@@ -171,22 +171,22 @@ export class MediaProcessing {
 
   /** A video is playable without renditions, so any finished renditions are kept and failures are not retried. */
   async #addRenditions(row: MediaRow): Promise<void> {
-    const { tables, log } = this.#parts;
+    const { tables, log } = this.#options;
     const { mediaId } = row;
-    if (!hasPlayer(row)) return tables.worked(mediaId, 'ready', row.renditions);
+    if (!isPlayable(row)) return tables.markProcessed(mediaId, 'ready', row.renditions);
     const { outcome, cause, renditions } = await this.#run(row, 'renditions');
     if (outcome !== 'done') log.info('a file is delivered without renditions', { mediaId, cause });
-    await tables.worked(mediaId, 'ready', [...row.renditions, ...renditions]);
+    await tables.markProcessed(mediaId, 'ready', [...row.renditions, ...renditions]);
   }
 
-  #run(row: MediaRow, step: ProcessStep): Promise<Processed> {
-    return this.#parts.run(row, step).catch((thrown: unknown) => {
+  #run(row: MediaRow, step: ProcessStep): Promise<ProcessResult> {
+    return this.#options.run(row, step).catch((thrown: unknown) => {
       const cause = messageOf(thrown);
       return { outcome: 'interrupted', cause, renditions: [] };
     });
   }
 }
 
-function hasPlayer({ kind }: MediaRow): boolean {
+function isPlayable({ kind }: MediaRow): boolean {
   return kind === 'video' || kind === 'audio';
 }

@@ -4,7 +4,7 @@ import type { MediaSettings } from './contract.ts';
 /** The guest quota is low because anyone can create any number of guest accounts. */
 const GUEST_BYTES_MAX = 100 * 1024 * 1024;
 
-export function usualBytesMax(
+export function getDefaultQuota(
   { mediaUserBytesMax }: Pick<MediaSettings, 'mediaUserBytesMax'>,
   isGuest: boolean,
 ): number {

@@ -6,13 +6,13 @@ import { PART_BYTES, type FileStore, type Part } from './ports.ts';
 export class RenditionWriter {
   readonly #store: FileStore;
   readonly #key: string;
-  readonly #made: (rendition: StoredRendition) => void;
+  readonly #onRendition: (rendition: StoredRendition) => void;
 
   /** `key` is the key of the original file. */
   constructor(store: FileStore, key: string, made: (rendition: StoredRendition) => void) {
     this.#store = store;
     this.#key = key;
-    this.#made = made;
+    this.#onRendition = made;
   }
 
   /** An empty rendition is discarded. */
@@ -27,7 +27,7 @@ export class RenditionWriter {
       throw error;
     });
     if (sizeBytes === 0) return this.#store.remove({ key, uploadId, sizeBytes });
-    this.#made({ ...about, sizeBytes });
+    this.#onRendition({ ...about, sizeBytes });
   }
 
   /** Removes a rendition that an interrupted attempt may have left. */

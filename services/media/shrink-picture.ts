@@ -5,10 +5,10 @@
 import { buffer } from 'node:stream/consumers';
 import sharp, { type Sharp } from 'sharp';
 import { PIXELS_MAX } from './picture-versions.ts';
-import { endIfLarge } from './process-job.ts';
+import { enforceMemoryLimit } from './process-job.ts';
 
 /** The program's output, as one line of JSON. Bytes are Base64-encoded. */
-export interface ShrunkPicture {
+export interface ResizedImage {
   readonly width: number;
   readonly height: number;
   readonly bytes: string;
@@ -22,7 +22,7 @@ const PREVIEW_SIDE = 24;
 const READ: ReadonlySet<string | undefined> = new Set(['jpeg', 'png', 'webp', 'gif', 'heif']);
 
 async function main(): Promise<void> {
-  endIfLarge();
+  enforceMemoryLimit();
   const picture = sharp(await buffer(process.stdin), { limitInputPixels: PIXELS_MAX });
   if (!READ.has((await picture.metadata()).format)) return;
   const within = (side: number): Sharp =>
@@ -32,11 +32,11 @@ async function main(): Promise<void> {
     .toBuffer({ resolveWithObject: true });
   const preview = await within(PREVIEW_SIDE).webp({ quality: 50 }).toBuffer();
   const { width, height } = info;
-  const said: ShrunkPicture = {
+  const output: ResizedImage = {
     ...{ width, height },
     ...{ bytes: data.toString('base64'), preview: preview.toString('base64') },
   };
-  process.stdout.write(`${JSON.stringify(said)}\n`);
+  process.stdout.write(`${JSON.stringify(output)}\n`);
 }
 
 await main();

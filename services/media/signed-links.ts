@@ -9,7 +9,7 @@ import { ParleyError } from '../../core/errors.ts';
 const SIGNATURE = 'signature';
 const EXPIRES = 'expires';
 
-interface Signed {
+interface LinkSpec {
   readonly method: 'GET' | 'PUT';
   readonly path: string;
   readonly expiresMs: number;
@@ -24,29 +24,29 @@ export class SignedLinks {
   }
 
   /** Returns the path with its query string. */
-  sign({ method, path, expiresMs, query }: Signed): string {
-    const said = new URLSearchParams({ ...query, [EXPIRES]: String(expiresMs) });
-    said.sort();
-    const signature = this.#signature(method, path, said).toString('base64url');
-    return `${path}?${said.toString()}&${SIGNATURE}=${signature}`;
+  sign({ method, path, expiresMs, query }: LinkSpec): string {
+    const params = new URLSearchParams({ ...query, [EXPIRES]: String(expiresMs) });
+    params.sort();
+    const signature = this.#computeSignature(method, path, params).toString('base64url');
+    return `${path}?${params.toString()}&${SIGNATURE}=${signature}`;
   }
 
   /** Throws TOKEN_INVALID or TOKEN_EXPIRED if the check fails. */
-  check(method: string, path: string, query: URLSearchParams, nowMs: number): void {
-    const said = new URLSearchParams(query);
-    const given = Buffer.from(said.get(SIGNATURE) ?? '', 'base64url');
-    said.delete(SIGNATURE);
-    said.sort();
-    const wanted = this.#signature(method, path, said);
+  verify(method: string, path: string, query: URLSearchParams, nowMs: number): void {
+    const params = new URLSearchParams(query);
+    const given = Buffer.from(params.get(SIGNATURE) ?? '', 'base64url');
+    params.delete(SIGNATURE);
+    params.sort();
+    const wanted = this.#computeSignature(method, path, params);
     if (given.length !== wanted.length || !timingSafeEqual(given, wanted))
       throw new ParleyError('TOKEN_INVALID', 'this link was not signed by this server');
-    if (!(Number(said.get(EXPIRES)) > nowMs))
+    if (!(Number(params.get(EXPIRES)) > nowMs))
       throw new ParleyError('TOKEN_EXPIRED', 'this link has expired: request a new one');
   }
 
-  #signature(method: string, path: string, said: URLSearchParams): Buffer {
+  #computeSignature(method: string, path: string, params: URLSearchParams): Buffer {
     return createHmac('sha256', this.#key)
-      .update(`${method}\n${path}\n${said.toString()}`)
+      .update(`${method}\n${path}\n${params.toString()}`)
       .digest();
   }
 }

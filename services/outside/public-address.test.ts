@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { request } from 'node:https';
 import { PassThrough } from 'node:stream';
 import { describe, it } from 'mocha';
-import { urlFault, guardedAgents, isPublic, type Dialing } from './public-address.ts';
+import { validateUrl, createGuardedAgents, isPublic, type DialTarget } from './public-address.ts';
 
 const PRIVATE = [
   '127.0.0.1',
@@ -29,9 +29,9 @@ describe('user-supplied hosts', () => {
     url: string,
     addresses: readonly string[],
     allowsPrivate = false,
-  ): Promise<Dialing | string> {
-    const dialings: Dialing[] = [];
-    const { https } = guardedAgents({
+  ): Promise<DialTarget | string> {
+    const dialings: DialTarget[] = [];
+    const { https } = createGuardedAgents({
       allowsPrivate,
       resolve: () => Promise.resolve(addresses),
       dial: (to) => {
@@ -47,7 +47,7 @@ describe('user-supplied hosts', () => {
     return dialings[0] ?? error.message;
   }
   /** Returns the reason why the connection is rejected. */
-  const refusal = async (url: string, addresses: readonly string[] = []): Promise<string> => {
+  const rejection = async (url: string, addresses: readonly string[] = []): Promise<string> => {
     const to = await dialed(url, addresses);
     return typeof to === 'string' ? to : 'connected';
   };
@@ -66,9 +66,9 @@ describe('user-supplied hosts', () => {
   });
 
   it('no connection is made to a private address or to a name that resolves to one', async () => {
-    assert.match(await refusal('https://inner.example/x', ['10.0.0.1']), /private network/);
-    assert.match(await refusal('https://127.0.0.1/x'), /private network/);
-    assert.match(await refusal('https://[::1]/x'), /private network/);
+    assert.match(await rejection('https://inner.example/x', ['10.0.0.1']), /private network/);
+    assert.match(await rejection('https://127.0.0.1/x'), /private network/);
+    assert.match(await rejection('https://[::1]/x'), /private network/);
   });
 
   it('a public address is chosen if there are several addresses', async () => {
@@ -79,10 +79,13 @@ describe('user-supplied hosts', () => {
   it('a setting allows private networks, including cleartext connections to them', async () => {
     const to = await dialed('https://push.lan/x', ['192.168.1.5'], true);
     assert.equal(typeof to === 'string' ? to : to.address, '192.168.1.5');
-    assert.equal(urlFault('http://push.lan/x', { allowsPrivate: true }), undefined);
-    assert.equal(urlFault('http://push.example/x', { allowsPrivate: false }), 'it must use https');
+    assert.equal(validateUrl('http://push.lan/x', { allowsPrivate: true }), undefined);
     assert.equal(
-      urlFault('https://a:b@push.example/x', { allowsPrivate: true }),
+      validateUrl('http://push.example/x', { allowsPrivate: false }),
+      'it must use https',
+    );
+    assert.equal(
+      validateUrl('https://a:b@push.example/x', { allowsPrivate: true }),
       'it must not contain a username',
     );
   });

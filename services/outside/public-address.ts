@@ -10,7 +10,7 @@ import { lookup } from 'node:dns/promises';
 import type { Duplex } from 'node:stream';
 import { ParleyError } from '../../core/errors.ts';
 
-export interface Dialing {
+export interface DialTarget {
   readonly address: string;
   readonly port: number;
   /** The host name that the certificate must match, or '' for cleartext. */
@@ -25,7 +25,7 @@ export interface AddressRules {
   /** The setting that an operator would use to allow private networks. Included in the rejection message. */
   readonly setting?: string;
   readonly resolve: (host: string) => Promise<readonly string[]>;
-  readonly dial: (to: Dialing) => Duplex;
+  readonly dial: (to: DialTarget) => Duplex;
 }
 
 export const REAL_NETWORK: Pick<AddressRules, 'resolve' | 'dial'> = {
@@ -41,7 +41,7 @@ export const REAL_NETWORK: Pick<AddressRules, 'resolve' | 'dial'> = {
 };
 
 /** The special-purpose IPv4 ranges (RFC 6890 and its registry) that are not globally reachable. */
-const NOT_PUBLIC_4 = blocked('ipv4', [
+const NOT_PUBLIC_4 = createBlockList('ipv4', [
   ['0.0.0.0', 8],
   ['10.0.0.0', 8],
   ['100.64.0.0', 10],
@@ -58,8 +58,8 @@ const NOT_PUBLIC_4 = blocked('ipv4', [
   ['224.0.0.0', 3],
 ]);
 /** The only allocated IPv6 range, excluding the parts reserved for IPv4 translation, tunnels and documentation. */
-const PUBLIC_6 = blocked('ipv6', [['2000::', 3]]);
-const NOT_PUBLIC_6 = blocked('ipv6', [
+const PUBLIC_6 = createBlockList('ipv6', [['2000::', 3]]);
+const NOT_PUBLIC_6 = createBlockList('ipv6', [
   ['2001::', 23],
   ['2001:db8::', 32],
   ['2002::', 16],
@@ -75,7 +75,7 @@ export function isPublic(address: string): boolean {
  * Returns the reason that the URL is not allowed. Undefined means that it is allowed, unless its host later resolves to
  * a private address.
  */
-export function urlFault(
+export function validateUrl(
   url: string,
   rules: Pick<AddressRules, 'allowsPrivate' | 'allowsCleartext' | 'setting'>,
 ): string | undefined {
@@ -84,29 +84,29 @@ export function urlFault(
   if (username !== '' || password !== '') return 'it must not contain a username';
   const isClearAllowed = rules.allowsPrivate || rules.allowsCleartext === true;
   if (protocol !== 'https:' && (protocol !== 'http:' || !isClearAllowed))
-    return isClearAllowed ? 'it must use http or https' : `it must use https${hintOf(rules)}`;
-  const host = bare(hostname);
+    return isClearAllowed ? 'it must use http or https' : `it must use https${formatHint(rules)}`;
+  const host = stripBrackets(hostname);
   const isAllowed = rules.allowsPrivate || isIP(host) === 0 || isPublic(host);
-  return isAllowed ? undefined : privateFault(host, rules);
+  return isAllowed ? undefined : describePrivateHost(host, rules);
 }
 
-function privateFault(host: string, rules: Pick<AddressRules, 'setting'>): string {
-  return `${host} is in a private network${hintOf(rules)}`;
+function describePrivateHost(host: string, rules: Pick<AddressRules, 'setting'>): string {
+  return `${host} is in a private network${formatHint(rules)}`;
 }
 
-function hintOf({ setting }: Pick<AddressRules, 'setting'>): string {
+function formatHint({ setting }: Pick<AddressRules, 'setting'>): string {
   return setting === undefined ? '' : ` (set ${setting}=on to allow this)`;
 }
 
 /** Strips the brackets that surround an IPv6 address in a URL. */
-function bare(host: string): string {
+function stripBrackets(host: string): string {
   return host.replace(/^\[(.*)\]$/, '$1');
 }
 
-type Created = (error: Error | null, stream: Duplex) => void;
+type ConnectCallback = (error: Error | null, stream: Duplex) => void;
 
 /** Returns HTTP agents that enforce the address rules. */
-export function guardedAgents(rules: AddressRules): {
+export function createGuardedAgents(rules: AddressRules): {
   readonly http: HttpAgent;
   readonly https: HttpsAgent;
 } {
@@ -119,9 +119,12 @@ export function guardedAgents(rules: AddressRules): {
     [https, true],
   ] as const)
     Object.assign(agent, {
-      createConnection: (to: { host?: string; port?: number | string }, done: Created): void => {
-        const host = bare(to.host ?? '');
-        connectionTo(host, Number(to.port), isTls, rules).then(
+      createConnection: (
+        to: { host?: string; port?: number | string },
+        done: ConnectCallback,
+      ): void => {
+        const host = stripBrackets(to.host ?? '');
+        openConnection(host, Number(to.port), isTls, rules).then(
           (stream) => done(null, stream),
           // On error, no stream is passed.
           (error: unknown) => (done as (error: unknown) => void)(error),
@@ -131,7 +134,7 @@ export function guardedAgents(rules: AddressRules): {
   return { http, https };
 }
 
-async function connectionTo(
+async function openConnection(
   host: string,
   port: number,
   isTls: boolean,
@@ -139,11 +142,11 @@ async function connectionTo(
 ): Promise<Duplex> {
   const addresses = isIP(host) === 0 ? await rules.resolve(host) : [host];
   const address = addresses.find((one) => rules.allowsPrivate || isPublic(one));
-  if (address === undefined) throw new ParleyError('BAD_FIELD', privateFault(host, rules));
+  if (address === undefined) throw new ParleyError('BAD_FIELD', describePrivateHost(host, rules));
   return rules.dial({ address, port, tlsName: isTls ? host : '' });
 }
 
-function blocked(
+function createBlockList(
   family: 'ipv4' | 'ipv6',
   ranges: readonly (readonly [string, number])[],
 ): BlockList {

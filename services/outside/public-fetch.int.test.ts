@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer, type RequestListener } from 'node:http';
 import { duplexPair, type Duplex } from 'node:stream';
 import { describe, it } from 'mocha';
-import { PublicFetch, type PublicAnswer, type PublicRequest } from './public-fetch.ts';
+import { PublicFetch, type PublicResponse, type PublicRequest } from './public-fetch.ts';
 
 describe('requests to user-supplied hosts', () => {
   /** Hostnames and their addresses. All other names fail to resolve. */
@@ -17,7 +17,7 @@ describe('requests to user-supplied hosts', () => {
   async function ask(
     request: Pick<PublicRequest, 'url'> & Partial<PublicRequest>,
     handler: RequestListener,
-  ): Promise<{ readonly answer: PublicAnswer; readonly dialed: readonly string[] }> {
+  ): Promise<{ readonly answer: PublicResponse; readonly dialed: readonly string[] }> {
     const dialed: string[] = [];
     const server = createServer(handler);
     const outside = new PublicFetch({

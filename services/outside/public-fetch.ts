@@ -5,7 +5,7 @@
 import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { ParleyError } from '../../core/errors.ts';
-import { guardedAgents, urlFault, type AddressRules } from './public-address.ts';
+import { createGuardedAgents, validateUrl, type AddressRules } from './public-address.ts';
 
 export interface PublicRequest {
   readonly url: string;
@@ -21,7 +21,7 @@ export interface PublicRequest {
   readonly redirectsMax?: number;
 }
 
-export interface PublicAnswer {
+export interface PublicResponse {
   /** The final URL, after all redirects. */
   readonly url: string;
   readonly status: number;
@@ -35,31 +35,31 @@ const REDIRECTIONS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 
 export class PublicFetch {
   readonly #rules: AddressRules;
-  readonly #agents: ReturnType<typeof guardedAgents>;
+  readonly #agents: ReturnType<typeof createGuardedAgents>;
   #isStopped = false;
 
   constructor(rules: AddressRules) {
     this.#rules = rules;
-    this.#agents = guardedAgents(rules);
+    this.#agents = createGuardedAgents(rules);
   }
 
   /**
    * Resolves for any HTTP status. Rejects with BAD_FIELD if the rules forbid the request, DEADLINE on timeout, and
    * BACKEND_UNAVAILABLE if the host does not respond.
    */
-  async fetch(request: PublicRequest): Promise<PublicAnswer> {
+  async fetch(request: PublicRequest): Promise<PublicResponse> {
     const signal = AbortSignal.timeout(request.deadlineMs);
     const redirectsMax = request.method === 'GET' ? (request.redirectsMax ?? 0) : 0;
     let { url } = request;
     for (let redirects = 0; ; redirects++) {
-      const fault = urlFault(url, this.#rules);
+      const fault = validateUrl(url, this.#rules);
       if (fault !== undefined) throw new ParleyError('BAD_FIELD', `invalid URL: ${fault}`);
-      const answer = await this.#ask({ ...request, url }, signal).catch((thrown: unknown) => {
+      const answer = await this.#send({ ...request, url }, signal).catch((thrown: unknown) => {
         throw signal.aborted
           ? new ParleyError('DEADLINE', `no response within ${request.deadlineMs / 1000} s`)
-          : refusalOf(thrown);
+          : toFetchError(thrown);
       });
-      const next = redirects < redirectsMax ? redirectionIn(answer) : undefined;
+      const next = redirects < redirectsMax ? getRedirectUrl(answer) : undefined;
       if (next === undefined) return answer;
       url = next;
     }
@@ -72,14 +72,14 @@ export class PublicFetch {
     this.#agents.https.destroy();
   }
 
-  #ask(request: PublicRequest, signal: AbortSignal): Promise<PublicAnswer> {
+  #send(request: PublicRequest, signal: AbortSignal): Promise<PublicResponse> {
     const { url, method, headers, body, bytesMax } = request;
     const isTls = new URL(url).protocol === 'https:';
     return new Promise((done, fail) => {
       // Node reports an abort only once the request has a socket, not during a DNS lookup or in the agent's queue.
       signal.addEventListener('abort', () => fail(new Error('the request timed out')));
       signal.throwIfAborted();
-      const asked = (isTls ? httpsRequest : httpRequest)(
+      const outgoing = (isTls ? httpsRequest : httpRequest)(
         url,
         { method, headers: { ...headers }, agent: this.#agents[isTls ? 'https' : 'http'], signal },
         (response) => {
@@ -101,32 +101,32 @@ export class PublicFetch {
           });
         },
       );
-      asked.on('error', (error) => {
+      outgoing.on('error', (error) => {
         // The host closed a keep-alive connection just as it was reused, which does not mean that the host is
         // unavailable.
-        const wasClosed = asked.reusedSocket && 'code' in error && error.code === 'ECONNRESET';
+        const wasClosed = outgoing.reusedSocket && 'code' in error && error.code === 'ECONNRESET';
         if (wasClosed && !signal.aborted && !this.#isStopped)
-          this.#ask(request, signal).then(done, fail);
+          this.#send(request, signal).then(done, fail);
         else fail(error);
       });
-      asked.end(body);
+      outgoing.end(body);
     });
   }
 }
 
 /** Parses seconds or a date (RFC 9110 §10.2.3). Returns 0 if no value was given. */
-export function retryAfterOf(header: string): number {
+export function parseRetryAfter(header: string): number {
   const seconds = /^\d+$/.test(header) ? Number(header) : (Date.parse(header) - Date.now()) / 1000;
   return Number.isFinite(seconds) ? Math.min(Math.max(0, seconds), 24 * 3600) * 1000 : 0;
 }
 
-function redirectionIn({ status, headers, url }: PublicAnswer): string | undefined {
+function getRedirectUrl({ status, headers, url }: PublicResponse): string | undefined {
   const { location } = headers;
   if (!REDIRECTIONS.has(status) || location === undefined) return undefined;
   return URL.canParse(location, url) ? new URL(location, url).href : undefined;
 }
 
-function refusalOf(thrown: unknown): ParleyError {
+function toFetchError(thrown: unknown): ParleyError {
   if (thrown instanceof ParleyError) return thrown;
   const isNamed = thrown instanceof Error && 'code' in thrown;
   const text = isNamed ? String(thrown.code) : 'the connection failed';

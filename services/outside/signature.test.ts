@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { newSecret, secretText, signedHeaders } from './signature.ts';
+import { generateSecret, formatSecret, buildSignedHeaders } from './signature.ts';
 
 describe('webhook signatures', () => {
   /** The test vector used by the Standard Webhooks libraries. */
@@ -13,16 +13,19 @@ describe('webhook signatures', () => {
   const SIGNATURE = 'v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=';
 
   it('follow the Standard Webhooks specification', () => {
-    assert.deepEqual(signedHeaders(MESSAGE, [SECRET]), {
+    assert.deepEqual(buildSignedHeaders(MESSAGE, [SECRET]), {
       'webhook-id': MESSAGE.id,
       'webhook-timestamp': '1614265330',
       'webhook-signature': SIGNATURE,
     });
-    assert.equal(secretText(SECRET), 'whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw');
+    assert.equal(formatSecret(SECRET), 'whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw');
   });
 
   it('also use the previous secret during a rotation', () => {
-    const { 'webhook-signature': both = '' } = signedHeaders(MESSAGE, [newSecret(), SECRET]);
+    const { 'webhook-signature': both = '' } = buildSignedHeaders(MESSAGE, [
+      generateSecret(),
+      SECRET,
+    ]);
     const [first, second] = both.split(' ');
     assert.match(first ?? '', /^v1,[A-Za-z0-9+/]{43}=$/);
     assert.notEqual(first, SIGNATURE);

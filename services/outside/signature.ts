@@ -13,22 +13,22 @@ export interface SignedMessage {
 
 const SECRET_BYTES = 32;
 
-export function newSecret(): Uint8Array {
+export function generateSecret(): Uint8Array {
   return randomBytes(SECRET_BYTES);
 }
 
 /** Formats a secret for the operator to give to the receiver. */
-export function secretText(secret: Uint8Array): string {
+export function formatSecret(secret: Uint8Array): string {
   return `whsec_${Buffer.from(secret).toString('base64')}`;
 }
 
 /** Decodes a formatted secret. Any other text is used as the secret verbatim. */
-export function secretIn(text: string): Uint8Array {
+export function parseSecret(text: string): Uint8Array {
   const [, encoded] = /^whsec_(.+)$/.exec(text) ?? [];
   return Buffer.from(encoded ?? text, encoded === undefined ? 'utf8' : 'base64');
 }
 
-export function signedHeaders(
+export function buildSignedHeaders(
   { id, timeMs, body }: SignedMessage,
   secrets: readonly Uint8Array[],
 ): Readonly<Record<string, string>> {

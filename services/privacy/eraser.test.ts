@@ -7,7 +7,7 @@ import {
   newRawId,
   type UserId,
 } from '../../core/ids.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { ErasureRow, ErasureStore } from '../identity/erasure-store.ts';
 import type { HoldRow } from '../identity/hold-store.ts';
@@ -32,7 +32,7 @@ describe('erasing an account', () => {
   const store: ErasureStore = {
     begin: async () => false,
     find: async () => row,
-    again: async () => false,
+    restart: async () => false,
     list: async () => [row],
     claim: async (nowMs, untilMs) => {
       if (row.dueMs === undefined || row.dueMs > nowMs) return undefined;
@@ -51,11 +51,11 @@ describe('erasing an account', () => {
         { what: 'devices', count: 2 },
       ];
     },
-    heldNames: async () => [],
-    eraseRest: async () => {
+    findHeldNames: async () => [],
+    eraseRemainder: async () => {
       done.push('rest');
     },
-    endTraces: async () => {
+    purgeTraces: async () => {
       done.push('traces');
       if (isBusy) throw new Error('a table is in use');
       row = { ...row, stage: 'done', dueMs: undefined };
@@ -69,21 +69,21 @@ describe('erasing an account', () => {
       store,
       holds: { listHolds: async () => held },
       chats: {
-        of: async (userId) => chatsOf[userId] ?? [],
+        list: async (userId) => chatsOf[userId] ?? [],
         leave: (_, conversation) => {
           // A killed process never responds.
           if (conversation === diesAt) return new Promise(() => undefined);
           done.push(conversation);
           return Promise.resolve({ messages: 10, isLeft: true });
         },
-        forget: async () => {
+        deleteDirectory: async () => {
           done.push('list');
         },
       },
-      audit: { note: ({ act, about }) => noted.push(`${act} ${about}`) },
+      audit: { enqueue: ({ act, about }) => noted.push(`${act} ${about}`) },
       clock: time,
       timers: time,
-      log: SILENT,
+      log: NOOP_LOGGER,
     });
     eraser.start();
     return eraser;

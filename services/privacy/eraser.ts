@@ -2,11 +2,11 @@
  * Erases accounts in a series of idempotent steps. If a server is killed, the next server to poll resumes the erasure.
  * The user appears as deleted to everyone from the start (services/identity/erasing.ts).
  */
-import { untilRoundMs, type Clock, type Timers } from '../../core/clock.ts';
+import { msUntilNextPeriod, type Clock, type Timers } from '../../core/clock.ts';
 import type { UserId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { AuditLog } from '../audit/contract.ts';
-import { Turns } from '../consumers/turns.ts';
+import { WorkLoops } from '../consumers/turns.ts';
 import {
   isOnlyNameLeft,
   type ErasedPart,
@@ -14,22 +14,22 @@ import {
   type ErasureStore,
 } from '../identity/erasure-store.ts';
 import type { HoldStore } from '../identity/hold-store.ts';
-import type { PersonalChats } from './contract.ts';
-import { heldConversations } from './held-conversations.ts';
+import type { UserConversations } from './contract.ts';
+import { listHeldConversations } from './held-conversations.ts';
 
-interface EraserParts {
+interface EraserOptions {
   /** Opens the database if it is not open yet. */
   readonly prepare: () => Promise<void>;
   readonly store: ErasureStore;
   readonly holds: Pick<HoldStore, 'listHolds'>;
-  readonly chats: PersonalChats;
-  readonly audit: Pick<AuditLog, 'note'>;
+  readonly chats: UserConversations;
+  readonly audit: Pick<AuditLog, 'enqueue'>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
 }
 
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 /** The lease is long because a single conversation may have many messages. */
 const LEASE_MS = 5 * 60_000;
 const AGAIN_MS = 10_000;
@@ -40,72 +40,72 @@ const HELD_MS = 60_000;
 const GATHERED_PART = 1 / 28;
 
 export class Eraser {
-  readonly #parts: EraserParts;
-  readonly #turns: Turns;
+  readonly #options: EraserOptions;
+  readonly #loop: WorkLoops;
 
-  constructor(parts: EraserParts) {
-    this.#parts = parts;
-    this.#turns = new Turns({ ...parts, name: 'erasing accounts', max: 1 });
+  constructor(options: EraserOptions) {
+    this.#options = options;
+    this.#loop = new WorkLoops({ ...options, name: 'erasing accounts', max: 1 });
   }
 
   start(): void {
-    this.#turns.repeat(async () => {
-      await this.#parts.prepare();
-      return this.#next();
+    this.#loop.repeat(async () => {
+      await this.#options.prepare();
+      return this.#processNext();
     });
   }
 
   stop(): Promise<void> {
-    return this.#turns.stop();
+    return this.#loop.stop();
   }
 
-  async #next(): Promise<number> {
-    const { store, clock } = this.#parts;
+  async #processNext(): Promise<number> {
+    const { store, clock } = this.#options;
     const nowMs = clock.nowMs();
     const claimed = await store.claim(nowMs, nowMs + LEASE_MS);
-    if (claimed === undefined) return untilRoundMs(clock, LOOK_MS);
-    const step = new Step(claimed, store, clock);
+    if (claimed === undefined) return msUntilNextPeriod(clock, POLL_MS);
+    const step = new ClaimedErasure(claimed, store, clock);
     try {
-      await this.#do(step);
+      await this.#runStage(step);
     } catch (thrown) {
       // Reschedule this erasure so that it does not block the others.
       const againMs = step.row.stage === 'traces' ? TRACES_AGAIN_MS : AGAIN_MS;
-      if (!(thrown instanceof NotClaimed)) await step.save({ dueMs: clock.nowMs() + againMs });
+      if (!(thrown instanceof ClaimLostError)) await step.save({ dueMs: clock.nowMs() + againMs });
       throw thrown;
     }
     return 0;
   }
 
-  async #do(step: Step): Promise<void> {
-    const { store, clock, chats, audit } = this.#parts;
-    const { userId, stage, askTimeMs, endTimeMs } = step.row;
+  async #runStage(step: ClaimedErasure): Promise<void> {
+    const { store, clock, chats, audit } = this.#options;
+    const { userId, stage, askTimeMs: requestTimeMs, endTimeMs } = step.row;
     const nowMs = clock.nowMs();
     // A hold can be placed at any time, and a hold export needs the list of conversations that the `rest` stage
     // deletes.
     if ((stage === 'account' || stage === 'rest') && (await this.#isHeld(userId)))
       return step.save({ dueMs: nowMs + HELD_MS });
     if (stage === 'chats') {
-      if (await this.#leaveChats(step))
+      if (await this.#leaveConversations(step))
         await step.save({ stage: 'account', walked: '', dueMs: clock.nowMs() });
     } else if (stage === 'account') {
       await this.#eraseAccount(step);
     } else if (stage === 'rest') {
       // Someone may have added the user to a conversation in the meantime, using a name that was still on their screen.
-      if (!(await this.#leaveChats(step))) return;
-      await chats.forget(userId);
-      await store.eraseRest(userId);
+      if (!(await this.#leaveConversations(step))) return;
+      await chats.deleteDirectory(userId);
+      await store.eraseRemainder(userId);
       step.add('ended sessions, user name, list of conversations', 1);
-      const dueMs = clock.nowMs() + Math.ceil((endTimeMs - askTimeMs) * GATHERED_PART);
+      const dueMs = clock.nowMs() + Math.ceil((endTimeMs - requestTimeMs) * GATHERED_PART);
       await step.save({ stage: 'traces', dueMs });
     } else {
-      for (const ended of await store.endTraces(nowMs))
-        audit.note({ act: 'account.erased', by: '', from: '', about: ended, outcome: 'done' });
+      for (const ended of await store.purgeTraces(nowMs))
+        audit.enqueue({ act: 'account.erased', by: '', from: '', about: ended, outcome: 'done' });
     }
   }
 
   /** A conversation under hold must still show who wrote its messages, so the name is erased only after the hold is released. */
-  async #eraseAccount(step: Step): Promise<void> {
-    const { store, clock } = this.#parts;
+  async #eraseAccount(step: ClaimedErasure): Promise<void> {
+    const { store, clock } = this.#options;
     const { userId, endTimeMs } = step.row;
     const keepsName = await this.#isInHeldConversation(userId);
     if (!isOnlyNameLeft(step.row)) {
@@ -121,19 +121,19 @@ export class Eraser {
   }
 
   async #isInHeldConversation(userId: UserId): Promise<boolean> {
-    const { holds, chats } = this.#parts;
-    const held = await heldConversations(await holds.listHolds(), chats);
-    return held.size > 0 && (await chats.of(userId)).some((uuid) => held.has(uuid));
+    const { holds, chats } = this.#options;
+    const held = await listHeldConversations(await holds.listHolds(), chats);
+    return held.size > 0 && (await chats.list(userId)).some((uuid) => held.has(uuid));
   }
 
   /** Returns false if the server is stopping. The next server resumes from the saved position. */
-  async #leaveChats(step: Step): Promise<boolean> {
-    const { chats } = this.#parts;
+  async #leaveConversations(step: ClaimedErasure): Promise<boolean> {
+    const { chats } = this.#options;
     const { userId, messages: deletes, walked } = step.row;
     const isAgain = step.row.stage !== 'chats';
-    for (const conversation of await chats.of(userId)) {
-      if (this.#turns.isStopped) {
-        await step.save({ dueMs: this.#parts.clock.nowMs() });
+    for (const conversation of await chats.list(userId)) {
+      if (this.#loop.isStopped) {
+        await step.save({ dueMs: this.#options.clock.nowMs() });
         return false;
       }
       if (!isAgain && conversation <= walked) continue;
@@ -146,12 +146,12 @@ export class Eraser {
   }
 
   async #isHeld(userId: string): Promise<boolean> {
-    return (await this.#parts.holds.listHolds()).some(({ heldId }) => heldId === userId);
+    return (await this.#options.holds.listHolds()).some(({ heldId }) => heldId === userId);
   }
 }
 
 /** An erasure claimed by this worker, and its progress. */
-class Step {
+class ClaimedErasure {
   readonly #store: ErasureStore;
   readonly #clock: Clock;
   #claimedMs: number;
@@ -179,10 +179,10 @@ class Step {
     const dueMs = this.#clock.nowMs() + LEASE_MS;
     this.row = { ...this.row, dueMs, ...change };
     const isOurs = await this.#store.save(this.row, this.#claimedMs);
-    if (!isOurs) throw new NotClaimed('another node has taken over this erasure');
+    if (!isOurs) throw new ClaimLostError('another node has taken over this erasure');
     this.#claimedMs = this.row.dueMs ?? 0;
   }
 }
 
 /** This node stalled for so long that another node took over the erasure. */
-class NotClaimed extends Error {}
+class ClaimLostError extends Error {}

@@ -12,20 +12,20 @@ import {
   parseId,
   type UserId,
 } from '../../core/ids.ts';
-import { mediaIdsOf } from '../../core/message-media.ts';
+import { getMediaIds } from '../../core/message-media.ts';
 import type { Commit } from '../../gateways/api/caller.ts';
-import { markCommand } from '../../gateways/api/mark-command.ts';
+import { encodeMarkerCommand } from '../../gateways/api/mark-command.ts';
 import type { Stores } from '../../gateways/stores.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Member, Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { PgErasures } from '../identity/adapters/pg-erasures.ts';
 import type { IdentityService } from '../identity/contract.ts';
 import type { MediaService } from '../media/contract.ts';
-import type { LeftChat, PersonalChats } from './contract.ts';
-import { NOBODY } from '../identity/nobody.ts';
+import type { LeaveResult, UserConversations } from './contract.ts';
+import { ANONYMOUS_CALLER } from '../identity/nobody.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
-interface PersonalChatsParts {
+interface PersonalChatsDependencies {
   readonly broker: BrokerQueries;
   readonly stores: Pick<Stores, 'command'>;
   readonly identity: Pick<IdentityService, 'getUsers'>;
@@ -41,50 +41,50 @@ const ROWS_AT_ONCE = 256;
 const COMMANDS_AT_ONCE = 32;
 const NEWEST = { through: 2 ** 40 - 2, changesThrough: 2 ** 40 - 1 };
 
-export class LoggedChats implements PersonalChats {
-  readonly #parts: PersonalChatsParts;
+export class LoggedChats implements UserConversations {
+  readonly #deps: PersonalChatsDependencies;
 
-  constructor(parts: PersonalChatsParts) {
-    this.#parts = parts;
+  constructor(deps: PersonalChatsDependencies) {
+    this.#deps = deps;
   }
 
-  async of(userId: UserId): Promise<readonly string[]> {
-    const places = await this.#parts.broker.placesOf(parseId('usr', userId, 'userId'));
+  async list(userId: UserId): Promise<readonly string[]> {
+    const places = await this.#deps.broker.listConversations(parseId('usr', userId, 'userId'));
     return [...new Set(places.map(encodeUuid))].sort();
   }
 
-  async leave(userId: UserId, conversation: string, deletes: boolean): Promise<LeftChat> {
-    const { broker } = this.#parts;
+  async leave(userId: UserId, conversation: string, deletes: boolean): Promise<LeaveResult> {
+    const { broker } = this.#deps;
     const key = decodeUuid(conversation) ?? new Uint8Array(ID_BYTES);
     const user = parseId('usr', userId, 'userId');
-    await broker.mustKnow(key, FEATURE_LEVEL.kept);
+    await broker.requireLevel(key, FEATURE_LEVEL.kept);
     const standing = await broker.standing.standing(key, NEWEST);
     if (standing?.conversation === undefined) return { messages: 0, isLeft: false };
     const { kind, closed } = standing.conversation;
     let messages = deletes ? await this.#deleteMessages(key, userId, standing.held) : 0;
-    const members = await broker.membersOf(key);
-    if (kind === 'group' && !closed) await this.#handOver(key, user, members);
-    const forgotten = await this.#change({
-      ...by(key, NO_ID),
+    const members = await broker.listMembers(key);
+    if (kind === 'group' && !closed) await this.#transferOwnership(key, user, members);
+    const forgotten = await this.#submitChange({
+      ...commandBase(key, NO_ID),
       kind: COMMAND_KIND.forgetMember,
       user,
     });
     const others = members.map((member) => member.userId).filter((id) => id !== userId);
-    if (!(await this.#isReadBy(others))) {
+    if (!(await this.#hasLiveReader(others))) {
       messages += await this.#deleteAll(key, kind === 'direct' ? members : []);
-      if (!standing.held) await this.#parts.erasures.releaseFiles(key);
+      if (!standing.held) await this.#deps.erasures.releaseFiles(key);
     }
     return { messages, isLeft: !forgotten.replayed };
   }
 
-  async forget(userId: UserId): Promise<void> {
+  async deleteDirectory(userId: UserId): Promise<void> {
     const key = parseId('usr', userId, 'userId');
-    await this.#parts.broker.mustKnow(key, FEATURE_LEVEL.kept);
-    await this.#change({ ...by(key, NO_ID), kind: COMMAND_KIND.accountForgotten });
+    await this.#deps.broker.requireLevel(key, FEATURE_LEVEL.kept);
+    await this.#submitChange({ ...commandBase(key, NO_ID), kind: COMMAND_KIND.accountForgotten });
   }
 
   /** As in a normal leave, the last owner first promotes a successor: an admin if there is one, otherwise the longest-standing member. */
-  async #handOver(
+  async #transferOwnership(
     key: Uint8Array,
     user: Uint8Array,
     members: readonly Plain<Member>[],
@@ -92,7 +92,7 @@ export class LoggedChats implements PersonalChats {
     const userId = encodeId('usr', user);
     const owners = members.filter(({ role }) => role === 'owner');
     if (owners.length !== 1 || owners[0]?.userId !== userId || members.length === 1) return;
-    const people = await this.#peopleOf(members.map((member) => member.userId));
+    const people = await this.#filterByKind(members.map((member) => member.userId));
     const rank = ({ role, joinSequence }: Plain<Member>): number =>
       (role === 'admin' ? 0 : 2 ** 40) + joinSequence;
     const [heir] = members
@@ -100,21 +100,24 @@ export class LoggedChats implements PersonalChats {
       .sort((a, b) => rank(a) - rank(b));
     // Bots and guests cannot be owners.
     if (heir === undefined) {
-      await this.#change({ ...by(key, user), kind: COMMAND_KIND.closeConversation });
+      await this.#submitChange({ ...commandBase(key, user), kind: COMMAND_KIND.closeConversation });
       return;
     }
     const next = { user: parseId('usr', heir.userId, 'userId'), role: ROLE.owner };
-    await this.#change({ ...by(key, user), kind: COMMAND_KIND.setRole, ...next });
+    await this.#submitChange({ ...commandBase(key, user), kind: COMMAND_KIND.setRole, ...next });
   }
 
-  async #isReadBy(users: readonly string[]): Promise<boolean> {
-    return users.length > 0 && (await this.#peopleOf(users, 'deleted')).size < users.length;
+  async #hasLiveReader(users: readonly string[]): Promise<boolean> {
+    return users.length > 0 && (await this.#filterByKind(users, 'deleted')).size < users.length;
   }
 
-  async #peopleOf(users: readonly string[], kind = 'person'): Promise<ReadonlySet<string>> {
+  async #filterByKind(users: readonly string[], kind = 'person'): Promise<ReadonlySet<string>> {
     const found = new Set<string>();
     for (let at = 0; at < users.length; at += PAGE)
-      for (const user of await this.#parts.identity.getUsers(NOBODY, users.slice(at, at + PAGE)))
+      for (const user of await this.#deps.identity.getUsers(
+        ANONYMOUS_CALLER,
+        users.slice(at, at + PAGE),
+      ))
         if (user.kind === kind) found.add(user.userId);
     return found;
   }
@@ -123,7 +126,7 @@ export class LoggedChats implements PersonalChats {
     const conversationId = encodeId('cnv', key);
     let count = 0;
     for (let after = 0; ; ) {
-      const { messages } = await this.#parts.broker.pages.messages(key, {
+      const { messages } = await this.#deps.broker.pages.messages(key, {
         conversationId,
         after,
         limit: PAGE,
@@ -143,9 +146,9 @@ export class LoggedChats implements PersonalChats {
   async #delete(key: Uint8Array, message: Plain<Message>, isHeld: boolean): Promise<void> {
     const { sequence, content } = message;
     await this.#trim(key, { deletes: true, from: sequence, through: sequence });
-    if (mediaIdsOf(content).length === 0) return;
-    if (isHeld) await this.#parts.files.mediaChanged({ conversation: key, sequence });
-    else await this.#parts.erasures.releaseFiles(key, message);
+    if (getMediaIds(content).length === 0) return;
+    if (isHeld) await this.#deps.files.mediaChanged({ conversation: key, sequence });
+    else await this.#deps.erasures.releaseFiles(key, message);
   }
 
   /**
@@ -153,21 +156,23 @@ export class LoggedChats implements PersonalChats {
    * be retained.
    */
   async #deleteAll(key: Uint8Array, members: readonly Plain<Member>[]): Promise<number> {
-    const { broker } = this.#parts;
+    const { broker } = this.#deps;
     const first = { conversationId: encodeId('cnv', key), after: 0, limit: 1 };
     if ((await broker.pages.messages(key, first)).messages.length === 0) return 0;
     const standing = await broker.standing.standing(key, NEWEST);
     const { head = 0, messageCount = 0, name = '' } = standing?.conversation ?? {};
     for (const { userId } of members)
-      await this.#command(markCommand(parseId('usr', userId, 'userId'), key, head, head));
+      await this.#submitCommand(
+        encodeMarkerCommand(parseId('usr', userId, 'userId'), key, head, head),
+      );
     for (let from = Math.max(1, standing?.first ?? 1); from <= head; from += ROWS_AT_ONCE) {
       const through = Math.min(head, from + ROWS_AT_ONCE - 1);
       await this.#trim(key, { deletes: false, from, through });
     }
     const blank = { name: '', description: '', pictureMediaId: '' };
     if (name !== '')
-      await this.#change({
-        ...by(key, NO_ID),
+      await this.#submitChange({
+        ...commandBase(key, NO_ID),
         kind: COMMAND_KIND.updateConversation,
         ifVersion: 0,
         ...blank,
@@ -179,23 +184,31 @@ export class LoggedChats implements PersonalChats {
     key: Uint8Array,
     rows: { readonly deletes: boolean; readonly from: number; readonly through: number },
   ): Promise<void> {
-    await this.#change({ ...by(key, NO_ID), kind: COMMAND_KIND.trim, dueMs: 0, ...rows });
+    await this.#submitChange({
+      ...commandBase(key, NO_ID),
+      kind: COMMAND_KIND.trim,
+      dueMs: 0,
+      ...rows,
+    });
   }
 
-  #change(change: Change): Promise<Commit> {
-    return this.#command(encodeCommand(change));
+  #submitChange(change: Change): Promise<Commit> {
+    return this.#submitCommand(encodeCommand(change));
   }
 
-  #command(bytes: Uint8Array): Promise<Commit> {
+  #submitCommand(bytes: Uint8Array): Promise<Commit> {
     return new Promise((done, fail) =>
-      this.#parts.stores.command(bytes, (outcome) =>
+      this.#deps.stores.command(bytes, (outcome) =>
         outcome instanceof ParleyError ? fail(outcome) : done(outcome),
       ),
     );
   }
 }
 
-function by(key: Uint8Array, caller: Uint8Array): Pick<Change, 'timeMs' | 'key' | 'caller'> {
+function commandBase(
+  key: Uint8Array,
+  caller: Uint8Array,
+): Pick<Change, 'timeMs' | 'key' | 'caller'> {
   return { timeMs: 0, key, caller };
 }
 

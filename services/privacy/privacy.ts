@@ -1,6 +1,6 @@
 /** Account erasure and holds, on a node that serves clients. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { settingsKey } from '../../broker/placement/shard-settings.ts';
+import { getSettingsKey } from '../../broker/placement/shard-settings.ts';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
@@ -16,78 +16,78 @@ import type { IdentityService } from '../identity/contract.ts';
 import type { KeyWrap } from '../identity/ports.ts';
 import type { MediaService } from '../media/contract.ts';
 import { Eraser } from './eraser.ts';
-import { HoldKeeper } from './hold-keeper.ts';
+import { HoldManager } from './hold-keeper.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import { LoggedChats } from './personal-chats.ts';
-import type { PrivacyWork } from './contract.ts';
+import type { PrivacyOperations } from './contract.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
-interface PrivacyParts {
+interface PrivacyOptions {
   readonly target: DatabaseTarget;
   readonly keyWrap: KeyWrap;
   readonly broker: BrokerQueries;
   readonly stores: Stores;
   readonly identity: IdentityService;
   readonly files: MediaService;
-  readonly audit: Pick<AuditLog, 'note'>;
+  readonly audit: Pick<AuditLog, 'enqueue'>;
   readonly cluster: { readonly shards: number; readonly epoch: number };
   readonly log: Logger;
 }
 
 const STOP_MS = 1_000;
 
-export class Privacy implements PrivacyWork {
-  readonly #parts: PrivacyParts;
+export class Privacy implements PrivacyOperations {
+  readonly #options: PrivacyOptions;
   readonly #database: PgStores;
   readonly #eraser: Eraser;
-  readonly #keeper: HoldKeeper;
+  readonly #holds: HoldManager;
   #prepared: Promise<void> | undefined;
 
   /** Starts working as soon as it is constructed. */
-  constructor(parts: PrivacyParts) {
-    this.#parts = parts;
-    this.#database = new PgStores({ ...parts, poolMax: 2 });
+  constructor(options: PrivacyOptions) {
+    this.#options = options;
+    this.#database = new PgStores({ ...options, poolMax: 2 });
     const { erasures, holds } = this.#database;
     const times = { clock: REAL_CLOCK, timers: REAL_TIMERS };
     const prepare = (): Promise<void> => this.#prepare();
-    const chats = new LoggedChats({ ...parts, erasures });
-    const shared = { ...parts, ...times, prepare, chats };
+    const chats = new LoggedChats({ ...options, erasures });
+    const shared = { ...options, ...times, prepare, chats };
     this.#eraser = new Eraser({ ...shared, store: erasures, holds });
-    this.#keeper = new HoldKeeper({
+    this.#holds = new HoldManager({
       ...shared,
       store: holds,
-      shards: parts.cluster.shards,
-      epoch: parts.cluster.epoch,
-      tell: (shard, held) => this.#tell(shard, held),
+      shards: options.cluster.shards,
+      epoch: options.cluster.epoch,
+      writeHolds: (shard, held) => this.#sendHolds(shard, held),
     });
     this.#eraser.start();
-    this.#keeper.start();
+    this.#holds.start();
   }
 
   async stop(): Promise<void> {
-    const ended = Promise.all([this.#eraser.stop(), this.#keeper.stop()]);
+    const ended = Promise.all([this.#eraser.stop(), this.#holds.stop()]);
     await Promise.race([ended, sleep(STOP_MS, undefined, { ref: false })]);
     await Promise.race([this.#database.stop(), sleep(STOP_MS, undefined, { ref: false })]);
   }
 
-  settleHolds(): Promise<boolean> {
-    return this.#keeper.settle();
+  syncHolds(): Promise<boolean> {
+    return this.#holds.sync();
   }
 
-  async keepMessages(conversationId: string, keepMs: number): Promise<boolean> {
+  async setRetention(conversationId: string, keepMs: number): Promise<boolean> {
     const key = parseId('cnv', conversationId, 'conversationId');
-    await this.#parts.broker.mustKnow(key, FEATURE_LEVEL.kept);
+    await this.#options.broker.requireLevel(key, FEATURE_LEVEL.kept);
     const kind = COMMAND_KIND.updateConversation;
     const change = { kind, timeMs: 0, key, caller: NO_ID, ifVersion: 0, keepMs };
-    return !(await this.#command(encodeCommand(change))).replayed;
+    return !(await this.#submitCommand(encodeCommand(change))).replayed;
   }
 
-  async #tell(shard: number, held: Uint8Array): Promise<boolean> {
-    const key = settingsKey(shard);
+  async #sendHolds(shard: number, held: Uint8Array): Promise<boolean> {
+    const key = getSettingsKey(shard);
     try {
-      await this.#parts.broker.mustKnow(key, FEATURE_LEVEL.kept);
+      await this.#options.broker.requireLevel(key, FEATURE_LEVEL.kept);
       const kind = COMMAND_KIND.holds;
-      await this.#command(encodeCommand({ kind, timeMs: 0, key, caller: NO_ID, held }));
+      await this.#submitCommand(encodeCommand({ kind, timeMs: 0, key, caller: NO_ID, held }));
       return true;
     } catch (thrown) {
       if (thrown instanceof ParleyError) return false;
@@ -95,9 +95,9 @@ export class Privacy implements PrivacyWork {
     }
   }
 
-  #command(bytes: Uint8Array): Promise<Commit> {
+  #submitCommand(bytes: Uint8Array): Promise<Commit> {
     return new Promise((done, fail) =>
-      this.#parts.stores.command(bytes, (outcome) =>
+      this.#options.stores.command(bytes, (outcome) =>
         outcome instanceof ParleyError ? fail(outcome) : done(outcome),
       ),
     );

@@ -2,7 +2,7 @@
 import type { UserId } from '../../core/ids.ts';
 
 /** The user fields that the tables show in addition to those from the accounts table. */
-export interface NamedUser {
+export interface UserProfile {
   readonly userId: UserId;
   readonly username: string;
   readonly pictureUrl?: string;

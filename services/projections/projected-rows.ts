@@ -18,8 +18,8 @@ export interface ProjectedRows {
   readonly trimmed: readonly Row[];
 }
 
-export function rowsOf(answers: readonly Plain<StandingAnswer>[]): ProjectedRows {
-  const rows = answers.map(rowsOfOne);
+export function toProjectedRows(answers: readonly Plain<StandingAnswer>[]): ProjectedRows {
+  const rows = answers.map(toConversationRows);
   return {
     conversations: rows.map(({ conversation }) => conversation),
     listed: rows.filter(({ isListed }) => isListed).map(({ id }) => id),
@@ -32,7 +32,7 @@ export function rowsOf(answers: readonly Plain<StandingAnswer>[]): ProjectedRows
   };
 }
 
-function rowsOfOne(answer: Plain<StandingAnswer>): {
+function toConversationRows(answer: Plain<StandingAnswer>): {
   readonly id: string;
   readonly conversation: Row;
   readonly isListed: boolean;
@@ -41,7 +41,7 @@ function rowsOfOne(answer: Plain<StandingAnswer>): {
   readonly deleted: readonly Row[];
 } {
   const shown = answer.conversation;
-  const id = uuidOf('cnv', shown?.conversationId) ?? '';
+  const id = toUuid('cnv', shown?.conversationId) ?? '';
   // Deduplicate messages that changed twice, because a statement cannot write the same row twice.
   const messages = [...new Map(answer.messages.map((one) => [one.sequence, one])).values()];
   return {
@@ -49,14 +49,14 @@ function rowsOfOne(answer: Plain<StandingAnswer>): {
     conversation: {
       conversation_id: id,
       is_group: shown?.kind === 'group',
-      name: textOf(shown?.name),
-      creator_id: uuidOf('usr', shown?.creatorUserId),
-      created_at: timeOf(shown?.createTimeMs),
-      updated_at: timeOf(shown?.updateTimeMs),
+      name: sanitizeText(shown?.name),
+      creator_id: toUuid('usr', shown?.creatorUserId),
+      created_at: toTimestamp(shown?.createTimeMs),
+      updated_at: toTimestamp(shown?.updateTimeMs),
       through: answer.through,
       changes_through: answer.changesThrough,
-      ...markColumns('delivered', answer.delivered),
-      ...markColumns('read', answer.read),
+      ...toMarkerColumns('delivered', answer.delivered),
+      ...toMarkerColumns('read', answer.read),
     },
     // A response without members means either that membership is unchanged or that the conversation is empty.
     isListed: answer.members.length > 0 || shown?.memberCount === 0,
@@ -64,10 +64,10 @@ function rowsOfOne(answer: Plain<StandingAnswer>): {
       conversation_id: id,
       user_id: encodeUuid(member.user),
       role: member.role,
-      joined_at: timeOf(member.joinTimeMs),
+      joined_at: toTimestamp(member.joinTimeMs),
       history_from: member.historyFrom,
     })),
-    messages: messages.filter(isShown).map((one) => messageRow(id, one, answer)),
+    messages: messages.filter(isVisible).map((one) => toMessageRow(id, one, answer)),
     deleted: messages
       .filter(({ deleted }) => deleted)
       .map(({ sequence }) => ({ conversation_id: id, sequence })),
@@ -75,38 +75,38 @@ function rowsOfOne(answer: Plain<StandingAnswer>): {
 }
 
 /** An encrypted message that is not countable is a reaction or an edit. */
-function isShown({ deleted, content }: Plain<Message>): boolean {
+function isVisible({ deleted, content }: Plain<Message>): boolean {
   return !deleted && content?.sealed?.countable !== false;
 }
 
 /** Uses the plain API's types: images, video and audio are media, and everything else is a document. */
-function typeOf(mimeType: string | undefined): 'text' | 'media' | 'document' {
+function getMessageType(mimeType: string | undefined): 'text' | 'media' | 'document' {
   if (mimeType === undefined) return 'text';
   return mimeType === '' || /^(image|video|audio)\//.test(mimeType) ? 'media' : 'document';
 }
 
-function messageRow(id: string, message: Plain<Message>, answer: Plain<StandingAnswer>): Row {
+function toMessageRow(id: string, message: Plain<Message>, answer: Plain<StandingAnswer>): Row {
   const written = message.content?.message;
   return {
     conversation_id: id,
     sequence: message.sequence,
-    message_id: uuidOf('msg', message.messageId),
-    sender_id: uuidOf('usr', message.senderUserId),
-    receiver_id: receiverOf(message.senderUserId, answer),
-    content: textOf(written?.text?.body) || textOf(written?.fallback),
-    message_type: typeOf(written?.attachments[0]?.mimeType),
-    created_at: timeOf(message.timeMs),
+    message_id: toUuid('msg', message.messageId),
+    sender_id: toUuid('usr', message.senderUserId),
+    receiver_id: findReceiver(message.senderUserId, answer),
+    content: sanitizeText(written?.text?.body) || sanitizeText(written?.fallback),
+    message_type: getMessageType(written?.attachments[0]?.mimeType),
+    created_at: toTimestamp(message.timeMs),
   };
 }
 
 /** Returns the other user in a direct conversation, or null for a group. */
-function receiverOf(sender: string, { peers }: Plain<StandingAnswer>): string | null {
+function findReceiver(sender: string, { peers }: Plain<StandingAnswer>): string | null {
   if (peers.length === 0) return null;
   const receiver = peers.find((peer) => peer !== sender) ?? sender;
-  return uuidOf('usr', receiver);
+  return toUuid('usr', receiver);
 }
 
-function markColumns(name: string, mark: Plain<LowestMark> | undefined): Row {
+function toMarkerColumns(name: string, mark: Plain<LowestMark> | undefined): Row {
   const last = mark?.last ?? new Uint8Array(0);
   return {
     [`${name}_all`]: mark?.all ?? 0,
@@ -115,16 +115,16 @@ function markColumns(name: string, mark: Plain<LowestMark> | undefined): Row {
   };
 }
 
-function uuidOf(prefix: 'cnv' | 'usr' | 'msg', id: string | undefined): string | null {
+function toUuid(prefix: 'cnv' | 'usr' | 'msg', id: string | undefined): string | null {
   const raw = id === undefined ? undefined : decodeId(prefix, id);
   return raw === undefined ? null : encodeUuid(raw);
 }
 
-function timeOf(timeMs: number | undefined): string {
+function toTimestamp(timeMs: number | undefined): string {
   return new Date(timeMs ?? 0).toISOString();
 }
 
 /** PostgreSQL cannot store NUL in a text value. */
-function textOf(text: string | undefined): string {
+function sanitizeText(text: string | undefined): string {
   return (text ?? '').replaceAll('\0', '');
 }

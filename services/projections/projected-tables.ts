@@ -7,21 +7,21 @@ import { toParleyError } from '../../core/errors.ts';
 import { encodeUuid, type UserId } from '../../core/ids.ts';
 import type { Database, DatabaseSession, Row } from '../database/database.ts';
 import { inTransaction } from '../database/migrate.ts';
-import { LEASE_MS, NotHeld, type ShardPosition } from '../consumers/contract.ts';
-import { userIdIn, uuidOf } from '../database/rows.ts';
-import type { NamedUser, ProjectionStatus } from './contract.ts';
+import { LEASE_MS, LeaseLostError, type ShardPosition } from '../consumers/contract.ts';
+import { readUserId, toUuid } from '../database/rows.ts';
+import type { UserProfile, ProjectionStatus } from './contract.ts';
 import type { ProjectedRows } from './projected-rows.ts';
 import {
   createTables,
   createViews,
-  nameOfViews,
-  OWN_TABLES,
+  getViewsVersion,
+  STATE_TABLES,
   SCHEMA,
-  tablesOf,
+  getTableNames,
 } from './table-definitions.ts';
-import type { Reached } from '../consumers/broker-queries.ts';
+import type { CopyPosition } from '../consumers/broker-queries.ts';
 
-export interface Held {
+export interface Generations {
   readonly current: number;
   /** The generation being populated by a rebuild. */
   readonly building: number | undefined;
@@ -52,19 +52,19 @@ export class ProjectedTables {
   async prepare(): Promise<void> {
     await this.#transaction(async (session) => {
       await session.run('select pg_advisory_xact_lock($1)', [SET_UP_LOCK]);
-      await session.run(OWN_TABLES);
+      await session.run(STATE_TABLES);
     });
   }
 
   /** Acquires or renews the lease. Returns undefined if another server holds it. */
-  async hold(completeTimeMs: number | undefined): Promise<Held | undefined> {
+  async hold(completeTimeMs: number | undefined): Promise<Generations | undefined> {
     const [row] = await this.#query(
       'hold',
       `update ${SCHEMA}.projection set holder = $1, ${HELD}, complete_at = coalesce($2, complete_at)
        where holder = $1 or held_until < clock_timestamp() returning current, building`,
       [this.#holder, completeTimeMs === undefined ? null : new Date(completeTimeMs)],
     );
-    return row === undefined ? undefined : heldOf(row);
+    return row === undefined ? undefined : toGenerations(row);
   }
 
   /** Releases the lease so that another server does not have to wait for it to expire. */
@@ -77,14 +77,14 @@ export class ProjectedTables {
   }
 
   /** Creates the tables for the generation being populated, and the views for the generation being read. */
-  async open({ current, building }: Held): Promise<void> {
-    const views = nameOfViews(current);
+  async open({ current, building }: Generations): Promise<void> {
+    const views = getViewsVersion(current);
     const [row] = await this.#query('views', `select views from ${SCHEMA}.projection`, []);
     await this.#write(async (session) => {
       await session.run(createTables(building ?? current));
       if (row?.['views'] === views) return;
       await session.run(createTables(current));
-      await this.#show(session, current);
+      await this.#switchViews(session, current);
     });
   }
 
@@ -103,13 +103,13 @@ export class ProjectedTables {
     }));
   }
 
-  async reached(
+  async getCopyPositions(
     generation: number,
     conversations: readonly Uint8Array[],
-  ): Promise<ReadonlyMap<string, Reached>> {
+  ): Promise<ReadonlyMap<string, CopyPosition>> {
     const rows = await this.#query(
       `reached ${generation}`,
-      `select conversation_id, through, changes_through from ${tablesOf(generation).conversations}
+      `select conversation_id, through, changes_through from ${getTableNames(generation).conversations}
        where conversation_id = any($1::uuid[])`,
       [conversations.map(encodeUuid)],
     );
@@ -122,7 +122,7 @@ export class ProjectedTables {
   }
 
   async put(generation: number, rows: ProjectedRows): Promise<void> {
-    const { conversations, members, messages } = tablesOf(generation);
+    const { conversations, members, messages } = getTableNames(generation);
     await this.#write(async (session) => {
       await upsert(session, conversations, ['conversation_id'], rows.conversations);
       await session.run(
@@ -161,12 +161,12 @@ export class ProjectedTables {
        order by u.updated_at limit $1`,
       [limit],
     );
-    return rows.map((row) => userIdIn(row));
+    return rows.map((row) => readUserId(row));
   }
 
-  async putNames(users: readonly NamedUser[]): Promise<void> {
+  async putNames(users: readonly UserProfile[]): Promise<void> {
     const rows = users.map(({ userId, username, pictureUrl = '', updateTimeMs }) => ({
-      user_id: uuidOf('usr', userId),
+      user_id: toUuid('usr', userId),
       username,
       profile_pic_url: pictureUrl,
       changed_at: new Date(updateTimeMs).toISOString(),
@@ -183,13 +183,13 @@ export class ProjectedTables {
   }
 
   /** Switches readers to the new generation and drops the old one. */
-  async show(generation: number): Promise<void> {
+  async activate(generation: number): Promise<void> {
     await this.#write(async (session) => {
-      await this.#show(session, generation);
+      await this.#switchViews(session, generation);
       await session.run(`update ${SCHEMA}.projection set current = $1, building = null`, [
         generation,
       ]);
-      await dropOthers(session, generation);
+      await dropOtherGenerations(session, generation);
     });
   }
 
@@ -227,10 +227,10 @@ export class ProjectedTables {
     await this.#database.stop();
   }
 
-  async #show(session: DatabaseSession, generation: number): Promise<void> {
+  async #switchViews(session: DatabaseSession, generation: number): Promise<void> {
     await session.run(`set local lock_timeout = ${LOCK_MS_MAX}`);
     await session.run(createViews(generation));
-    await session.run(`update ${SCHEMA}.projection set views = $1`, [nameOfViews(generation)]);
+    await session.run(`update ${SCHEMA}.projection set views = $1`, [getViewsVersion(generation)]);
   }
 
   #query(
@@ -250,13 +250,13 @@ export class ProjectedTables {
         [this.#holder],
       );
       isHeld = held.length > 0;
-      if (!isHeld) throw new NotHeld('another server is updating the projection tables');
+      if (!isHeld) throw new LeaseLostError('another server is updating the projection tables');
       await work(session);
     });
     await written.catch((thrown: unknown) => {
       throw isHeld
         ? toParleyError(thrown)
-        : new NotHeld('another server is updating the projection tables');
+        : new LeaseLostError('another server is updating the projection tables');
     });
   }
 
@@ -268,7 +268,7 @@ export class ProjectedTables {
   }
 }
 
-function heldOf(row: Row): Held {
+function toGenerations(row: Row): Generations {
   const building = row['building'];
   return {
     current: Number(row['current']),
@@ -299,8 +299,8 @@ async function upsert(
 }
 
 /** Also drops the tables of abandoned rebuilds. */
-async function dropOthers(session: DatabaseSession, generation: number): Promise<void> {
-  const { conversations, members, messages } = tablesOf(generation);
+async function dropOtherGenerations(session: DatabaseSession, generation: number): Promise<void> {
+  const { conversations, members, messages } = getTableNames(generation);
   const kept = [conversations, members, messages].map((name) => name.slice(SCHEMA.length + 1));
   const old = await session.run(
     `select tablename from pg_tables where schemaname = $1 and not tablename = any($2)

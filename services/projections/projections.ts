@@ -6,14 +6,14 @@ import type { DatabaseTarget } from '../database/database-target.ts';
 import type { IdentityService } from '../identity/contract.ts';
 import { ProjectedTables } from './projected-tables.ts';
 import { Projector } from './projector.ts';
-import { NOBODY } from '../identity/nobody.ts';
+import { ANONYMOUS_CALLER } from '../identity/nobody.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
 export type ProjectionHandlers = Pick<AdminHandlers, 'getProjections' | 'rebuildProjections'>;
 
-interface ProjectionsParts {
+interface ProjectionsOptions {
   readonly target: DatabaseTarget;
   readonly broker: BrokerQueries;
   readonly shards: number;
@@ -31,7 +31,7 @@ export class Projections implements ProjectionHandlers {
   readonly #projector: Projector;
   readonly #shards: number;
 
-  constructor({ target, broker, identity, shards, holder, log }: ProjectionsParts) {
+  constructor({ target, broker, identity, shards, holder, log }: ProjectionsOptions) {
     // Use a separate pool so that the accounts service does not lose any connections. The second connection is for
     // operator queries.
     this.#tables = new ProjectedTables(new Database({ target, poolMax: 2 }), holder);
@@ -39,7 +39,7 @@ export class Projections implements ProjectionHandlers {
     this.#projector = new Projector({
       tables: this.#tables,
       journal: broker.standing,
-      names: (users) => identity.getUsers(NOBODY, users),
+      getProfiles: (users) => identity.getUsers(ANONYMOUS_CALLER, users),
       shards,
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,

@@ -9,23 +9,23 @@ import { toParleyError } from '../../core/errors.ts';
 import { encodeUuid, type UserId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import {
-  NotHeld,
+  LeaseLostError,
   type Consumer,
-  type Positions,
+  type PositionStore,
   type ShardChanges,
   type ShardPosition,
 } from '../consumers/contract.ts';
 import { JournalFollower } from '../consumers/journal-follower.ts';
-import type { NamedUser } from './contract.ts';
-import { rowsOf } from './projected-rows.ts';
-import type { Held, ProjectedTables } from './projected-tables.ts';
+import type { UserProfile } from './contract.ts';
+import { toProjectedRows } from './projected-rows.ts';
+import type { Generations, ProjectedTables } from './projected-tables.ts';
 import type { BrokerJournal } from '../consumers/broker-queries.ts';
 
-interface ProjectorParts {
+interface ProjectorOptions {
   readonly tables: ProjectedTables;
   readonly journal: BrokerJournal;
   /** Decrypts the names of up to 200 users. */
-  readonly names: (users: readonly UserId[]) => Promise<readonly NamedUser[]>;
+  readonly getProfiles: (users: readonly UserId[]) => Promise<readonly UserProfile[]>;
   readonly shards: number;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -33,26 +33,26 @@ interface ProjectorParts {
 }
 
 /** The poll interval when the journals have no new entries. */
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 /** The number of conversations read and written at a time. Each may use half a megabyte. */
 const CONVERSATIONS_AT_ONCE = 32;
 const NAMES_AT_ONCE = 200;
 const NOTHING_REACHED = { through: 0, changesThrough: 0 };
 
-export class Projector implements Consumer, Positions {
+export class Projector implements Consumer, PositionStore {
   readonly begins = 'all';
-  readonly #parts: ProjectorParts;
+  readonly #options: ProjectorOptions;
   readonly #follower: JournalFollower;
-  #held: Held | undefined;
+  #generations: Generations | undefined;
   #progress = new Map<number, ShardPosition>();
   /** Everything committed before this time is in the tables. */
   #completeTimeMs: number | undefined;
   /** The generation whose epoch has ended. */
-  #voidGeneration = 0;
+  #staleGeneration = 0;
 
-  constructor(parts: ProjectorParts) {
-    const { journal, clock, timers, log } = parts;
-    this.#parts = parts;
+  constructor(options: ProjectorOptions) {
+    const { journal, clock, timers, log } = options;
+    this.#options = options;
     this.#follower = new JournalFollower({
       name: 'updating the PostgreSQL projection tables',
       journal,
@@ -75,109 +75,112 @@ export class Projector implements Consumer, Positions {
   // ---- positions
 
   prepare(): Promise<void> {
-    return this.#parts.tables.prepare();
+    return this.#options.tables.prepare();
   }
 
   /** Acquiring the lease also reports whether a rebuild has been requested. */
-  async hold(): Promise<readonly (ShardPosition | number)[]> {
-    const { tables, shards } = this.#parts;
-    const before = this.#held;
-    this.#held = undefined;
+  async acquire(): Promise<readonly (ShardPosition | number)[]> {
+    const { tables, shards } = this.#options;
+    const before = this.#generations;
+    this.#generations = undefined;
     const held = await tables.hold(this.#completeTimeMs);
     this.#completeTimeMs = undefined;
     if (held === undefined) return [];
     if (before?.current !== held.current || before.building !== held.building) {
       await tables.open(held);
-      const progress = await tables.progress(generationOf(held));
+      const progress = await tables.progress(getWriteGeneration(held));
       this.#progress = new Map(progress.map((one) => [one.shard, one]));
     }
-    this.#held = held;
+    this.#generations = held;
     return Array.from({ length: shards }, (_, shard) => this.#progress.get(shard) ?? shard);
   }
 
   async save(positions: readonly ShardPosition[]): Promise<void> {
-    const generation = this.#generation();
+    const generation = this.#requireGeneration();
     for (const position of positions) {
-      await this.#parts.tables.putProgress(generation, position);
+      await this.#options.tables.putProgress(generation, position);
       this.#progress.set(position.shard, position);
     }
   }
 
   release(): Promise<void> {
-    return this.#parts.tables.release();
+    return this.#options.tables.release();
   }
 
   // ---- the consumer
 
-  async take(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> {
-    const generation = this.#generation();
+  async process(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> {
+    const generation = this.#requireGeneration();
     const failed = new Set<number>();
     for (const { shard, conversations } of changes)
       try {
         await this.#copy(generation, conversations);
       } catch (thrown) {
-        if (thrown instanceof NotHeld || isOfDatabase(thrown)) throw thrown;
+        if (thrown instanceof LeaseLostError || isDatabaseError(thrown)) throw thrown;
         failed.add(shard);
       }
     return failed;
   }
 
-  async rested(isComplete: boolean, beganMs: number): Promise<number> {
-    const { building } = this.#held ?? {};
-    if (this.#held !== undefined && !(await this.#name())) return 0;
-    if (!isComplete) return LOOK_MS;
+  async onRoundEnd(isComplete: boolean, beganMs: number): Promise<number> {
+    const { building } = this.#generations ?? {};
+    if (this.#generations !== undefined && !(await this.#syncNames())) return 0;
+    if (!isComplete) return POLL_MS;
     if (building !== undefined) {
-      await this.#parts.tables.show(building);
-      this.#held = { current: building, building: undefined };
+      await this.#options.tables.activate(building);
+      this.#generations = { current: building, building: undefined };
     }
     this.#completeTimeMs = beganMs;
-    return LOOK_MS;
+    return POLL_MS;
   }
 
   /** Returns true if the tables contain all names. */
-  async #name(): Promise<boolean> {
-    const { tables, names } = this.#parts;
+  async #syncNames(): Promise<boolean> {
+    const { tables, getProfiles } = this.#options;
     const users = await tables.unnamed(NAMES_AT_ONCE);
-    if (users.length > 0) await tables.putNames(await names(users));
+    if (users.length > 0) await tables.putNames(await getProfiles(users));
     return users.length < NAMES_AT_ONCE;
   }
 
   /** Data that was already copied may no longer be in the log, so rebuild everything, once for all shards. */
-  async isVoid(): Promise<void> {
-    const generation = this.#generation();
-    if (generation === this.#voidGeneration) return;
-    this.#voidGeneration = generation;
-    await this.#parts.tables.rebuild(true);
+  async onEpochChange(): Promise<void> {
+    const generation = this.#requireGeneration();
+    if (generation === this.#staleGeneration) return;
+    this.#staleGeneration = generation;
+    await this.#options.tables.rebuild(true);
   }
 
-  #generation(): number {
-    if (this.#held === undefined)
-      throw new NotHeld('another server is updating the projection tables');
-    return generationOf(this.#held);
+  #requireGeneration(): number {
+    if (this.#generations === undefined)
+      throw new LeaseLostError('another server is updating the projection tables');
+    return getWriteGeneration(this.#generations);
   }
 
   async #copy(generation: number, conversations: readonly Uint8Array[]): Promise<void> {
-    const { tables, journal } = this.#parts;
+    const { tables, journal } = this.#options;
     for (let at = 0; at < conversations.length; at += CONVERSATIONS_AT_ONCE) {
       let left = conversations.slice(at, at + CONVERSATIONS_AT_ONCE);
       while (left.length > 0 && !this.#follower.isStopped) {
-        const reached = await tables.reached(generation, left);
-        const asked = left.map(async (raw) => ({
+        const reached = await tables.getCopyPositions(generation, left);
+        const requests = left.map(async (raw) => ({
           raw,
           answer: await journal.standing(raw, reached.get(encodeUuid(raw)) ?? NOTHING_REACHED),
         }));
-        const told = await Promise.all(asked);
-        await tables.put(generation, rowsOf(told.flatMap(({ answer }) => answer ?? [])));
-        left = told.filter(({ answer }) => answer?.hasMore === true).map(({ raw }) => raw);
+        const responses = await Promise.all(requests);
+        await tables.put(
+          generation,
+          toProjectedRows(responses.flatMap(({ answer }) => answer ?? [])),
+        );
+        left = responses.filter(({ answer }) => answer?.hasMore === true).map(({ raw }) => raw);
       }
     }
   }
 }
 
-function generationOf({ current, building }: Held): number {
+function getWriteGeneration({ current, building }: Generations): number {
   return building ?? current;
 }
 
-function isOfDatabase(thrown: unknown): boolean {
+function isDatabaseError(thrown: unknown): boolean {
   return ['BACKEND_UNAVAILABLE', 'INVARIANT'].includes(toParleyError(thrown).reason);
 }

@@ -11,7 +11,7 @@ export const SCHEMA = 'parley_tables' as const;
 const PREVIEW_CHARACTERS = 160;
 
 /** The projector's own state. */
-export const OWN_TABLES: string = `
+export const STATE_TABLES: string = `
   create schema if not exists ${SCHEMA};
   create table if not exists ${SCHEMA}.projection (
     is_only boolean primary key default true check (is_only),
@@ -46,7 +46,7 @@ export interface GenerationTables {
   readonly messages: string;
 }
 
-export function tablesOf(generation: number): GenerationTables {
+export function getTableNames(generation: number): GenerationTables {
   const name = (what: string): string => `${SCHEMA}.${what}_${generation}`;
   return {
     conversations: name('conversations'),
@@ -56,7 +56,7 @@ export function tablesOf(generation: number): GenerationTables {
 }
 
 export function createTables(generation: number): string {
-  const { conversations, members, messages } = tablesOf(generation);
+  const { conversations, members, messages } = getTableNames(generation);
   return `
   create table if not exists ${conversations} (
     conversation_id uuid primary key,
@@ -103,7 +103,7 @@ export function createTables(generation: number): string {
  * changes the other columns of the accounts table must drop the view, which is recreated at the next startup.
  */
 export function createViews(generation: number): string {
-  const { conversations, members, messages } = tablesOf(generation);
+  const { conversations, members, messages } = getTableNames(generation);
   const reached = (mark: string): string =>
     `m.sequence <= case when m.sender_id = c.${mark}_last then c.${mark}_others else c.${mark}_all end`;
   return `
@@ -177,7 +177,7 @@ function combiningRanges(): string {
 }
 
 /** Returns an identifier for a generation's views as defined by this version. */
-export function nameOfViews(generation: number): string {
+export function getViewsVersion(generation: number): string {
   const hash = createHash('sha256').update(createViews(0)).digest('hex').slice(0, 16);
   return `${generation} ${hash}`;
 }

@@ -5,34 +5,34 @@ import type { NoticeMember } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { PushTarget } from './contract.ts';
 import type { Decision } from './decision.ts';
-import type { FoundNotice } from './found-notices.ts';
-import type { Delivery, DeliveryWrite, Person, ReadThrough } from './push-tables.ts';
+import type { FetchedNotice } from './found-notices.ts';
+import type { Delivery, DeliveryWrite, Recipient, ReadPosition } from './push-tables.ts';
 
 /** A message that may be pushed to a device. */
 export interface Candidate {
   readonly delivery: Delivery;
-  readonly found: FoundNotice;
+  readonly found: FetchedNotice;
   readonly message: Plain<Message>;
   readonly member: Plain<NoticeMember>;
-  readonly person: Person;
+  readonly person: Recipient;
   readonly target: PushTarget;
 }
 
-export interface Judged extends Candidate {
+export interface DecidedCandidate extends Candidate {
   readonly decision: Decision;
   readonly isMention: boolean;
 }
 
-export function candidatesOf(
-  found: FoundNotice,
-  people: ReadonlyMap<string, Person>,
+export function findCandidates(
+  found: FetchedNotice,
+  people: ReadonlyMap<string, Recipient>,
 ): readonly Candidate[] {
   const { conversation, notice } = found;
   return notice.messages.flatMap((message) =>
     notice.members.flatMap((member) => {
       const user = encodeUuid(member.user);
       const person = people.get(user);
-      if (person === undefined || senderOf(message) === user) return [];
+      if (person === undefined || getSenderUuid(message) === user) return [];
       const { sequence, timeMs } = message;
       return person.targets.map((target) => {
         const { device } = target;
@@ -44,9 +44,9 @@ export function candidatesOf(
 }
 
 /** Only the newest message for each device and conversation is pushed. It supersedes the others. */
-export function newestOfEach(judged: readonly Judged[]): readonly Judged[] {
-  const newest = new Map<string, Judged>();
-  for (const one of judged) {
+export function selectNewest(decided: readonly DecidedCandidate[]): readonly DecidedCandidate[] {
+  const newest = new Map<string, DecidedCandidate>();
+  for (const one of decided) {
     const key = `${one.delivery.device} ${one.delivery.conversation}`;
     const before = newest.get(key);
     if (before === undefined || before.delivery.sequence < one.delivery.sequence)
@@ -56,7 +56,7 @@ export function newestOfEach(judged: readonly Judged[]): readonly Judged[] {
 }
 
 /** Applies the same coalescing to a batch of ledger writes. */
-export function joinedWith(writes: readonly DeliveryWrite[]): readonly DeliveryWrite[] {
+export function coalesceWrites(writes: readonly DeliveryWrite[]): readonly DeliveryWrite[] {
   const pushed = new Map<string, number>();
   for (const { device, conversation, sequence, state } of writes)
     if (state === 'sending') {
@@ -66,31 +66,31 @@ export function joinedWith(writes: readonly DeliveryWrite[]): readonly DeliveryW
   return writes.map((one) => {
     const last = pushed.get(`${one.device} ${one.conversation}`) ?? 0;
     if (one.dueMs === undefined || one.sequence >= last) return one;
-    const said = { atMs: one.said.atMs, what: 'superseded by a later message' };
-    return { ...one, state: 'joined', dueMs: undefined, said };
+    const logLine = { atMs: one.said.atMs, what: 'superseded by a later message' };
+    return { ...one, state: 'joined', dueMs: undefined, said: logLine };
   });
 }
 
 /** Browsers expect every push to show a notification. Safari cancels the subscription otherwise. */
-export function mayBeSilent({ provider, token }: PushTarget): boolean {
+export function supportsSilentPush({ provider, token }: PushTarget): boolean {
   return provider !== 'webpush' || !token.includes('push.apple.com');
 }
 
 /** Returns a UUID, or '' if there is no sender. */
-export function senderOf({ senderUserId }: Plain<Message>): string {
+export function getSenderUuid({ senderUserId }: Plain<Message>): string {
   const raw = decodeId('usr', senderUserId);
   return raw === undefined ? '' : encodeUuid(raw);
 }
 
-export function rawOf(uuid: string): Uint8Array {
+export function toRawId(uuid: string): Uint8Array {
   return decodeUuid(uuid) ?? new Uint8Array(16);
 }
 
 /** Returns the read positions of the members who have push-enabled devices. */
-export function readsOf(
-  found: readonly FoundNotice[],
-  people: ReadonlyMap<string, Person>,
-): readonly ReadThrough[] {
+export function getReadPositions(
+  found: readonly FetchedNotice[],
+  people: ReadonlyMap<string, Recipient>,
+): readonly ReadPosition[] {
   return found.flatMap(({ conversation, notice }) =>
     notice.members
       .map(({ user, readThrough }) => ({

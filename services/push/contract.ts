@@ -38,7 +38,7 @@ export interface PushTarget {
  * `taken`: the provider accepted the notification. `gone`: the token no longer reaches the device. `refused`: rejected,
  * and a retry would be rejected too. `later`: a retry may succeed.
  */
-export interface PushAnswer {
+export interface PushResult {
   readonly is: 'taken' | 'gone' | 'refused' | 'later';
   /** The status and reason, for the ledger. */
   readonly text: string;
@@ -50,9 +50,9 @@ export interface PushAnswer {
 
 export interface Provider {
   /** Never rejects. */
-  send(target: PushTarget, message: PushMessage): Promise<PushAnswer>;
+  send(target: PushTarget, message: PushMessage): Promise<PushResult>;
   /** Returns the target's failure domain: a host, or the provider as a whole. */
-  placeOf(target: PushTarget): string;
+  getFailureDomain(target: PushTarget): string;
   stop(): Promise<void>;
 }
 
@@ -64,20 +64,20 @@ export interface LiveDevice {
 }
 
 /** The connections across all gateways. */
-export interface LivePeople {
+export interface LiveUsers {
   /** Does not wait for slow gateways. A gateway that does not respond is treated as having no connections. */
-  of(users: readonly string[]): Promise<ReadonlyMap<string, readonly LiveDevice[]>>;
+  getDevices(users: readonly string[]): Promise<ReadonlyMap<string, readonly LiveDevice[]>>;
 }
 
 /** Account data. IDs are UUIDs. */
-export interface People {
+export interface UserLookup {
   /** Returns display names. */
-  names(users: readonly string[]): Promise<ReadonlyMap<string, string>>;
+  getNames(users: readonly string[]): Promise<ReadonlyMap<string, string>>;
   /** Returns the users who have blocked the sender or whom the sender has blocked. */
-  blocked(sender: string, users: readonly string[]): Promise<ReadonlySet<string>>;
+  findBlocked(sender: string, users: readonly string[]): Promise<ReadonlySet<string>>;
 }
 
-export interface NoticeQuestion {
+export interface NoticeQuery {
   readonly conversation: Uint8Array;
   readonly after: number;
   readonly sinceIndex: number;
@@ -86,14 +86,14 @@ export interface NoticeQuestion {
 /** Each call rejects with a ParleyError while the shard has no leader. */
 export interface Conversations {
   /** Queries a single shard. */
-  notices(
+  queryNotices(
     shard: number,
-    questions: readonly NoticeQuestion[],
+    questions: readonly NoticeQuery[],
     user?: Uint8Array,
   ): Promise<Plain<NoticesAnswer>>;
-  shardOf(conversation: Uint8Array): number;
+  getShard(conversation: Uint8Array): number;
   /** All conversations that the user is in. */
-  conversationsOf(user: Uint8Array): Promise<readonly Uint8Array[]>;
+  listConversations(user: Uint8Array): Promise<readonly Uint8Array[]>;
 }
 
 export interface NoticeRequest {

@@ -7,11 +7,11 @@ import type { LiveDevice } from './contract.ts';
 /** A device with user activity within this period is considered in use. */
 export const IN_USE_MS = 30_000;
 /** A connected device receives messages over its connection. If it does not respond within this time, it is considered asleep. */
-export const ANSWER_MS = 5_000;
+export const ACK_WAIT_MS = 5_000;
 
 export type NotifyLevel = 'all' | 'mentions' | 'none';
 
-export interface Reader {
+export interface RecipientState {
   readonly readThrough: number;
   readonly deliveredThrough: number;
   readonly level: NotifyLevel;
@@ -21,7 +21,7 @@ export interface Reader {
   readonly isBlocked: boolean;
 }
 
-export interface Written {
+export interface MessageInfo {
   readonly sequence: number;
   readonly timeMs: number;
   readonly isMention: boolean;
@@ -35,8 +35,8 @@ export type Decision =
 const PUSH: Decision = { is: 'push' };
 
 export function decide(
-  { sequence, timeMs, isMention }: Written,
-  reader: Reader,
+  { sequence, timeMs, isMention }: MessageInfo,
+  reader: RecipientState,
   device: string,
   nowMs: number,
 ): Decision {
@@ -51,7 +51,7 @@ export function decide(
     // Both checks are needed: another device may have received the message, and node clocks differ.
     if (deliveredThrough >= sequence && own.heardMs >= timeMs)
       return { is: 'drop', why: 'delivered over the device’s connection' };
-    const untilMs = timeMs + ANSWER_MS;
+    const untilMs = timeMs + ACK_WAIT_MS;
     if (nowMs < untilMs) return { is: 'wait', untilMs, why: 'the device is connected' };
   }
   const usedMs = Math.max(...live.map((one) => one.usedMs), -Infinity);
@@ -62,7 +62,7 @@ export function decide(
 }
 
 /** Matches the SDK's `notifyLevel`: a level applies until the expiry time set with it. */
-export function levelOf(
+export function getNotifyLevel(
   { notify, muteUntilMs }: { readonly notify: string; readonly muteUntilMs: number },
   nowMs: number,
 ): NotifyLevel {

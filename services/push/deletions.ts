@@ -1,6 +1,6 @@
 /** Deleted and expired messages, whose notifications must be retracted. */
 import { BoundedSet } from '../../core/bounded-map.ts';
-import type { FoundNotice } from './found-notices.ts';
+import type { FetchedNotice } from './found-notices.ts';
 import { SCHEMA } from './push-schema.ts';
 
 export interface Deletion {
@@ -28,16 +28,16 @@ export class RecentDeletions {
   readonly #keys = new BoundedSet<string>(REMEMBERED_MAX);
 
   /** Records and returns the deletions in these notices. */
-  add(found: readonly FoundNotice[]): readonly Deletion[] {
+  add(found: readonly FetchedNotice[]): readonly Deletion[] {
     const deletions = found.flatMap(({ conversation, notice }) =>
       notice.deleted.map((sequence) => ({ conversation, sequence })),
     );
-    for (const deletion of deletions) this.#keys.add(keyOf(deletion));
+    for (const deletion of deletions) this.#keys.add(toKey(deletion));
     return deletions;
   }
 
   has(message: Deletion): boolean {
-    return this.#keys.has(keyOf(message));
+    return this.#keys.has(toKey(message));
   }
 
   clear(): void {
@@ -45,6 +45,6 @@ export class RecentDeletions {
   }
 }
 
-function keyOf({ conversation, sequence }: Deletion): string {
+function toKey({ conversation, sequence }: Deletion): string {
   return `${conversation} ${sequence}`;
 }

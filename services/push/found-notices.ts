@@ -6,9 +6,9 @@ import type { Timers } from '../../core/clock.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Notice, NoticesAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ShardChanges } from '../consumers/contract.ts';
-import type { Conversations, NoticeQuestion } from './contract.ts';
+import type { Conversations, NoticeQuery } from './contract.ts';
 
-export interface FoundNotice {
+export interface FetchedNotice {
   /** UUID. */
   readonly conversation: string;
   readonly notice: Plain<Notice>;
@@ -24,7 +24,7 @@ const ANSWER_MS_MAX = 2_000;
 /** Higher than any row, so that no rows are returned. */
 const NO_ROWS = Number.MAX_SAFE_INTEGER;
 
-export class FoundNotices {
+export class NoticeFetcher {
   readonly #conversations: Conversations;
   readonly #timers: Timers;
   /** The last row scanned in each conversation. After startup, the journal provides the starting point. */
@@ -35,7 +35,7 @@ export class FoundNotices {
     this.#timers = timers;
   }
 
-  async changed(changes: ShardChanges): Promise<readonly FoundNotice[]> {
+  async fetchChanged(changes: ShardChanges): Promise<readonly FetchedNotice[]> {
     const { shard, since, conversations, firstRows } = changes;
     const questions = conversations.map((conversation, i) => {
       const firstRow = firstRows[i] ?? 0;
@@ -43,26 +43,26 @@ export class FoundNotices {
       const after = known ?? (firstRow === 0 ? NO_ROWS : firstRow - 1);
       return { conversation, after, sinceIndex: since };
     });
-    return this.ask(shard, questions);
+    return this.query(shard, questions);
   }
 
   /** Marks these notices as processed, so that their contents are not reported again. */
-  passed(found: readonly FoundNotice[]): void {
+  markProcessed(found: readonly FetchedNotice[]): void {
     for (const { conversation, notice } of found) {
       this.#through.set(conversation, notice.head);
     }
   }
 
-  async ask(
+  async query(
     shard: number,
-    questions: readonly NoticeQuestion[],
+    questions: readonly NoticeQuery[],
     user?: Uint8Array,
-  ): Promise<readonly FoundNotice[]> {
-    const found: FoundNotice[] = [];
+  ): Promise<readonly FetchedNotice[]> {
+    const found: FetchedNotice[] = [];
     for (let at = 0; at < questions.length; ) {
       const some = questions.slice(at, at + QUESTIONS_AT_ONCE);
-      const { notices, answered, index, epoch } = await this.#inTime(
-        this.#conversations.notices(shard, some, user),
+      const { notices, answered, index, epoch } = await this.#withTimeout(
+        this.#conversations.queryNotices(shard, some, user),
       );
       for (const notice of notices)
         found.push({ conversation: encodeUuid(notice.conversation), notice, epoch, index });
@@ -71,7 +71,7 @@ export class FoundNotices {
     return found;
   }
 
-  #inTime(answer: Promise<Plain<NoticesAnswer>>): Promise<Plain<NoticesAnswer>> {
+  #withTimeout(answer: Promise<Plain<NoticesAnswer>>): Promise<Plain<NoticesAnswer>> {
     return new Promise((done, fail) => {
       const late = this.#timers.after(ANSWER_MS_MAX, () =>
         fail(new ParleyError('SHARD_UNAVAILABLE', 'a shard did not respond')),

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../../core/clock.ts';
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
-import type { LiveDevice, LivePeople } from './contract.ts';
+import type { LiveDevice, LiveUsers } from './contract.ts';
 
 /** Times are expressed as the time elapsed since the event. */
 export interface LiveConnection {
@@ -12,10 +12,13 @@ export interface LiveConnection {
   readonly usedMs: number;
 }
 
-interface LivePeopleParts {
+interface GatewayLiveUsersOptions {
   /** All nodes, including this one. */
   readonly nodes: readonly number[];
-  readonly ask: (node: number, users: readonly Uint8Array[]) => Promise<readonly LiveConnection[]>;
+  readonly query: (
+    node: number,
+    users: readonly Uint8Array[],
+  ) => Promise<readonly LiveConnection[]>;
   readonly clock: Clock;
 }
 
@@ -28,21 +31,23 @@ const ANSWER_MS_MAX = 250;
 const SILENT_MS = 5_000;
 const USERS_AT_ONCE = 5_000;
 
-export class AskedGateways implements LivePeople {
-  readonly #parts: LivePeopleParts;
-  readonly #silentUntilMs = new Map<number, number>();
+export class GatewayLiveUsers implements LiveUsers {
+  readonly #options: GatewayLiveUsersOptions;
+  readonly #skipUntilMs = new Map<number, number>();
 
-  constructor(parts: LivePeopleParts) {
-    this.#parts = parts;
+  constructor(options: GatewayLiveUsersOptions) {
+    this.#options = options;
   }
 
-  async of(users: readonly string[]): Promise<ReadonlyMap<string, readonly LiveDevice[]>> {
+  async getDevices(users: readonly string[]): Promise<ReadonlyMap<string, readonly LiveDevice[]>> {
     const found = new Map<string, LiveDevice[]>();
     const raw = users.flatMap((user) => decodeUuid(user) ?? []);
     for (let at = 0; at < raw.length; at += USERS_AT_ONCE) {
       const some = raw.slice(at, at + USERS_AT_ONCE);
-      const answers = await Promise.all(this.#parts.nodes.map((node) => this.#ask(node, some)));
-      const nowMs = this.#parts.clock.nowMs();
+      const answers = await Promise.all(
+        this.#options.nodes.map((node) => this.#queryNode(node, some)),
+      );
+      const nowMs = this.#options.clock.nowMs();
       for (const { user, device, heardMs, usedMs } of answers.flat()) {
         const key = encodeUuid(user);
         const live = found.get(key) ?? [];
@@ -57,13 +62,13 @@ export class AskedGateways implements LivePeople {
     return found;
   }
 
-  async #ask(node: number, users: readonly Uint8Array[]): Promise<readonly LiveConnection[]> {
-    const { clock, ask } = this.#parts;
-    if ((this.#silentUntilMs.get(node) ?? 0) > clock.monotonicMs()) return [];
+  async #queryNode(node: number, users: readonly Uint8Array[]): Promise<readonly LiveConnection[]> {
+    const { clock, query } = this.#options;
+    if ((this.#skipUntilMs.get(node) ?? 0) > clock.monotonicMs()) return [];
     const late = sleep(ANSWER_MS_MAX, undefined, { ref: false });
-    const answer = await Promise.race([ask(node, users).catch(() => undefined), late]);
+    const answer = await Promise.race([query(node, users).catch(() => undefined), late]);
     if (answer !== undefined) return answer;
-    this.#silentUntilMs.set(node, clock.monotonicMs() + SILENT_MS);
+    this.#skipUntilMs.set(node, clock.monotonicMs() + SILENT_MS);
     return [];
   }
 }

@@ -22,7 +22,7 @@ export const TEST_MESSAGE: PushMessage = {
   data: {},
 };
 
-export function sealNotice(text: NoticeText, keyWrap: KeyWrap): Uint8Array {
+export function encryptNotice(text: NoticeText, keyWrap: KeyWrap): Uint8Array {
   return keyWrap.wrap(Buffer.from(JSON.stringify(text)));
 }
 
@@ -30,7 +30,7 @@ export function decryptNotice(sealed: Uint8Array, keyWrap: KeyWrap): NoticeText 
   return JSON.parse(Buffer.from(keyWrap.unwrap(sealed)).toString('utf8')) as NoticeText;
 }
 
-export function openNotice(id: string, sealed: Uint8Array, keyWrap: KeyWrap): PushMessage {
+export function toNoticeMessage(id: string, sealed: Uint8Array, keyWrap: KeyWrap): PushMessage {
   const { title, body, data } = decryptNotice(sealed, keyWrap);
   const notificationId = encodeId('evt', decodeUuid(id) ?? new Uint8Array(16));
   return {

@@ -8,7 +8,7 @@ export class PushDelays implements Metered {
   readonly #seconds = new Histogram(BOUNDS_S);
 
   add(ms: number): void {
-    this.#seconds.add(Math.max(0, ms) / 1000);
+    this.#seconds.observe(Math.max(0, ms) / 1000);
   }
 
   metrics(): readonly MetricSample[] {

@@ -4,9 +4,9 @@ import { describe, it } from 'mocha';
 import { newId } from '../../core/ids.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { NoticeRequest } from './contract.ts';
-import { openNotice } from './notice-text.ts';
-import { payloadOf } from './providers/payload.ts';
-import { PushDesk } from './push-desk.ts';
+import { toNoticeMessage } from './notice-text.ts';
+import { encodePayload } from './providers/payload.ts';
+import { PushRequestHandler } from './push-desk.ts';
 import type { PushTables } from './push-tables.ts';
 
 const REQUEST: NoticeRequest = {
@@ -17,7 +17,7 @@ const REQUEST: NoticeRequest = {
   requestId: randomUUID(),
 };
 
-function createDesk(): { desk: PushDesk; stored: Map<string, Uint8Array> } {
+function createHandler(): { desk: PushRequestHandler; stored: Map<string, Uint8Array> } {
   const stored = new Map<string, Uint8Array>();
   const tables: Partial<PushTables> = {
     async addNotice({ id, sealed }) {
@@ -28,20 +28,24 @@ function createDesk(): { desk: PushDesk; stored: Map<string, Uint8Array> } {
     },
   };
   const keyWrap = { wrap: (bytes: Uint8Array) => bytes, unwrap: (bytes: Uint8Array) => bytes };
-  const desk = new PushDesk({ tables: tables as PushTables, keyWrap, clock: new VirtualTime() });
-  return { desk, stored };
+  const handler = new PushRequestHandler({
+    tables: tables as PushTables,
+    keyWrap,
+    clock: new VirtualTime(),
+  });
+  return { desk: handler, stored };
 }
 
 describe('the request id of a notification', () => {
   it('is scoped to the service', async () => {
-    const { desk, stored } = createDesk();
+    const { desk, stored } = createHandler();
     await desk.notify(REQUEST, 'shop');
     await desk.notify({ ...REQUEST, body: 'was paid' }, 'billing');
     assert.equal(stored.size, 2);
   });
 
   it('accepts a retry, and rejects different content', async () => {
-    const { desk, stored } = createDesk();
+    const { desk, stored } = createHandler();
     const first = await desk.notify(REQUEST, 'shop');
     const reordered = { ...REQUEST, data: { shop: 'north', order: '7' } };
     assert.deepEqual(await desk.notify(reordered, 'shop'), first);
@@ -55,7 +59,7 @@ describe('the request id of a notification', () => {
 
 describe('the content of a notification', () => {
   it('is limited in bytes, so that the largest fits into a Web Push message', async () => {
-    const { desk, stored } = createDesk();
+    const { desk, stored } = createHandler();
     const largest = { ...REQUEST, title: '', body: '😀'.repeat(942), data: {} };
     for (const change of [{ title: 'a' }, { body: '\u0001'.repeat(700) }])
       await assert.rejects(desk.notify({ ...largest, ...change }, 'shop'), {
@@ -64,12 +68,15 @@ describe('the content of a notification', () => {
       });
     await desk.notify(largest, 'shop');
     const [[id, sealed] = ['', new Uint8Array()]] = stored;
-    const message = openNotice(id, sealed, { wrap: (bytes) => bytes, unwrap: (bytes) => bytes });
-    assert.ok(Buffer.byteLength(payloadOf({ ...message, isQuiet: true })) <= 3993);
+    const message = toNoticeMessage(id, sealed, {
+      wrap: (bytes) => bytes,
+      unwrap: (bytes) => bytes,
+    });
+    assert.ok(Buffer.byteLength(encodePayload({ ...message, isQuiet: true })) <= 3993);
   });
 
   it('cannot use the data keys that FCM reserves', async () => {
-    const { desk } = createDesk();
+    const { desk } = createHandler();
     for (const key of ['from', 'message_type', 'google.ttl', 'gcm_id'])
       await assert.rejects(desk.notify({ ...REQUEST, data: { [key]: 'x' } }, 'shop'), {
         reason: 'BAD_FIELD',

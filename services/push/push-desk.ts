@@ -6,19 +6,19 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, decodeUuid, encodeId, encodeUuid, newRawId, parseId } from '../../core/ids.ts';
 import type { Caller } from '../identity/contract.ts';
-import { codePointsOf } from '../identity/text-rules.ts';
+import { countCodePoints } from '../identity/text-rules.ts';
 import type { KeyWrap } from '../identity/ports.ts';
 import type { NoticeRequest } from './contract.ts';
-import { decryptNotice, sealNotice } from './notice-text.ts';
+import { decryptNotice, encryptNotice } from './notice-text.ts';
 import type { PushTables } from './push-tables.ts';
 
-interface PushDeskParts {
+interface PushRequestDependencies {
   readonly tables: PushTables;
   readonly keyWrap: KeyWrap;
   readonly clock: Clock;
 }
 
-const LOOK_MS = 200;
+const POLL_MS = 200;
 const TEST_MS_MAX = 15_000;
 const TITLE_MAX = 100;
 const BODY_MAX = 1_000;
@@ -44,11 +44,11 @@ const TAKEN: ReadonlySet<string> = new Set([
   'aps',
 ]);
 
-export class PushDesk {
-  readonly #parts: PushDeskParts;
+export class PushRequestHandler {
+  readonly #deps: PushRequestDependencies;
 
-  constructor(parts: PushDeskParts) {
-    this.#parts = parts;
+  constructor(deps: PushRequestDependencies) {
+    this.#deps = deps;
   }
 
   /** Sends a notification to the caller's own device and waits for the result. */
@@ -56,7 +56,7 @@ export class PushDesk {
     caller: Caller,
     deviceId: string,
   ): Promise<{ readonly taken: boolean; readonly answer: string }> {
-    const { tables, clock } = this.#parts;
+    const { tables, clock } = this.#deps;
     const device = encodeUuid(parseId('dev', deviceId, 'deviceId'));
     const user = encodeUuid(decodeId('usr', caller.userId) ?? new Uint8Array(16));
     const found = await tables.addTest(device, clock.nowMs(), user);
@@ -66,7 +66,7 @@ export class PushDesk {
         'you have no device with this id that is registered for push notifications',
       );
     for (const untilMs = clock.monotonicMs() + TEST_MS_MAX; clock.monotonicMs() < untilMs; ) {
-      await sleep(LOOK_MS);
+      await sleep(POLL_MS);
       const outcome = await tables.outcome(found);
       if (outcome !== undefined) return { taken: outcome.state === 'taken', answer: outcome.what };
     }
@@ -78,12 +78,13 @@ export class PushDesk {
     request: NoticeRequest,
     service: string,
   ): Promise<{ readonly notificationId: string; readonly devices: number }> {
-    const { tables, keyWrap, clock } = this.#parts;
+    const { tables, keyWrap, clock } = this.#deps;
     const { userId, title, body, data, requestId } = request;
     const user = encodeUuid(parseId('usr', userId, 'userId'));
-    check(request);
-    const raw = requestId === '' ? newRawId(clock.nowMs()) : namedId({ user, service }, requestId);
-    const sealed = sealNotice({ title, body, data }, keyWrap);
+    validateNotice(request);
+    const raw =
+      requestId === '' ? newRawId(clock.nowMs()) : deriveNoticeId({ user, service }, requestId);
+    const sealed = encryptNotice({ title, body, data }, keyWrap);
     const id = encodeUuid(raw);
     const added = await tables.addNotice({ id, user, sealed, waitingMax: NOTICES_MAX });
     if (added === 'nobody') throw new ParleyError('USER_UNKNOWN', 'there is no user with this id');
@@ -106,7 +107,7 @@ export class PushDesk {
 }
 
 /** Derives the ID from the user, service and request, so that a retry finds the original notification. */
-function namedId(
+function deriveNoticeId(
   { user, service }: Record<'user' | 'service', string>,
   requestId: string,
 ): Uint8Array {
@@ -120,27 +121,33 @@ function namedId(
   return raw;
 }
 
-function check({ title, body, data }: NoticeRequest): void {
-  if (title === '' && body === '') throw bad('title', 'and body are both empty');
-  if (codePointsOf(title) > TITLE_MAX) throw bad('title', `has more than ${TITLE_MAX} characters`);
-  if (codePointsOf(body) > BODY_MAX) throw bad('body', `has more than ${BODY_MAX} characters`);
+function validateNotice({ title, body, data }: NoticeRequest): void {
+  if (title === '' && body === '') throw badFieldError('title', 'and body are both empty');
+  if (countCodePoints(title) > TITLE_MAX)
+    throw badFieldError('title', `has more than ${TITLE_MAX} characters`);
+  if (countCodePoints(body) > BODY_MAX)
+    throw badFieldError('body', `has more than ${BODY_MAX} characters`);
   const names = Object.keys(data);
   const taken = names.find((name) => TAKEN.has(name));
-  if (taken !== undefined) throw bad('data', `must not contain ${taken}, which Parley reserves`);
+  if (taken !== undefined)
+    throw badFieldError('data', `must not contain ${taken}, which Parley reserves`);
   const reserved = names.find((name) => RESERVED_BY_FCM.test(name));
   if (reserved !== undefined)
-    throw bad('data', `has the key ${reserved}, which Android push (FCM) reserves: rename the key`);
-  if (names.length > DATA_MAX) throw bad('data', `has more than ${DATA_MAX} entries`);
+    throw badFieldError(
+      'data',
+      `has the key ${reserved}, which Android push (FCM) reserves: rename the key`,
+    );
+  if (names.length > DATA_MAX) throw badFieldError('data', `has more than ${DATA_MAX} entries`);
   if (Buffer.byteLength(JSON.stringify(data)) > DATA_BYTES_MAX)
-    throw bad('data', `is larger than ${DATA_BYTES_MAX} bytes`);
+    throw badFieldError('data', `is larger than ${DATA_BYTES_MAX} bytes`);
   const bytes = Buffer.byteLength(JSON.stringify({ title, body, data }));
   if (bytes > CONTENT_BYTES_MAX)
-    throw bad(
+    throw badFieldError(
       'body',
       `with title and data has ${bytes} bytes as JSON, but push services accept only ${CONTENT_BYTES_MAX}: shorten it`,
     );
 }
 
-function bad(field: string, what: string): ParleyError {
+function badFieldError(field: string, what: string): ParleyError {
   return new ParleyError('BAD_FIELD', `${field} ${what}`, { field });
 }

@@ -6,7 +6,7 @@
 import { generateVAPIDKeys } from 'web-push';
 import { ParleyError } from '../../core/errors.ts';
 import type { Database } from '../database/database.ts';
-import { bytesIn, textIn } from '../database/rows.ts';
+import { readBytes, readText } from '../database/rows.ts';
 import type { KeyWrap } from '../identity/ports.ts';
 import type { VapidKeys } from './providers/web-push.ts';
 
@@ -36,6 +36,6 @@ export async function openPushKeys(database: Database, keyWrap: KeyWrap): Promis
       'BACKEND_UNAVAILABLE',
       'the push notification keys are missing from the database',
     );
-  const privateKey = Buffer.from(keyWrap.unwrap(bytesIn(row, 'wrapped'))).toString('base64url');
-  return { publicKey: textIn(row, 'public_key'), privateKey };
+  const privateKey = Buffer.from(keyWrap.unwrap(readBytes(row, 'wrapped'))).toString('base64url');
+  return { publicKey: readText(row, 'public_key'), privateKey };
 }

@@ -7,25 +7,25 @@ import type { Database, DatabaseSession, Row, Value } from '../database/database
 import { migrate } from '../database/migrate.ts';
 import {
   CLEAR_PUSH,
-  hasPushToken,
+  buildTokenCondition,
   PUSH_SESSION,
-  pushTokenHashes,
+  hashPushToken,
   readPushToken,
 } from '../identity/adapters/push-columns.ts';
-import { numberIn, optionalTimeIn, textIn, timeIn } from '../database/rows.ts';
+import { readNumber, readOptionalTime, readText, readTime } from '../database/rows.ts';
 import type { PushPreview, PushProvider, QuietHours } from '../identity/contract.ts';
-import { quietHoursIn } from '../identity/quiet-hours.ts';
-import type { Sealer } from '../database/sealer.ts';
+import { parseQuietHours } from '../identity/quiet-hours.ts';
+import type { FieldCipher } from '../database/sealer.ts';
 import type { PushKind, PushTarget } from './contract.ts';
 import { RETRACT_DELETED, type Deletion } from './deletions.ts';
 import { MIGRATIONS, SCHEMA } from './push-schema.ts';
-import { READ_ELSEWHERE } from './read-elsewhere.ts';
+import { MARK_READ_QUERY } from './read-elsewhere.ts';
 
 /** `joined`: superseded by a later message in the conversation. */
 export type DeliveryState = 'waiting' | 'sending' | 'taken' | 'dropped' | 'joined';
 
 /** A log line in the ledger. */
-export interface Said {
+export interface LedgerLine {
   readonly atMs: number;
   readonly what: string;
 }
@@ -45,7 +45,7 @@ export interface DeliveryWrite extends Delivery {
   readonly state: DeliveryState;
   /** When the next step is due, or undefined if the delivery is finished. */
   readonly dueMs: number | undefined;
-  readonly said: Said;
+  readonly said: LedgerLine;
 }
 
 export interface ReadDelivery extends Delivery {
@@ -53,13 +53,13 @@ export interface ReadDelivery extends Delivery {
   readonly hasOthers: boolean;
 }
 
-export interface Claimed extends Delivery {
+export interface ClaimedDelivery extends Delivery {
   readonly tries: number;
   readonly sealed: Uint8Array | undefined;
 }
 
 /** A user with push-enabled devices. */
-export interface Person {
+export interface Recipient {
   readonly user: string;
   readonly targets: readonly PushTarget[];
   readonly quietHours: QuietHours | undefined;
@@ -79,17 +79,17 @@ export interface UnreadCount {
   readonly position: number;
 }
 
-export interface ReadThrough {
+export interface ReadPosition {
   readonly user: string;
   readonly conversation: string;
   readonly through: number;
 }
 
-export interface Traced extends Delivery {
+export interface TracedDelivery extends Delivery {
   readonly provider: string;
   readonly state: string;
   readonly dueMs: number | undefined;
-  readonly log: readonly Said[];
+  readonly log: readonly LedgerLine[];
 }
 
 /** The table operations that the worker needs. */
@@ -119,9 +119,9 @@ const COUNTED = `case
 
 export class PushTables {
   readonly #database: Database;
-  readonly #sealer: Sealer;
+  readonly #sealer: FieldCipher;
 
-  constructor(database: Database, sealer: Sealer) {
+  constructor(database: Database, sealer: FieldCipher) {
     this.#database = database;
     this.#sealer = sealer;
   }
@@ -144,7 +144,7 @@ export class PushTables {
     return row?.['has'] === true;
   }
 
-  async people(users: readonly string[]): Promise<ReadonlyMap<string, Person>> {
+  async people(users: readonly string[]): Promise<ReadonlyMap<string, Recipient>> {
     if (users.length === 0) return new Map();
     const rows = await this.#read(
       'people',
@@ -154,16 +154,16 @@ export class PushTables {
        where d.user_id = any($1::uuid[]) and ${REACHED}`,
       [users],
     );
-    const found = new Map<string, Person & { readonly targets: PushTarget[] }>();
+    const found = new Map<string, Recipient & { readonly targets: PushTarget[] }>();
     for (const row of rows) {
-      const user = textIn(row, 'user_id');
+      const user = readText(row, 'user_id');
       const person = found.get(user) ?? {
         user,
         targets: [],
-        quietHours: quietHoursIn(textIn(row, 'quiet_hours')),
+        quietHours: parseQuietHours(readText(row, 'quiet_hours')),
         isCounted: row['is_counted'] === true,
       };
-      person.targets.push(targetIn(this.#sealer, row));
+      person.targets.push(readTarget(this.#sealer, row));
       found.set(user, person);
     }
     return found;
@@ -179,7 +179,7 @@ export class PushTables {
        where c.user_id = any($1::uuid[]) group by c.user_id`,
       [users],
     );
-    return new Map(rows.map((row) => [textIn(row, 'user_id'), numberIn(row, 'badge')]));
+    return new Map(rows.map((row) => [readText(row, 'user_id'), readNumber(row, 'badge')]));
   }
 
   async count(counts: readonly UnreadCount[]): Promise<void> {
@@ -239,9 +239,9 @@ export class PushTables {
        select ${KEYS}, user_id, message_at, state, due_at, log
        from json_to_recordset($1::json) as ${RECORD} order by ${KEYS}
        on conflict do nothing returning ${KEYS}`,
-      [JSON.stringify(writes.map(recordOf))],
+      [JSON.stringify(writes.map(toRecord))],
     );
-    return new Set(rows.map((row) => keyOf(deliveryKeyIn(row))));
+    return new Set(rows.map((row) => getDeliveryKey(readDeliveryKey(row))));
   }
 
   /**
@@ -251,7 +251,7 @@ export class PushTables {
    */
   async settle(writes: readonly (DeliveryWrite & { readonly tried: boolean })[]): Promise<void> {
     if (writes.length === 0) return;
-    const tried = writes.map((one) => ({ ...recordOf(one), tried: one.tried }));
+    const tried = writes.map((one) => ({ ...toRecord(one), tried: one.tried }));
     await this.#write(
       'settle',
       `with given as (select * from json_to_recordset($1::json)
@@ -274,7 +274,7 @@ export class PushTables {
    * Claims due deliveries for `claimMs`, after which another worker takes over if this one has died. Also claims other
    * waiting deliveries for the same device and conversation, because the newest one should be pushed.
    */
-  async claim(limit: number, claimMs: number): Promise<readonly Claimed[]> {
+  async claim(limit: number, claimMs: number): Promise<readonly ClaimedDelivery[]> {
     const rows = await this.#write(
       'claim',
       `with r as materialized (select ${KEYS} from ${SCHEMA}.deliveries where due_at <= now()
@@ -288,31 +288,31 @@ export class PushTables {
       [limit, claimMs],
     );
     return rows.map((row) => ({
-      ...deliveryIn(row),
-      tries: numberIn(row, 'tries'),
+      ...readDelivery(row),
+      tries: readNumber(row, 'tries'),
       sealed: row['sealed'] instanceof Uint8Array ? row['sealed'] : undefined,
     }));
   }
 
   /** Returns the devices showing a notification for messages that the user has read elsewhere. Each is returned only once. */
-  async readElsewhere(read: readonly ReadThrough[]): Promise<readonly ReadDelivery[]> {
+  async findAlreadyRead(read: readonly ReadPosition[]): Promise<readonly ReadDelivery[]> {
     if (read.length === 0) return [];
-    const rows = await this.#write('read_elsewhere', READ_ELSEWHERE, [JSON.stringify(read)]);
-    return rows.map((row) => ({ ...deliveryIn(row), hasOthers: row['has_others'] === true }));
+    const rows = await this.#write('read_elsewhere', MARK_READ_QUERY, [JSON.stringify(read)]);
+    return rows.map((row) => ({ ...readDelivery(row), hasOthers: row['has_others'] === true }));
   }
 
   async retractDeleted(deleted: readonly Deletion[]): Promise<readonly Delivery[]> {
     if (deleted.length === 0) return [];
     const rows = await this.#write('retract', RETRACT_DELETED, [JSON.stringify(deleted)]);
-    return rows.map(deliveryIn);
+    return rows.map(readDelivery);
   }
 
   /** Clears a token that no longer reaches the device. */
   async forget(target: PushTarget): Promise<void> {
     await this.#write(
       'forget',
-      `update devices set ${CLEAR_PUSH} where device_id = $1 and ${hasPushToken(2)}`,
-      [target.device, ...pushTokenHashes(this.#sealer, target.token)],
+      `update devices set ${CLEAR_PUSH} where device_id = $1 and ${buildTokenCondition(2)}`,
+      [target.device, ...hashPushToken(this.#sealer, target.token)],
     );
   }
 
@@ -321,7 +321,7 @@ export class PushTables {
     /** The conversation's full UUID, or a suffix of it. */
     readonly conversation: string;
     readonly timeMs: number | undefined;
-  }): Promise<readonly Traced[]> {
+  }): Promise<readonly TracedDelivery[]> {
     const { sequence, conversation, timeMs } = message;
     const rows = await this.#read(
       'trace',
@@ -333,11 +333,11 @@ export class PushTables {
       [sequence, conversation, timeMs === undefined ? null : new Date(timeMs)],
     );
     return rows.map((row) => ({
-      ...deliveryIn(row),
-      provider: textIn(row, 'provider'),
-      state: textIn(row, 'state'),
-      dueMs: optionalTimeIn(row, 'due_at'),
-      log: row['log'] as readonly Said[],
+      ...readDelivery(row),
+      provider: readText(row, 'provider'),
+      state: readText(row, 'state'),
+      dueMs: readOptionalTime(row, 'due_at'),
+      log: row['log'] as readonly LedgerLine[],
     }));
   }
 
@@ -352,7 +352,7 @@ export class PushTables {
     );
     return row === undefined
       ? undefined
-      : { state: textIn(row, 'state'), what: textIn(row, 'what') };
+      : { state: readText(row, 'state'), what: readText(row, 'what') };
   }
 
   /** Queues a test notification. Returns undefined if the device cannot receive notifications or does not belong to the user. */
@@ -366,7 +366,7 @@ export class PushTables {
        on conflict do nothing returning *`,
       [device, number, user ?? null],
     );
-    return row === undefined ? undefined : deliveryIn(row);
+    return row === undefined ? undefined : readDelivery(row);
   }
 
   /**
@@ -405,7 +405,7 @@ export class PushTables {
   }
 
   /** After a backup is restored, new messages reuse the sequence numbers of lost ones. */
-  async forgetMessages(): Promise<void> {
+  async clearMessages(): Promise<void> {
     await this.#write(
       'forget_messages',
       `delete from ${SCHEMA}.deliveries where kind in ('message', 'read')`,
@@ -450,14 +450,14 @@ export class PushTables {
   }
 }
 
-export function keyOf(
+export function getDeliveryKey(
   delivery: Pick<Delivery, 'device' | 'conversation' | 'sequence' | 'kind'>,
 ): string {
   const { device, conversation, sequence, kind } = delivery;
   return `${device} ${conversation} ${sequence} ${kind}`;
 }
 
-function recordOf(write: DeliveryWrite): object {
+function toRecord(write: DeliveryWrite): object {
   return {
     device_id: write.device,
     conversation_id: write.conversation,
@@ -471,24 +471,30 @@ function recordOf(write: DeliveryWrite): object {
   };
 }
 
-function deliveryKeyIn(row: Row): Pick<Delivery, 'device' | 'conversation' | 'sequence' | 'kind'> {
+function readDeliveryKey(
+  row: Row,
+): Pick<Delivery, 'device' | 'conversation' | 'sequence' | 'kind'> {
   return {
-    device: textIn(row, 'device_id'),
-    conversation: textIn(row, 'conversation_id'),
-    sequence: numberIn(row, 'sequence'),
-    kind: textIn(row, 'kind') as PushKind,
+    device: readText(row, 'device_id'),
+    conversation: readText(row, 'conversation_id'),
+    sequence: readNumber(row, 'sequence'),
+    kind: readText(row, 'kind') as PushKind,
   };
 }
 
-function deliveryIn(row: Row): Delivery {
-  return { ...deliveryKeyIn(row), user: textIn(row, 'user_id'), timeMs: timeIn(row, 'message_at') };
+function readDelivery(row: Row): Delivery {
+  return {
+    ...readDeliveryKey(row),
+    user: readText(row, 'user_id'),
+    timeMs: readTime(row, 'message_at'),
+  };
 }
 
-function targetIn(sealer: Sealer, row: Row): PushTarget {
+function readTarget(sealer: FieldCipher, row: Row): PushTarget {
   return {
-    device: textIn(row, 'device_id'),
-    provider: textIn(row, 'push_provider') as PushProvider,
+    device: readText(row, 'device_id'),
+    provider: readText(row, 'push_provider') as PushProvider,
     token: readPushToken(sealer, row),
-    preview: textIn(row, 'push_preview') as PushPreview,
+    preview: readText(row, 'push_preview') as PushPreview,
   };
 }

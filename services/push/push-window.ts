@@ -3,7 +3,7 @@
  * After a failure, the sender backs off exponentially and then sends a single notification, so a recovering provider is
  * not flooded.
  */
-import type { PushAnswer } from './contract.ts';
+import type { PushResult } from './contract.ts';
 
 const FIRST = 8;
 const MAX = 128;
@@ -14,7 +14,7 @@ export class PushWindow {
   #limit = FIRST;
   #inFlight = 0;
   #failures = 0;
-  #restUntilMs = -Infinity;
+  #backoffUntilMs = -Infinity;
 
   get isIdle(): boolean {
     return this.#inFlight === 0;
@@ -22,29 +22,33 @@ export class PushWindow {
 
   /** The time at which the backoff ends. */
   get restUntilMs(): number {
-    return this.#restUntilMs;
+    return this.#backoffUntilMs;
   }
 
   /** Returns false if the caller must try again later. */
-  take(nowMs: number): boolean {
-    if (this.#inFlight >= this.#limit || nowMs < this.#restUntilMs) return false;
+  tryAcquire(nowMs: number): boolean {
+    if (this.#inFlight >= this.#limit || nowMs < this.#backoffUntilMs) return false;
     this.#inFlight++;
     return true;
   }
 
   /** `chance` is uniform in [0, 1). It adds jitter so that workers do not all retry at once. */
-  answered({ is, isAway, retryAfterMs = 0 }: PushAnswer, nowMs: number, chance: number): void {
+  onResult(
+    { is, isAway: isUnavailable, retryAfterMs = 0 }: PushResult,
+    nowMs: number,
+    chance: number,
+  ): void {
     this.#inFlight--;
-    if (is !== 'later' || isAway !== true) {
+    if (is !== 'later' || isUnavailable !== true) {
       this.#failures = 0;
       this.#limit = Math.min(MAX, this.#limit + 1);
       return;
     }
     // Ignore failures of requests that were already in flight when the backoff began.
-    if (nowMs < this.#restUntilMs) return;
+    if (nowMs < this.#backoffUntilMs) return;
     const restMs = Math.min(REST_MS_MAX, REST_MS * 2 ** this.#failures) * (0.5 + chance / 2);
     this.#failures = Math.min(this.#failures + 1, 16);
     this.#limit = 1;
-    this.#restUntilMs = nowMs + Math.max(restMs, retryAfterMs);
+    this.#backoffUntilMs = nowMs + Math.max(restMs, retryAfterMs);
   }
 }

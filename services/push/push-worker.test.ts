@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { directConversationRaw, encodeId, encodeUuid, newRawId } from '../../core/ids.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import { codecOf, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Plain } from '../../proto/codec.ts';
 import { NoticesAnswerSchema, type Notice } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { Conversations, PushAnswer, PushMessage, PushTarget } from './contract.ts';
+import type { Conversations, PushResult, PushMessage, PushTarget } from './contract.ts';
 import { PushWorker } from './push-worker.ts';
 import { Sender } from './sender.ts';
 import { MemoryLedger } from './testing/memory-ledger.ts';
 
 const ANSWER_MS = 50;
-const notices = codecOf(NoticesAnswerSchema);
+const notices = getCodec(NoticesAnswerSchema);
 const unasked = (): Promise<never> => Promise.reject(new Error('this test asks for nothing here'));
 
 /** A user with a phone, and the direct conversation in which ann messages them. */
@@ -55,8 +55,8 @@ class Town {
     const firstRows = changed.map(({ writtenMs }) => writtenMs.length);
     for (const worker of this.#workers) {
       if (changed.length > 0)
-        await worker.take([{ shard: 0, epoch: 1, since: 0, conversations, firstRows }]);
-      await worker.rested(true, this.time.nowMs());
+        await worker.process([{ shard: 0, epoch: 1, since: 0, conversations, firstRows }]);
+      await worker.onRoundEnd(true, this.time.nowMs());
     }
     await this.time.advance(ms);
   }
@@ -77,31 +77,31 @@ class Town {
       unit: (): number => (this.#chance = (this.#chance + 0.618) % 1),
     };
     const provider = {
-      placeOf: (): string => '',
+      getFailureDomain: (): string => '',
       send: (target: PushTarget, message: PushMessage) => this.#serve(target, message),
       stop: (): Promise<void> => Promise.resolve(),
     };
     return new PushWorker({
-      journal: { changes: unasked, stored: unasked },
-      positions: { prepare: unasked, hold: unasked, save: unasked, release: unasked },
+      journal: { readChanges: unasked, stored: unasked },
+      positions: { prepare: unasked, acquire: unasked, save: unasked, release: unasked },
       conversations: this.#conversations(),
       tables: ledger,
       people: {
-        names: () => Promise.resolve(new Map()),
-        blocked: () => Promise.resolve(new Set()),
+        getNames: () => Promise.resolve(new Map()),
+        findBlocked: () => Promise.resolve(new Set()),
       },
-      live: { of: () => Promise.resolve(new Map()) },
+      live: { getDevices: () => Promise.resolve(new Map()) },
       sender: new Sender({ providers: { fcm: provider }, clock: time, random }),
       keyWrap: { wrap: (bytes) => bytes, unwrap: (bytes) => bytes },
       canary,
       clock: time,
       timers: time,
       random,
-      log: SILENT,
+      log: NOOP_LOGGER,
     });
   }
 
-  async #serve({ device }: PushTarget, message: PushMessage): Promise<PushAnswer> {
+  async #serve({ device }: PushTarget, message: PushMessage): Promise<PushResult> {
     this.asked++;
     this.#inFlight++;
     if (!this.isAway && this.#inFlight > this.taken + 1) this.isStorm = true;
@@ -116,9 +116,9 @@ class Town {
   #conversations(): Conversations {
     const found = new Map(this.readers.map((one) => [encodeUuid(one.conversation), one]));
     return {
-      shardOf: () => 0,
-      conversationsOf: () => Promise.resolve([]),
-      notices: (_shard, questions) => {
+      getShard: () => 0,
+      listConversations: () => Promise.resolve([]),
+      queryNotices: (_shard, questions) => {
         const answer = questions.flatMap(({ conversation, after }) => {
           const reader = found.get(encodeUuid(conversation));
           return reader === undefined ? [] : [this.#noticeOf(reader, after)];

@@ -12,52 +12,52 @@ import type { Clock, Random, Timers } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { encodeId, encodeUuid } from '../../core/ids.ts';
 import type { Logger, Metered, MetricSample } from '../../core/observe.ts';
-import type { Consumer, Journal, Positions, ShardChanges } from '../consumers/contract.ts';
+import type { Consumer, Journal, PositionStore, ShardChanges } from '../consumers/contract.ts';
 import { JournalFollower } from '../consumers/journal-follower.ts';
 import type { KeyWrap } from '../identity/ports.ts';
 import type {
   Conversations,
-  LivePeople,
-  People,
-  PushAnswer,
+  LiveUsers,
+  UserLookup,
+  PushResult,
   PushMessage,
   PushTarget,
 } from './contract.ts';
 import {
-  candidatesOf,
-  joinedWith,
-  newestOfEach,
-  rawOf,
-  senderOf,
+  findCandidates,
+  coalesceWrites,
+  selectNewest,
+  toRawId,
+  getSenderUuid,
   type Candidate,
-  type Judged,
+  type DecidedCandidate,
 } from './candidates.ts';
-import { decide, levelOf } from './decision.ts';
-import { FoundNotices, type FoundNotice } from './found-notices.ts';
-import { isMentioned, messageOf, readOf } from './wording.ts';
-import { openNotice, TEST_MESSAGE } from './notice-text.ts';
+import { decide, getNotifyLevel } from './decision.ts';
+import { NoticeFetcher, type FetchedNotice } from './found-notices.ts';
+import { isMentioned, buildPushMessage, buildReadPush } from './wording.ts';
+import { toNoticeMessage, TEST_MESSAGE } from './notice-text.ts';
 import { PushDelays } from './push-delays.ts';
 import {
-  keyOf,
-  type Claimed,
+  getDeliveryKey,
+  type ClaimedDelivery,
   type Delivery,
   type DeliveryWrite,
   type Ledger,
-  type Person,
+  type Recipient,
 } from './push-tables.ts';
-import { QuietClock } from './quiet.ts';
+import { QuietHoursChecker } from './quiet.ts';
 import { Retractions } from './retractions.ts';
 import type { Sender } from './sender.ts';
 import { Settlements } from './settlements.ts';
 import { UnreadCounts } from './unread-counts.ts';
 
-interface PushWorkerParts {
+interface PushWorkerOptions {
   readonly journal: Journal;
-  readonly positions: Positions;
+  readonly positions: PositionStore;
   readonly conversations: Conversations;
   readonly tables: Ledger;
-  readonly people: People;
-  readonly live: LivePeople;
+  readonly people: UserLookup;
+  readonly live: LiveUsers;
   readonly sender: Sender;
   readonly keyWrap: KeyWrap;
   /** The UUID of a canary device that receives one notification per minute, or '' if there is none. */
@@ -69,9 +69,9 @@ interface PushWorkerParts {
 }
 
 /** Poll intervals: while users are sending messages, while idle, and while no user has a push device. */
-const LOOK_MS = 50;
-const IDLE_LOOK_MS = 250;
-const NO_TARGETS_LOOK_MS = 1_000;
+const POLL_MS = 50;
+const IDLE_POLL_MS = 250;
+const NO_TARGETS_POLL_MS = 1_000;
 const BUSY_MS = 10_000;
 /** Slightly less than two idle poll intervals, so that the check runs on every second poll. */
 const DUE_MS = 490;
@@ -83,34 +83,34 @@ const RETRY_MS_MAX = 600_000;
 const GIVEN_UP_MS = 24 * 3600 * 1000;
 const PRUNE_MS = 3_600_000;
 const CANARY_MS = 60_000;
-const NOBODY: ReadonlySet<number> = new Set();
+const EMPTY_SET: ReadonlySet<number> = new Set();
 
 export class PushWorker implements Consumer, Metered {
   readonly begins = 'new';
   readonly replaysShortJournal = true;
-  readonly #parts: PushWorkerParts;
+  readonly #options: PushWorkerOptions;
   readonly #follower: JournalFollower;
-  readonly #notices: FoundNotices;
+  readonly #notices: NoticeFetcher;
   readonly #counts: UnreadCounts;
   readonly #settlements: Settlements;
-  readonly #quiet = new QuietClock();
+  readonly #quietHours = new QuietHoursChecker();
   readonly #delays = new PushDelays();
   readonly #retractions: Retractions;
-  #sent: Promise<void> = Promise.resolve();
+  #inFlight: Promise<void> = Promise.resolve();
   #hasTargets = false;
-  #lookedMs = -Infinity;
+  #polledMs = -Infinity;
   #changedMs = -Infinity;
   #prunedMs = -Infinity;
   #canaryMs = -Infinity;
 
-  constructor(parts: PushWorkerParts) {
-    const { journal, positions, conversations, tables, clock, timers, log } = parts;
-    this.#parts = parts;
-    this.#notices = new FoundNotices(conversations, timers);
+  constructor(options: PushWorkerOptions) {
+    const { journal, positions, conversations, tables, clock, timers, log } = options;
+    this.#options = options;
+    this.#notices = new NoticeFetcher(conversations, timers);
     this.#counts = new UnreadCounts(tables, conversations, this.#notices);
     this.#retractions = new Retractions({
-      ...{ tables, clock, log, live: parts.live },
-      sending: (nowMs) => this.#sending(nowMs),
+      ...{ tables, clock, log, live: options.live },
+      sending: (nowMs) => this.#buildSendingState(nowMs),
       deliver: (delivery, target, message) => void this.#deliver(delivery, target, message, 0),
     });
     this.#settlements = new Settlements(tables, timers, log, (taken) =>
@@ -134,192 +134,206 @@ export class PushWorker implements Consumer, Metered {
   /** Aborts in-flight deliveries, which are already recorded in the ledger. */
   async stop(): Promise<void> {
     await this.#follower.stop();
-    await this.#sent;
+    await this.#inFlight;
     this.#retractions.clear();
-    await this.#parts.sender.stop();
+    await this.#options.sender.stop();
     await this.#settlements.stop();
   }
 
   metrics(): readonly MetricSample[] {
-    return [...this.#parts.sender.metrics(), ...this.#delays.metrics()];
+    return [...this.#options.sender.metrics(), ...this.#delays.metrics()];
   }
 
   // ---- Consumer interface
 
-  async take(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> {
-    const { tables, clock } = this.#parts;
+  async process(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> {
+    const { tables, clock } = this.#options;
     // Check after reading the changes, so that a newly registered device receives every message sent after its
     // registration.
     this.#hasTargets = await tables.hasTargets();
     if (!this.#hasTargets) {
-      await this.#counts.missed();
-      return NOBODY;
+      await this.#counts.markAllStale();
+      return EMPTY_SET;
     }
     this.#changedMs = clock.monotonicMs();
     const failed = new Set<number>();
-    const asked = changes.map((change) =>
-      this.#notices.changed(change).catch((thrown: unknown) => {
+    const requests = changes.map((change) =>
+      this.#notices.fetchChanged(change).catch((thrown: unknown) => {
         failed.add(change.shard);
-        this.#parts.log.debug('cannot process a shard’s changes for push notifications', {
+        this.#options.log.debug('cannot process a shard’s changes for push notifications', {
           shard: change.shard,
           cause: toParleyError(thrown).message,
         });
         return [];
       }),
     );
-    const found = (await Promise.all(asked)).flat();
-    await this.#tell(found);
-    this.#notices.passed(found);
+    const found = (await Promise.all(requests)).flat();
+    await this.#notifyMembers(found);
+    this.#notices.markProcessed(found);
     return failed;
   }
 
-  async rested(_isComplete: boolean, beganMs: number): Promise<number> {
-    const { tables, clock } = this.#parts;
+  async onRoundEnd(_isComplete: boolean, beganMs: number): Promise<number> {
+    const { tables, clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    if (nowMs - this.#lookedMs >= DUE_MS) {
-      this.#lookedMs = nowMs;
+    if (nowMs - this.#polledMs >= DUE_MS) {
+      this.#polledMs = nowMs;
       this.#hasTargets = await tables.hasTargets();
-      if (this.#hasTargets) await this.#due(nowMs);
+      if (this.#hasTargets) await this.#processDue(nowMs);
     }
     if (nowMs - this.#prunedMs >= PRUNE_MS) {
       this.#prunedMs = nowMs;
       await tables.prune();
     }
-    if (!this.#hasTargets) return NO_TARGETS_LOOK_MS;
+    if (!this.#hasTargets) return NO_TARGETS_POLL_MS;
     const spentMs = clock.nowMs() - beganMs;
-    const restMs = nowMs - this.#changedMs < BUSY_MS ? LOOK_MS : IDLE_LOOK_MS;
+    const restMs = nowMs - this.#changedMs < BUSY_MS ? POLL_MS : IDLE_POLL_MS;
     return Math.max(1, restMs - Math.max(0, spentMs));
   }
 
-  isVoid(): Promise<void> {
+  onEpochChange(): Promise<void> {
     this.#retractions.clear();
-    return this.#parts.tables.forgetMessages();
+    return this.#options.tables.clearMessages();
   }
 
   // ---- New messages
 
-  async #tell(found: readonly FoundNotice[]): Promise<void> {
-    const { tables } = this.#parts;
+  async #notifyMembers(found: readonly FetchedNotice[]): Promise<void> {
+    const { tables } = this.#options;
     const users = found.flatMap(({ notice }) => notice.members.map(({ user }) => encodeUuid(user)));
     const people = await tables.people([...new Set(users)]);
-    await this.#counts.changed(found, people);
+    await this.#counts.handleChanges(found, people);
     if (people.size === 0) return;
-    const judged = await this.#judge(found.flatMap((one) => candidatesOf(one, people)));
-    const writes = judged.map((one) => this.#writeOf(one));
-    const own = await tables.add(joinedWith(writes));
-    const sent = judged.filter(
-      ({ decision, delivery }) => decision.is === 'push' && own.has(keyOf(delivery)),
+    const evaluated = await this.#evaluateCandidates(
+      found.flatMap((one) => findCandidates(one, people)),
     );
-    await this.#sendNext(newestOfEach(sent));
-    await this.#retractions.changed(found, people);
+    const writes = evaluated.map((one) => this.#toDeliveryWrite(one));
+    const own = await tables.add(coalesceWrites(writes));
+    const sent = evaluated.filter(
+      ({ decision, delivery }) => decision.is === 'push' && own.has(getDeliveryKey(delivery)),
+    );
+    await this.#sendInBackground(selectNewest(sent));
+    await this.#retractions.handleChanges(found, people);
   }
 
   // ---- Due deliveries
 
-  async #due(nowMs: number): Promise<void> {
-    const { tables, canary } = this.#parts;
+  async #processDue(nowMs: number): Promise<void> {
+    const { tables, canary } = this.#options;
     if (canary !== '' && nowMs - this.#canaryMs >= CANARY_MS) {
       this.#canaryMs = nowMs;
-      await tables.addTest(canary, Math.floor(this.#parts.clock.nowMs() / CANARY_MS));
+      await tables.addTest(canary, Math.floor(this.#options.clock.nowMs() / CANARY_MS));
     }
     const claimed = await tables.claim(DUE_AT_ONCE, CLAIM_MS);
     if (claimed.length === 0) return;
     const people = await tables.people([...new Set(claimed.map(({ user }) => user))]);
-    const messages: (Claimed & { readonly person: Person; readonly target: PushTarget })[] = [];
+    const messages: (ClaimedDelivery & {
+      readonly person: Recipient;
+      readonly target: PushTarget;
+    })[] = [];
     for (const one of claimed) {
       const person = people.get(one.user);
       const target = person?.targets.find(({ device }) => device === one.device);
       if (person === undefined || target === undefined)
-        this.#over(one, 'dropped', 'the device is signed out or has notifications turned off');
+        this.#finishDelivery(
+          one,
+          'dropped',
+          'the device is signed out or has notifications turned off',
+        );
       else if (one.kind === 'message') messages.push({ ...one, person, target });
       else {
-        const message = this.#otherMessage(one, person);
-        if (message === undefined) this.#over(one, 'dropped', 'nothing left to send');
+        const message = this.#buildOtherMessage(one, person);
+        if (message === undefined) this.#finishDelivery(one, 'dropped', 'nothing left to send');
         else void this.#deliver(one, target, message, one.tries);
       }
     }
-    const tries = new Map(messages.map((one) => [keyOf(one), one.tries]));
-    const judged = await this.#judge(await this.#asTheyStand(messages));
-    const due = newestOfEach(judged.filter(({ decision }) => decision.is === 'push'));
-    const going = new Set(due.map(({ delivery }) => keyOf(delivery)));
-    for (const one of judged) {
-      if (going.has(keyOf(one.delivery))) continue;
-      const write = this.#writeOf(one);
+    const tries = new Map(messages.map((one) => [getDeliveryKey(one), one.tries]));
+    const evaluated = await this.#evaluateCandidates(await this.#refetchCandidates(messages));
+    const due = selectNewest(evaluated.filter(({ decision }) => decision.is === 'push'));
+    const going = new Set(due.map(({ delivery }) => getDeliveryKey(delivery)));
+    for (const one of evaluated) {
+      if (going.has(getDeliveryKey(one.delivery))) continue;
+      const write = this.#toDeliveryWrite(one);
       const isJoined = one.decision.is === 'push';
-      if (isJoined) this.#over(one.delivery, 'joined', 'superseded by a later message');
+      if (isJoined) this.#finishDelivery(one.delivery, 'joined', 'superseded by a later message');
       else this.#settlements.add({ ...write, tried: false });
     }
-    await this.#sendNext(due, tries);
+    await this.#sendInBackground(due, tries);
   }
 
   /** Fetches the messages of these deliveries again, along with the recipients' read markers. */
-  async #asTheyStand(
-    due: readonly (Claimed & { readonly person: Person; readonly target: PushTarget })[],
+  async #refetchCandidates(
+    due: readonly (ClaimedDelivery & { readonly person: Recipient; readonly target: PushTarget })[],
   ): Promise<readonly Candidate[]> {
-    const { conversations } = this.#parts;
+    const { conversations } = this.#options;
     const byShard = new Map<number, Map<string, number>>();
     for (const { conversation, sequence } of due) {
-      const shard = conversations.shardOf(rawOf(conversation));
+      const shard = conversations.getShard(toRawId(conversation));
       const first = byShard.get(shard) ?? new Map<string, number>();
       first.set(conversation, Math.min(first.get(conversation) ?? Infinity, sequence));
       byShard.set(shard, first);
     }
-    const found = new Map<string, FoundNotice>();
-    const away = new Set<number>();
+    const found = new Map<string, FetchedNotice>();
+    const unavailable = new Set<number>();
     await Promise.all(
       [...byShard].map(async ([shard, first]) => {
         const questions = [...first].map(([conversation, sequence]) => ({
-          conversation: rawOf(conversation),
+          conversation: toRawId(conversation),
           after: sequence - 1,
           sinceIndex: 0,
         }));
         // If the shard has no leader, these deliveries become due again when their claim expires.
-        const answers = await this.#notices.ask(shard, questions).catch(() => undefined);
-        if (answers === undefined) away.add(shard);
+        const answers = await this.#notices.query(shard, questions).catch(() => undefined);
+        if (answers === undefined) unavailable.add(shard);
         for (const one of answers ?? []) found.set(one.conversation, one);
       }),
     );
     return due.flatMap((delivery) => {
       const { conversation, sequence, user, person, target } = delivery;
-      if (away.has(conversations.shardOf(rawOf(conversation)))) return [];
+      if (unavailable.has(conversations.getShard(toRawId(conversation)))) return [];
       const one = found.get(conversation);
       const member = one?.notice.members.find((each) => encodeUuid(each.user) === user);
       const message = one?.notice.messages.find((each) => each.sequence === sequence);
       if (one === undefined || member === undefined) {
-        this.#over(delivery, 'dropped', 'the user is no longer a member');
+        this.#finishDelivery(delivery, 'dropped', 'the user is no longer a member');
         return [];
       }
       if (message === undefined) {
         const isOlder = sequence < (one.notice.messages[0]?.sequence ?? 0);
-        if (isOlder) this.#over(delivery, 'joined', 'superseded by later messages');
-        else this.#over(delivery, 'dropped', 'the message was deleted');
+        if (isOlder) this.#finishDelivery(delivery, 'joined', 'superseded by later messages');
+        else this.#finishDelivery(delivery, 'dropped', 'the message was deleted');
         return [];
       }
       return [{ delivery, found: one, message, member, person, target }];
     });
   }
 
-  #otherMessage(
-    { kind, conversation, sequence, sealed }: Claimed,
-    { quietHours }: Person,
+  #buildOtherMessage(
+    { kind, conversation, sequence, sealed }: ClaimedDelivery,
+    { quietHours }: Recipient,
   ): PushMessage | undefined {
     if (kind === 'test') return TEST_MESSAGE;
-    if (kind === 'read') return readOf(conversation, sequence, undefined);
+    if (kind === 'read') return buildReadPush(conversation, sequence, undefined);
     if (sealed === undefined) return undefined;
-    const { keyWrap, clock } = this.#parts;
-    const isQuiet = this.#quiet.isQuiet(quietHours, clock.nowMs());
-    return { ...openNotice(conversation, sealed, keyWrap), isQuiet };
+    const { keyWrap, clock } = this.#options;
+    const isQuiet = this.#quietHours.isQuiet(quietHours, clock.nowMs());
+    return { ...toNoticeMessage(conversation, sealed, keyWrap), isQuiet };
   }
 
   // ---- Deciding and sending
 
-  async #judge(candidates: readonly Candidate[]): Promise<readonly Judged[]> {
-    const { live, clock } = this.#parts;
+  async #evaluateCandidates(
+    candidates: readonly Candidate[],
+  ): Promise<readonly DecidedCandidate[]> {
+    const { live, clock } = this.#options;
     const unread = candidates.filter(
       ({ member, message }) => member.readThrough < message.sequence,
     );
     const users = [...new Set(unread.map(({ delivery }) => delivery.user))];
-    const [present, blocked] = await Promise.all([live.of(users), this.#blocked(unread)]);
+    const [present, blocked] = await Promise.all([
+      live.getDevices(users),
+      this.#findBlocked(unread),
+    ]);
     const nowMs = clock.nowMs();
     return candidates.map((one) => {
       const { delivery, message, member } = one;
@@ -328,9 +342,9 @@ export class PushWorker implements Consumer, Metered {
       const reader = {
         readThrough: member.readThrough,
         deliveredThrough: member.deliveredThrough,
-        level: levelOf(member, nowMs),
+        level: getNotifyLevel(member, nowMs),
         live: present.get(user) ?? [],
-        isBlocked: blocked.has(`${senderOf(message)} ${user}`),
+        isBlocked: blocked.has(`${getSenderUuid(message)} ${user}`),
       };
       const decision = decide({ sequence, timeMs, isMention }, reader, device, nowMs);
       return { ...one, decision, isMention };
@@ -338,59 +352,65 @@ export class PushWorker implements Consumer, Metered {
   }
 
   /** Returns blocked pairs as `sender user`. In a direct conversation, the log itself rejects messages from a blocked sender. */
-  async #blocked(candidates: readonly Candidate[]): Promise<ReadonlySet<string>> {
+  async #findBlocked(candidates: readonly Candidate[]): Promise<ReadonlySet<string>> {
     const bySender = new Map<string, string[]>();
     for (const { found, message, delivery } of candidates) {
       if (found.notice.kind !== 'group') continue;
-      const sender = senderOf(message);
+      const sender = getSenderUuid(message);
       const users = bySender.get(sender) ?? [];
       users.push(delivery.user);
       bySender.set(sender, users);
     }
-    const asked = [...bySender].map(async ([sender, users]) => {
-      const blocked = await this.#parts.people.blocked(sender, [...new Set(users)]);
+    const requests = [...bySender].map(async ([sender, users]) => {
+      const blocked = await this.#options.people.findBlocked(sender, [...new Set(users)]);
       return [...blocked].map((user) => `${sender} ${user}`);
     });
-    return new Set((await Promise.all(asked)).flat());
+    return new Set((await Promise.all(requests)).flat());
   }
 
   /**
    * Sends in the background while the next round runs. Batches stay in order, so a later message never overtakes an
    * earlier one.
    */
-  async #sendNext(judged: readonly Judged[], tries?: ReadonlyMap<string, number>): Promise<void> {
-    if (judged.length === 0) return;
-    await this.#sent;
+  async #sendInBackground(
+    evaluated: readonly DecidedCandidate[],
+    tries?: ReadonlyMap<string, number>,
+  ): Promise<void> {
+    if (evaluated.length === 0) return;
+    await this.#inFlight;
     // Deliveries that fail here become due again when their claim expires.
-    this.#sent = this.#send(judged, tries).catch((cause: unknown) => {
-      this.#parts.log.debug('push notifications are delayed', { cause: String(cause) });
+    this.#inFlight = this.#send(evaluated, tries).catch((cause: unknown) => {
+      this.#options.log.debug('push notifications are delayed', { cause: String(cause) });
     });
   }
 
-  async #send(judged: readonly Judged[], tries?: ReadonlyMap<string, number>): Promise<void> {
-    const { tables, people, clock } = this.#parts;
+  async #send(
+    evaluated: readonly DecidedCandidate[],
+    tries?: ReadonlyMap<string, number>,
+  ): Promise<void> {
+    const { tables, people, clock } = this.#options;
     const [names, badges] = await Promise.all([
-      people.names([...new Set(judged.map(({ message }) => senderOf(message)))]),
-      tables.badges([...new Set(judged.map(({ delivery }) => delivery.user))]),
+      people.getNames([...new Set(evaluated.map(({ message }) => getSenderUuid(message)))]),
+      tables.badges([...new Set(evaluated.map(({ delivery }) => delivery.user))]),
     ]);
     const nowMs = clock.nowMs();
-    for (const { delivery, found, message, person, target, isMention } of judged) {
-      const told = {
+    for (const { delivery, found, message, person, target, isMention } of evaluated) {
+      const context = {
         conversation: delivery.conversation,
         isGroup: found.notice.kind === 'group',
         name: found.notice.name,
-        sender: names.get(senderOf(message)) ?? '',
+        sender: names.get(getSenderUuid(message)) ?? '',
         message,
         isMention,
-        isQuiet: this.#quiet.isQuiet(person.quietHours, nowMs),
+        isQuiet: this.#quietHours.isQuiet(person.quietHours, nowMs),
         badge: badges.get(delivery.user),
         nowMs,
       };
       void this.#deliver(
         delivery,
         target,
-        messageOf(told, target),
-        tries?.get(keyOf(delivery)) ?? 0,
+        buildPushMessage(context, target),
+        tries?.get(getDeliveryKey(delivery)) ?? 0,
       );
     }
   }
@@ -402,7 +422,7 @@ export class PushWorker implements Consumer, Metered {
     message: PushMessage,
     tries: number,
   ): Promise<void> {
-    const { sender, clock, tables, log } = this.#parts;
+    const { sender, clock, tables, log } = this.#options;
     const answer = await sender.send(target, message);
     const nowMs = clock.nowMs();
     if (answer.is === 'taken' && tries === 0 && delivery.kind === 'message')
@@ -412,16 +432,21 @@ export class PushWorker implements Consumer, Metered {
         log.debug('cannot remove an invalid push registration', { cause: String(cause) });
       });
     const tried = answer.is !== 'later' || answer.isAway === true;
-    const said = { atMs: nowMs, what: `${target.provider}: ${answer.text}` };
-    this.#settlements.add({ ...delivery, ...this.#after(answer, delivery, tries), said, tried });
+    const logEntry = { atMs: nowMs, what: `${target.provider}: ${answer.text}` };
+    this.#settlements.add({
+      ...delivery,
+      ...this.#computeNextState(answer, delivery, tries),
+      said: logEntry,
+      tried,
+    });
   }
 
-  #after(
-    answer: PushAnswer,
+  #computeNextState(
+    answer: PushResult,
     { timeMs }: Delivery,
     tries: number,
   ): Pick<DeliveryWrite, 'state' | 'dueMs'> {
-    const { clock, random } = this.#parts;
+    const { clock, random } = this.#options;
     const nowMs = clock.nowMs();
     if (answer.is === 'taken') return { state: 'taken', dueMs: undefined };
     if (answer.is !== 'later' || nowMs - timeMs > GIVEN_UP_MS)
@@ -434,15 +459,16 @@ export class PushWorker implements Consumer, Metered {
     return { state: 'waiting', dueMs: nowMs + waitMs };
   }
 
-  #writeOf({ delivery, decision }: Judged): DeliveryWrite {
-    const nowMs = this.#parts.clock.nowMs();
-    if (decision.is === 'push') return { ...delivery, ...this.#sending(nowMs) };
-    const said = { atMs: nowMs, what: decision.why };
-    if (decision.is === 'drop') return { ...delivery, state: 'dropped', dueMs: undefined, said };
-    return { ...delivery, state: 'waiting', dueMs: decision.untilMs, said };
+  #toDeliveryWrite({ delivery, decision }: DecidedCandidate): DeliveryWrite {
+    const nowMs = this.#options.clock.nowMs();
+    if (decision.is === 'push') return { ...delivery, ...this.#buildSendingState(nowMs) };
+    const logEntry = { atMs: nowMs, what: decision.why };
+    if (decision.is === 'drop')
+      return { ...delivery, state: 'dropped', dueMs: undefined, said: logEntry };
+    return { ...delivery, state: 'waiting', dueMs: decision.untilMs, said: logEntry };
   }
 
-  #sending(nowMs: number): Pick<DeliveryWrite, 'state' | 'dueMs' | 'said'> {
+  #buildSendingState(nowMs: number): Pick<DeliveryWrite, 'state' | 'dueMs' | 'said'> {
     return {
       state: 'sending',
       dueMs: nowMs + CLAIM_MS,
@@ -450,8 +476,8 @@ export class PushWorker implements Consumer, Metered {
     };
   }
 
-  #over(delivery: Delivery, state: 'dropped' | 'joined', what: string): void {
-    const said = { atMs: this.#parts.clock.nowMs(), what };
-    this.#settlements.add({ ...delivery, state, dueMs: undefined, said, tried: false });
+  #finishDelivery(delivery: Delivery, state: 'dropped' | 'joined', what: string): void {
+    const logEntry = { atMs: this.#options.clock.nowMs(), what };
+    this.#settlements.add({ ...delivery, state, dueMs: undefined, said: logEntry, tried: false });
   }
 }

@@ -14,29 +14,29 @@ import {
 import type { Logger, MetricSample } from '../../core/observe.ts';
 import { NO_ID } from '../../core/command.ts';
 import { SharedPositions } from '../consumers/shared-positions.ts';
-import type { Positions, Journal } from '../consumers/contract.ts';
+import type { PositionStore, Journal } from '../consumers/contract.ts';
 import { Database } from '../database/database.ts';
 import type { DatabaseTarget } from '../database/database-target.ts';
-import { Sealing } from '../identity/adapters/sealing.ts';
+import { NameEncryption } from '../identity/adapters/sealing.ts';
 import type { Caller, IdentityService, PushProvider } from '../identity/contract.ts';
 import type { KeyWrap } from '../identity/ports.ts';
 import type {
-  LivePeople,
+  LiveUsers,
   NoticeRequest,
-  People,
+  UserLookup,
   Provider,
   PushCalls,
   Conversations,
 } from './contract.ts';
-import { PushDesk } from './push-desk.ts';
+import { PushRequestHandler } from './push-desk.ts';
 import { openPushKeys } from './push-keys.ts';
 import { PushTables } from './push-tables.ts';
 import { PushWorker } from './push-worker.ts';
 import { REAL_NETWORK } from '../outside/public-address.ts';
 import { defaultContact, WebPush, type VapidKeys } from './providers/web-push.ts';
 import { Sender } from './sender.ts';
-import { mustHaveScope } from '../identity/service-scope.ts';
-import { NOBODY } from '../identity/nobody.ts';
+import { requireScope } from '../identity/service-scope.ts';
+import { ANONYMOUS_CALLER } from '../identity/nobody.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../system/real-time.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
 
@@ -58,18 +58,18 @@ interface PushSettings {
 
 export type PushHandlers = Pick<AdminHandlers, 'tracePush'>;
 
-export interface PushParts {
+export interface PushOptions {
   readonly config: PushSettings;
   readonly target: DatabaseTarget;
   readonly keyWrap: KeyWrap;
   readonly identity: IdentityService;
-  readonly broker: { news(shards: number): Journal & Conversations };
+  readonly broker: { createEventSource(shards: number): Journal & Conversations };
   readonly shards: number;
   /** Identifies this node within the cluster. */
   readonly worker: string;
   /** True if this node sends notifications only while no dedicated worker node is available. */
   readonly isHelper: boolean;
-  readonly live: LivePeople;
+  readonly live: LiveUsers;
   readonly log: Logger;
 }
 
@@ -79,27 +79,27 @@ const NAMES_AT_ONCE = 200;
 const RELATIONS_AT_ONCE = 500;
 
 export class Push implements PushCalls, PushHandlers {
-  readonly #parts: PushParts;
+  readonly #options: PushOptions;
   readonly #database: Database;
-  readonly #sealing: Sealing;
+  readonly #sealing: NameEncryption;
   readonly #tables: PushTables;
-  readonly #desk: PushDesk;
+  readonly #service: PushRequestHandler;
   #opened: Promise<VapidKeys> | undefined;
   #worker: PushWorker | undefined;
   #isStopped = false;
 
-  constructor(parts: PushParts) {
-    const { target, keyWrap } = parts;
-    this.#parts = parts;
+  constructor(options: PushOptions) {
+    const { target, keyWrap } = options;
+    this.#options = options;
     this.#database = new Database({ target, poolMax: 3 });
-    this.#sealing = new Sealing(this.#database);
+    this.#sealing = new NameEncryption(this.#database);
     this.#tables = new PushTables(this.#database, this.#sealing.sealer);
-    this.#desk = new PushDesk({ tables: this.#tables, keyWrap, clock: REAL_CLOCK });
+    this.#service = new PushRequestHandler({ tables: this.#tables, keyWrap, clock: REAL_CLOCK });
   }
 
   /** Starts sending as soon as the database is available. */
   start(): void {
-    void this.#begin();
+    void this.#startWithRetry();
   }
 
   async stop(): Promise<void> {
@@ -121,27 +121,27 @@ export class Push implements PushCalls, PushHandlers {
     deviceId: string,
   ): Promise<{ readonly taken: boolean; readonly answer: string }> {
     await this.#open();
-    return this.#desk.testPush(caller, deviceId);
+    return this.#service.testPush(caller, deviceId);
   }
 
   async notify(
     serviceToken: string,
     request: NoticeRequest,
   ): Promise<{ readonly notificationId: string; readonly devices: number }> {
-    const { name } = await mustHaveScope(this.#parts.identity, serviceToken, 'notify');
+    const { name } = await requireScope(this.#options.identity, serviceToken, 'notify');
     await this.#open();
-    return this.#desk.notify(request, name);
+    return this.#service.notify(request, name);
   }
 
   readonly tracePush: PushHandlers['tracePush'] = async ({ message }) => {
     await this.#open();
-    const found = await this.#tables.trace(placeOf(message));
-    const names = await this.#names([...new Set(found.map(({ user }) => user))]);
+    const found = await this.#tables.trace(parseMessageRef(message));
+    const names = await this.#fetchNames([...new Set(found.map(({ user }) => user))]);
     return {
       deliveries: found.map((one) => ({
-        userId: encodeId('usr', rawOf(one.user)),
+        userId: encodeId('usr', toRawId(one.user)),
         userName: names.get(one.user) ?? '',
-        deviceId: encodeId('dev', rawOf(one.device)),
+        deviceId: encodeId('dev', toRawId(one.device)),
         provider: one.provider,
         state: one.state,
         messageTimeMs: one.timeMs,
@@ -155,8 +155,8 @@ export class Push implements PushCalls, PushHandlers {
   #open(): Promise<VapidKeys> {
     this.#opened ??= this.#tables
       .prepare()
-      .then(() => this.#sealing.open(this.#parts.keyWrap))
-      .then(() => openPushKeys(this.#database, this.#parts.keyWrap))
+      .then(() => this.#sealing.open(this.#options.keyWrap))
+      .then(() => openPushKeys(this.#database, this.#options.keyWrap))
       .catch((thrown: unknown) => {
         this.#opened = undefined;
         throw toParleyError(thrown);
@@ -164,29 +164,29 @@ export class Push implements PushCalls, PushHandlers {
     return this.#opened;
   }
 
-  async #begin(): Promise<void> {
-    const { log } = this.#parts;
-    for (let trouble = ''; !this.#isStopped; )
+  async #startWithRetry(): Promise<void> {
+    const { log } = this.#options;
+    for (let lastError = ''; !this.#isStopped; )
       try {
         const keys = await this.#open();
-        const providers = await this.#providers(keys);
+        const providers = await this.#loadProviders(keys);
         if (this.#isStopped) return;
-        this.#worker = this.#newWorker(new Sender({ ...REAL, providers }));
+        this.#worker = this.#createWorker(new Sender({ ...REAL, providers }));
         this.#worker.start();
         return;
       } catch (thrown) {
         const { message } = toParleyError(thrown);
-        if (message !== trouble && !this.#isStopped)
+        if (message !== lastError && !this.#isStopped)
           log.warn('push notifications are delayed; messaging continues', { cause: message });
-        trouble = message;
+        lastError = message;
         await sleep(AGAIN_MS, undefined, { ref: false });
       }
   }
 
-  #newWorker(sender: Sender): PushWorker {
-    const { broker, shards, worker, isHelper, live, keyWrap, config, log } = this.#parts;
-    const news = broker.news(shards);
-    const positions: Positions = new SharedPositions({
+  #createWorker(sender: Sender): PushWorker {
+    const { broker, shards, worker, isHelper, live, keyWrap, config, log } = this.#options;
+    const changes = broker.createEventSource(shards);
+    const positions: PositionStore = new SharedPositions({
       database: this.#database,
       consumer: 'push',
       worker,
@@ -196,11 +196,11 @@ export class Push implements PushCalls, PushHandlers {
     const canary = config.pushCanary === '' ? undefined : decodeId('dev', config.pushCanary);
     return new PushWorker({
       ...REAL,
-      journal: news,
-      conversations: news,
+      journal: changes,
+      conversations: changes,
       positions,
       tables: this.#tables,
-      people: this.#people(),
+      people: this.#createUserLookup(),
       live,
       sender,
       keyWrap,
@@ -209,14 +209,14 @@ export class Push implements PushCalls, PushHandlers {
     });
   }
 
-  #people(): People {
+  #createUserLookup(): UserLookup {
     return {
-      names: (users) => this.#names(users),
-      blocked: async (sender, users) => {
+      getNames: (users) => this.#fetchNames(users),
+      findBlocked: async (sender, users) => {
         const blocked = new Set<string>();
         for (let at = 0; at < users.length; at += RELATIONS_AT_ONCE) {
-          const ids = users.slice(at, at + RELATIONS_AT_ONCE).map(userIdOf);
-          for (const one of await this.#parts.identity.relations(userIdOf(sender), ids))
+          const ids = users.slice(at, at + RELATIONS_AT_ONCE).map(toUserId);
+          for (const one of await this.#options.identity.getRelations(toUserId(sender), ids))
             if (one.isBlocked) blocked.add(encodeUuid(parseId('usr', one.userId, 'userId')));
         }
         return blocked;
@@ -224,19 +224,22 @@ export class Push implements PushCalls, PushHandlers {
     };
   }
 
-  async #names(users: readonly string[]): Promise<ReadonlyMap<string, string>> {
+  async #fetchNames(users: readonly string[]): Promise<ReadonlyMap<string, string>> {
     const names = new Map<string, string>();
     for (let at = 0; at < users.length; at += NAMES_AT_ONCE) {
-      const ids = users.slice(at, at + NAMES_AT_ONCE).map(userIdOf);
-      for (const { userId, displayName } of await this.#parts.identity.getUsers(NOBODY, ids))
+      const ids = users.slice(at, at + NAMES_AT_ONCE).map(toUserId);
+      for (const { userId, displayName } of await this.#options.identity.getUsers(
+        ANONYMOUS_CALLER,
+        ids,
+      ))
         names.set(encodeUuid(parseId('usr', userId, 'userId')), displayName);
     }
     return names;
   }
 
   /** The mobile providers and their libraries are loaded only if keys are configured for them. */
-  async #providers(keys: VapidKeys): Promise<Partial<Record<PushProvider, Provider>>> {
-    const { config } = this.#parts;
+  async #loadProviders(keys: VapidKeys): Promise<Partial<Record<PushProvider, Provider>>> {
+    const { config } = this.#options;
     const contact = config.pushContact || defaultContact(config.publicUrl);
     const rules = {
       ...REAL_NETWORK,
@@ -252,13 +255,13 @@ export class Push implements PushCalls, PushHandlers {
       const { apnsUrl: url, apnsTopic: topic, apnsKeyId: keyId, apnsTeamId: teamId } = config;
       const proof =
         config.apnsCertFile === ''
-          ? { key: read(config.apnsKeyFile), keyId, teamId }
-          : { certificate: read(config.apnsCertFile) };
+          ? { key: readKeyFile(config.apnsKeyFile), keyId, teamId }
+          : { certificate: readKeyFile(config.apnsCertFile) };
       providers.apns = new Apns({ url, topic, proof });
     }
     if (config.fcmAccountFile !== '') {
-      const { Fcm, accountIn } = await import('./providers/fcm.ts');
-      const account = accountIn(read(config.fcmAccountFile));
+      const { Fcm, parseFcmAccount } = await import('./providers/fcm.ts');
+      const account = parseFcmAccount(readKeyFile(config.fcmAccountFile));
       providers.fcm = new Fcm({ account, url: config.fcmUrl, clock: REAL_CLOCK });
     }
     return providers;
@@ -267,7 +270,7 @@ export class Push implements PushCalls, PushHandlers {
 
 const REAL = { clock: REAL_CLOCK, timers: REAL_TIMERS, random: REAL_RANDOM };
 
-function read(file: string): string {
+function readKeyFile(file: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch (cause) {
@@ -276,7 +279,7 @@ function read(file: string): string {
 }
 
 /** Parses `msg_…`, or a conversation and sequence such as `cnv_…/12`. */
-function placeOf(message: string): {
+function parseMessageRef(message: string): {
   readonly sequence: number;
   readonly conversation: string;
   readonly timeMs: number | undefined;
@@ -293,11 +296,11 @@ function placeOf(message: string): {
   return { ...readMessageId(raw), conversation: encodeUuid(raw).slice(-8) };
 }
 
-function userIdOf(uuid: string): UserId {
+function toUserId(uuid: string): UserId {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- ids of the accounts' own tables
-  return encodeId('usr', rawOf(uuid)) as UserId;
+  return encodeId('usr', toRawId(uuid)) as UserId;
 }
 
-function rawOf(uuid: string): Uint8Array {
+function toRawId(uuid: string): Uint8Array {
   return decodeUuid(uuid) ?? NO_ID;
 }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { quietHoursIn, quietHoursText } from '../identity/quiet-hours.ts';
-import { QuietClock } from './quiet.ts';
+import { parseQuietHours, formatQuietHours } from '../identity/quiet-hours.ts';
+import { QuietHoursChecker } from './quiet.ts';
 
 const NIGHT = { from: '22:00', to: '07:00', timeZone: 'Europe/Berlin' };
 
 describe('quiet hours', () => {
-  const clock = new QuietClock();
+  const clock = new QuietHoursChecker();
   const at = (time: string, hours = NIGHT): boolean => clock.isQuiet(hours, Date.parse(time));
 
   it('follow the user’s local time, including daylight saving time', () => {
@@ -30,15 +30,15 @@ describe('quiet hours', () => {
   });
 
   it('are stored as one string, and errors name the invalid field', () => {
-    assert.deepEqual(quietHoursIn(quietHoursText(NIGHT)), NIGHT);
-    assert.equal(quietHoursIn(quietHoursText(null)), undefined);
+    assert.deepEqual(parseQuietHours(formatQuietHours(NIGHT)), NIGHT);
+    assert.equal(parseQuietHours(formatQuietHours(null)), undefined);
     const wrong: readonly (readonly [object, RegExp])[] = [
       [{ from: '24:00' }, /quietHours\.from/],
       [{ to: '22:00' }, /quietHours\.to/],
       [{ timeZone: 'Mars/Base' }, /quietHours\.timeZone/],
     ];
     for (const [change, message] of wrong)
-      assert.throws(() => quietHoursText({ ...NIGHT, ...change }), {
+      assert.throws(() => formatQuietHours({ ...NIGHT, ...change }), {
         reason: 'BAD_FIELD',
         message,
       });

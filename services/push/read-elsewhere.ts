@@ -3,9 +3,9 @@ import { SCHEMA } from './push-schema.ts';
 
 /**
  * Marks them as read, and returns the newest for each device and conversation. `has_others` is true if the device keeps
- * a notification for another conversation. $1 is a JSON array of `ReadThrough`.
+ * a notification for another conversation. $1 is a JSON array of `ReadPosition`.
  */
-export const READ_ELSEWHERE: string = `
+export const MARK_READ_QUERY: string = `
   with read as (select * from json_to_recordset($1::json)
     as r ("user" uuid, conversation uuid, through bigint)),
   gone as (update ${SCHEMA}.deliveries d set state = 'read' from read r

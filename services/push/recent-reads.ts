@@ -6,27 +6,27 @@
  * LIMIT: a worker only knows the read markers of its own shards. If another worker retries a notification and the
  * message is read during that attempt, the notification remains until the conversation changes.
  */
-import type { Delivery, ReadThrough } from './push-tables.ts';
+import type { Delivery, ReadPosition } from './push-tables.ts';
 
 /** Between this many and twice this many reads are retained, which covers a few seconds on a fully loaded worker. */
-export const READS_KEPT = 10_000;
+export const READS_RETAINED = 10_000;
 
 export class RecentReads {
   #newer = new Map<string, number>();
   #older = new Map<string, number>();
 
-  add(reads: readonly ReadThrough[]): void {
+  add(reads: readonly ReadPosition[]): void {
     for (const read of reads) {
-      if (this.#newer.size >= READS_KEPT)
+      if (this.#newer.size >= READS_RETAINED)
         [this.#older, this.#newer] = [this.#newer, new Map<string, number>()];
-      this.#newer.set(keyOf(read), read.through);
+      this.#newer.set(toKey(read), read.through);
     }
   }
 
   /** Returns the reads that cover the messages of these deliveries. */
-  passing(deliveries: readonly Delivery[]): readonly ReadThrough[] {
+  findCovering(deliveries: readonly Delivery[]): readonly ReadPosition[] {
     return deliveries.flatMap(({ kind, user, conversation, sequence }) => {
-      const key = keyOf({ user, conversation });
+      const key = toKey({ user, conversation });
       const through = this.#newer.get(key) ?? this.#older.get(key) ?? 0;
       return kind === 'message' && through >= sequence ? [{ user, conversation, through }] : [];
     });
@@ -38,6 +38,6 @@ export class RecentReads {
   }
 }
 
-function keyOf({ user, conversation }: Omit<ReadThrough, 'through'>): string {
+function toKey({ user, conversation }: Omit<ReadPosition, 'through'>): string {
   return `${user} ${conversation}`;
 }

@@ -1,24 +1,24 @@
 /** Removes notifications from devices when their messages are read elsewhere, are deleted, or expire. */
 import type { Clock } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
-import { mayBeSilent, readsOf } from './candidates.ts';
-import type { LivePeople, PushMessage, PushTarget } from './contract.ts';
+import { supportsSilentPush, getReadPositions } from './candidates.ts';
+import type { LiveUsers, PushMessage, PushTarget } from './contract.ts';
 import { RecentDeletions, type Deletion } from './deletions.ts';
-import type { FoundNotice } from './found-notices.ts';
+import type { FetchedNotice } from './found-notices.ts';
 import {
-  keyOf,
+  getDeliveryKey,
   type Delivery,
   type DeliveryWrite,
   type Ledger,
-  type Person,
-  type ReadThrough,
+  type Recipient,
+  type ReadPosition,
 } from './push-tables.ts';
 import { RecentReads } from './recent-reads.ts';
-import { readOf } from './wording.ts';
+import { buildReadPush } from './wording.ts';
 
 interface RetractionDependencies {
   readonly tables: Ledger;
-  readonly live: LivePeople;
+  readonly live: LiveUsers;
   readonly clock: Clock;
   readonly log: Logger;
   /** The ledger state of a push that is about to be sent. */
@@ -35,8 +35,11 @@ export class Retractions {
     this.#dependencies = dependencies;
   }
 
-  async changed(found: readonly FoundNotice[], people: ReadonlyMap<string, Person>): Promise<void> {
-    const reads = readsOf(found, people);
+  async handleChanges(
+    found: readonly FetchedNotice[],
+    people: ReadonlyMap<string, Recipient>,
+  ): Promise<void> {
+    const reads = getReadPositions(found, people);
     // Record the read markers before querying the ledger, so that they are visible when a later response is recorded.
     this.#reads.add(reads);
     await this.#retract(reads, this.#deletions.add(found), people);
@@ -45,7 +48,7 @@ export class Retractions {
   /** Handles messages that were read or deleted before the push service accepted them. Never rejects. */
   async taken(deliveries: readonly Delivery[]): Promise<void> {
     const { tables, log } = this.#dependencies;
-    const reads = this.#reads.passing(deliveries);
+    const reads = this.#reads.findCovering(deliveries);
     const deleted = deliveries.filter((one) => one.kind === 'message' && this.#deletions.has(one));
     if (reads.length + deleted.length === 0) return;
     try {
@@ -62,17 +65,17 @@ export class Retractions {
   }
 
   async #retract(
-    reads: readonly ReadThrough[],
+    reads: readonly ReadPosition[],
     deletions: readonly Deletion[],
-    people: ReadonlyMap<string, Person>,
+    people: ReadonlyMap<string, Recipient>,
   ): Promise<void> {
     const { tables, live, clock, sending, deliver } = this.#dependencies;
-    const read = await tables.readElsewhere(reads);
+    const read = await tables.findAlreadyRead(reads);
     const deleted = await tables.retractDeleted(deletions);
     const users = [...new Set([...read, ...deleted].map(({ user }) => user))];
     if (users.length === 0) return;
     const nowMs = clock.nowMs();
-    const [badges, connected] = await Promise.all([tables.badges(users), live.of(users)]);
+    const [badges, connected] = await Promise.all([tables.badges(users), live.getDevices(users)]);
     // A connected client is notified of the read over its connection.
     const offline = read.filter(
       (one) => connected.get(one.user)?.some(({ device }) => device === one.device) !== true,
@@ -86,15 +89,15 @@ export class Retractions {
     const pushes = [...allowed, ...deleted].flatMap((one) => {
       const target = targetOf(one);
       const delivery: Delivery = { ...one, kind: 'read', timeMs: nowMs };
-      return target === undefined || !mayBeSilent(target) ? [] : [{ delivery, target }];
+      return target === undefined || !supportsSilentPush(target) ? [] : [{ delivery, target }];
     });
     const own = await tables.add(
       pushes.map(({ delivery }) => ({ ...delivery, ...sending(nowMs) })),
     );
     for (const { delivery, target } of pushes)
-      if (own.has(keyOf(delivery))) {
+      if (own.has(getDeliveryKey(delivery))) {
         const { conversation, sequence, user } = delivery;
-        deliver(delivery, target, readOf(conversation, sequence, badges.get(user)));
+        deliver(delivery, target, buildReadPush(conversation, sequence, badges.get(user)));
       }
   }
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import type { Provider, PushAnswer, PushTarget } from './contract.ts';
+import type { Provider, PushResult, PushTarget } from './contract.ts';
 import { TEST_MESSAGE } from './notice-text.ts';
 import { Sender } from './sender.ts';
 
@@ -16,8 +16,8 @@ function service(away: ReadonlySet<string>): { readonly provider: Provider; aske
   const made = {
     asked: 0,
     provider: {
-      placeOf: ({ token }: PushTarget) => token,
-      send: async ({ token }: PushTarget): Promise<PushAnswer> => {
+      getFailureDomain: ({ token }: PushTarget) => token,
+      send: async ({ token }: PushTarget): Promise<PushResult> => {
         made.asked++;
         await Promise.resolve();
         return away.has(token)

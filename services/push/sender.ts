@@ -2,7 +2,7 @@
 import type { Clock, Random } from '../../core/clock.ts';
 import { counter, gauge, type Metered, type MetricSample } from '../../core/observe.ts';
 import type { PushProvider } from '../identity/contract.ts';
-import type { Provider, PushAnswer, PushMessage, PushTarget } from './contract.ts';
+import type { Provider, PushResult, PushMessage, PushTarget } from './contract.ts';
 import { PushWindow } from './push-window.ts';
 
 interface SenderOptions {
@@ -12,15 +12,15 @@ interface SenderOptions {
   readonly random: Random;
 }
 
-interface Waiting {
+interface QueuedPush {
   readonly target: PushTarget;
   readonly message: PushMessage;
-  readonly done: (answer: PushAnswer) => void;
+  readonly done: (answer: PushResult) => void;
 }
 
-interface Place {
+interface Destination {
   readonly window: PushWindow;
-  readonly queue: Waiting[];
+  readonly queue: QueuedPush[];
 }
 
 const QUEUE_MAX = 1_000;
@@ -31,8 +31,8 @@ const SPREAD_MS = 5_000;
 
 export class Sender implements Metered {
   readonly #options: SenderOptions;
-  readonly #places = new Map<string, Place>();
-  readonly #answers = new Map<string, number>();
+  readonly #destinations = new Map<string, Destination>();
+  readonly #responseCounts = new Map<string, number>();
 
   constructor(options: SenderOptions) {
     this.#options = options;
@@ -43,35 +43,42 @@ export class Sender implements Metered {
   }
 
   /** Never rejects. `later` may mean that the provider was never contacted. */
-  send(target: PushTarget, message: PushMessage): Promise<PushAnswer> {
+  send(target: PushTarget, message: PushMessage): Promise<PushResult> {
     const provider = this.#options.providers[target.provider];
     if (provider === undefined)
       return Promise.resolve({
         is: 'refused',
         text: `this server has no credentials for ${target.provider}`,
       });
-    const place = this.#placeOf(`${target.provider} ${provider.placeOf(target)}`);
+    const place = this.#getDestination(`${target.provider} ${provider.getFailureDomain(target)}`);
     if (place === undefined || place.queue.length >= QUEUE_MAX)
-      return Promise.resolve(this.#putOff('too many requests in flight', 0));
+      return Promise.resolve(this.#buildRetryResult('too many requests in flight', 0));
     return new Promise((done) => {
       place.queue.push({ target, message, done });
-      this.#next(provider, place);
+      this.#drainQueue(provider, place);
     });
   }
 
   async stop(): Promise<void> {
     const { providers } = this.#options;
-    for (const { queue } of this.#places.values())
-      for (const { done } of queue.splice(0)) done(this.#putOff('the server is stopping', 0));
+    for (const { queue } of this.#destinations.values())
+      for (const { done } of queue.splice(0))
+        done(this.#buildRetryResult('the server is stopping', 0));
     await Promise.all(Object.values(providers).map((provider) => provider.stop()));
   }
 
   metrics(): readonly MetricSample[] {
     const nowMs = this.#options.clock.monotonicMs();
-    const away = [...this.#places.values()].filter(({ window }) => window.restUntilMs > nowMs);
+    const unavailable = [...this.#destinations.values()].filter(
+      ({ window }) => window.restUntilMs > nowMs,
+    );
     return [
-      gauge('parley_push_places_away', 'Push services that are currently unavailable', away.length),
-      ...[...this.#answers].map(([key, value]): MetricSample => {
+      gauge(
+        'parley_push_places_away',
+        'Push services that are currently unavailable',
+        unavailable.length,
+      ),
+      ...[...this.#responseCounts].map(([key, value]): MetricSample => {
         const [provider = '', answer = ''] = key.split(' ');
         return {
           ...counter('parley_push_answers_total', 'Responses from push services', value),
@@ -81,42 +88,46 @@ export class Sender implements Metered {
     ];
   }
 
-  #next(provider: Provider, place: Place): void {
+  #drainQueue(provider: Provider, destination: Destination): void {
     const { clock } = this.#options;
-    const { window, queue } = place;
-    while (queue.length > 0 && window.take(clock.monotonicMs())) {
+    const { window, queue } = destination;
+    while (queue.length > 0 && window.tryAcquire(clock.monotonicMs())) {
       const next = queue.shift();
-      if (next !== undefined) void this.#try(provider, place, next);
+      if (next !== undefined) void this.#attempt(provider, destination, next);
     }
     const restMs = window.restUntilMs - clock.monotonicMs();
     if (restMs > 0)
       for (const { done } of queue.splice(0))
-        done(this.#putOff('the push service is unavailable', restMs));
+        done(this.#buildRetryResult('the push service is unavailable', restMs));
   }
 
-  async #try(provider: Provider, place: Place, { target, message, done }: Waiting): Promise<void> {
+  async #attempt(
+    provider: Provider,
+    destination: Destination,
+    { target, message, done }: QueuedPush,
+  ): Promise<void> {
     const { clock, random } = this.#options;
     const answer = await provider.send(target, message);
-    place.window.answered(answer, clock.monotonicMs(), random.unit());
+    destination.window.onResult(answer, clock.monotonicMs(), random.unit());
     const key = `${target.provider} ${answer.is}`;
-    this.#answers.set(key, (this.#answers.get(key) ?? 0) + 1);
+    this.#responseCounts.set(key, (this.#responseCounts.get(key) ?? 0) + 1);
     done(answer);
-    this.#next(provider, place);
+    this.#drainQueue(provider, destination);
   }
 
-  #putOff(text: string, ms: number): PushAnswer {
+  #buildRetryResult(text: string, ms: number): PushResult {
     return { is: 'later', text, retryAfterMs: ms + this.#options.random.unit() * SPREAD_MS };
   }
 
-  #placeOf(name: string): Place | undefined {
-    let place = this.#places.get(name);
+  #getDestination(name: string): Destination | undefined {
+    let place = this.#destinations.get(name);
     if (place !== undefined) return place;
-    if (this.#places.size >= PLACES_MAX)
-      for (const [known, { window, queue }] of this.#places)
-        if (window.isIdle && queue.length === 0) this.#places.delete(known);
-    if (this.#places.size >= PLACES_MAX) return undefined;
+    if (this.#destinations.size >= PLACES_MAX)
+      for (const [known, { window, queue }] of this.#destinations)
+        if (window.isIdle && queue.length === 0) this.#destinations.delete(known);
+    if (this.#destinations.size >= PLACES_MAX) return undefined;
     place = { window: new PushWindow(), queue: [] };
-    this.#places.set(name, place);
+    this.#destinations.set(name, place);
     return place;
   }
 }

@@ -6,10 +6,10 @@ import type { Timer, Timers } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { PushTables } from './push-tables.ts';
 
-type Settled = Parameters<PushTables['settle']>[0][number];
+type Settlement = Parameters<PushTables['settle']>[0][number];
 
 /** Called with the deliveries that push services accepted, once the ledger has recorded them. Never rejects. */
-type Taken = (deliveries: readonly Settled[]) => Promise<void>;
+type AcceptedListener = (deliveries: readonly Settlement[]) => Promise<void>;
 
 const GATHERED_MS = 20;
 const AGAIN_MS = 1_000;
@@ -20,22 +20,27 @@ export class Settlements {
   readonly #tables: Pick<PushTables, 'settle'>;
   readonly #timers: Timers;
   readonly #log: Logger;
-  readonly #taken: Taken;
-  #waiting: Settled[] = [];
+  readonly #onAccepted: AcceptedListener;
+  #pending: Settlement[] = [];
   #timer: Timer | undefined;
   #writing: Promise<void> = Promise.resolve();
 
-  constructor(tables: Pick<PushTables, 'settle'>, timers: Timers, log: Logger, taken: Taken) {
-    this.#taken = taken;
+  constructor(
+    tables: Pick<PushTables, 'settle'>,
+    timers: Timers,
+    log: Logger,
+    taken: AcceptedListener,
+  ) {
+    this.#onAccepted = taken;
     this.#tables = tables;
     this.#timers = timers;
     this.#log = log;
   }
 
-  add(settled: Settled): void {
-    if (this.#waiting.length >= WAITING_MAX) this.#waiting.shift();
-    this.#waiting.push(settled);
-    this.#soon(GATHERED_MS);
+  add(settled: Settlement): void {
+    if (this.#pending.length >= WAITING_MAX) this.#pending.shift();
+    this.#pending.push(settled);
+    this.#scheduleWrite(GATHERED_MS);
   }
 
   /** Flushes the remaining results. Never rejects. */
@@ -46,7 +51,7 @@ export class Settlements {
     this.#timer?.cancel();
   }
 
-  #soon(ms: number): void {
+  #scheduleWrite(ms: number): void {
     this.#timer ??= this.#timers.after(ms, () => {
       this.#timer = undefined;
       this.#writing = this.#writing.then(() => this.#write());
@@ -54,19 +59,19 @@ export class Settlements {
   }
 
   async #write(): Promise<void> {
-    while (this.#waiting.length > 0) {
-      const some = this.#waiting.splice(0, AT_ONCE);
+    while (this.#pending.length > 0) {
+      const some = this.#pending.splice(0, AT_ONCE);
       try {
         await this.#tables.settle(some);
       } catch (cause) {
         this.#log.debug('cannot store push service responses in the database yet', {
           cause: String(cause),
         });
-        this.#waiting.unshift(...some);
-        this.#soon(AGAIN_MS);
+        this.#pending.unshift(...some);
+        this.#scheduleWrite(AGAIN_MS);
         return;
       }
-      await this.#taken(some.filter(({ state }) => state === 'taken'));
+      await this.#onAccepted(some.filter(({ state }) => state === 'taken'));
     }
   }
 }

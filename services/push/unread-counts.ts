@@ -4,8 +4,8 @@
  */
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
 import type { Conversations } from './contract.ts';
-import type { FoundNotice, FoundNotices } from './found-notices.ts';
-import type { Ledger, Person, UnreadCount } from './push-tables.ts';
+import type { FetchedNotice, NoticeFetcher } from './found-notices.ts';
+import type { Ledger, Recipient, UnreadCount } from './push-tables.ts';
 
 const COUNTED_AT_ONCE = 64;
 const WAITING_MAX = 10_000;
@@ -20,25 +20,28 @@ const NO_ROWS = Number.MAX_SAFE_INTEGER;
 export class UnreadCounts {
   readonly #tables: Ledger;
   readonly #conversations: Conversations;
-  readonly #notices: FoundNotices;
+  readonly #notices: NoticeFetcher;
   /** New users waiting to be counted. */
-  readonly #waiting = new Set<string>();
+  readonly #pending = new Set<string>();
   #counting: Promise<void> | undefined;
   /** Users without a push device whose counts are already marked stale in the database. */
-  readonly #uncounted = new Set<string>();
-  #isNobodyCounted = false;
+  readonly #staleUsers = new Set<string>();
+  #isAllStale = false;
 
-  constructor(tables: Ledger, conversations: Conversations, notices: FoundNotices) {
+  constructor(tables: Ledger, conversations: Conversations, notices: NoticeFetcher) {
     this.#tables = tables;
     this.#conversations = conversations;
     this.#notices = notices;
   }
 
-  async changed(found: readonly FoundNotice[], people: ReadonlyMap<string, Person>): Promise<void> {
-    const counts = countsIn(found);
+  async handleChanges(
+    found: readonly FetchedNotice[],
+    people: ReadonlyMap<string, Recipient>,
+  ): Promise<void> {
+    const counts = extractCounts(found);
     await this.#tables.count(counts.filter(({ user }) => people.has(user)));
-    await this.#skipped(counts.map(({ user }) => user).filter((user) => !people.has(user)));
-    this.#isNobodyCounted = false;
+    await this.#markStale(counts.map(({ user }) => user).filter((user) => !people.has(user)));
+    this.#isAllStale = false;
     for (const { conversation, notice } of found)
       if (notice.whole)
         await this.#tables.left(
@@ -46,40 +49,40 @@ export class UnreadCounts {
           notice.members.map(({ user }) => encodeUuid(user)),
         );
     for (const { user, isCounted } of people.values()) {
-      this.#uncounted.delete(user);
-      if (!isCounted && this.#waiting.size < WAITING_MAX) this.#waiting.add(user);
+      this.#staleUsers.delete(user);
+      if (!isCounted && this.#pending.size < WAITING_MAX) this.#pending.add(user);
     }
-    if (this.#waiting.size === 0) return;
-    this.#counting ??= this.#countAll().finally(() => {
+    if (this.#pending.size === 0) return;
+    this.#counting ??= this.#countPending().finally(() => {
       this.#counting = undefined;
     });
-    if (this.#waiting.size <= WAITED_FOR_MAX) await this.#counting;
+    if (this.#pending.size <= WAITED_FOR_MAX) await this.#counting;
   }
 
   /** Marks all counts as stale. Called when no user has a push device, so nothing is being counted. */
-  async missed(): Promise<void> {
-    if (this.#isNobodyCounted) return;
+  async markAllStale(): Promise<void> {
+    if (this.#isAllStale) return;
     await this.#tables.uncount();
-    this.#isNobodyCounted = true;
+    this.#isAllStale = true;
   }
 
   /** Marks these users' counts as stale, so that they are recounted if the users register a device again. */
-  async #skipped(users: readonly string[]): Promise<void> {
-    const fresh = [...new Set(users)].filter((user) => !this.#uncounted.has(user));
+  async #markStale(users: readonly string[]): Promise<void> {
+    const fresh = [...new Set(users)].filter((user) => !this.#staleUsers.has(user));
     if (fresh.length === 0) return;
     await this.#tables.uncount(fresh);
-    if (this.#uncounted.size > UNCOUNTED_MAX) this.#uncounted.clear();
-    for (const user of fresh) this.#uncounted.add(user);
+    if (this.#staleUsers.size > UNCOUNTED_MAX) this.#staleUsers.clear();
+    for (const user of fresh) this.#staleUsers.add(user);
   }
 
   /** Never rejects. Users who could not be counted are retried on the next message. */
-  async #countAll(): Promise<void> {
-    while (this.#waiting.size > 0) {
-      const users = [...this.#waiting].slice(0, COUNTED_AT_ONCE);
+  async #countPending(): Promise<void> {
+    while (this.#pending.size > 0) {
+      const users = [...this.#pending].slice(0, COUNTED_AT_ONCE);
       const counts = new Map<string, readonly UnreadCount[]>();
       await Promise.all(
         users.map(async (user) => {
-          const all = await this.#allOf(user).catch(() => undefined);
+          const all = await this.#fetchCounts(user).catch(() => undefined);
           if (all !== undefined) counts.set(user, all);
         }),
       );
@@ -87,30 +90,30 @@ export class UnreadCounts {
         .count([...counts.values()].flat())
         .then(() => this.#tables.counted([...counts.keys()]))
         .catch(() => undefined);
-      for (const user of users) this.#waiting.delete(user);
+      for (const user of users) this.#pending.delete(user);
     }
   }
 
-  async #allOf(user: string): Promise<readonly UnreadCount[]> {
+  async #fetchCounts(user: string): Promise<readonly UnreadCount[]> {
     const raw = decodeUuid(user) ?? new Uint8Array(16);
     const byShard = new Map<number, Uint8Array[]>();
-    for (const conversation of await this.#conversations.conversationsOf(raw)) {
-      const shard = this.#conversations.shardOf(conversation);
+    for (const conversation of await this.#conversations.listConversations(raw)) {
+      const shard = this.#conversations.getShard(conversation);
       byShard.set(shard, [...(byShard.get(shard) ?? []), conversation]);
     }
-    const asked = [...byShard].map(([shard, conversations]) => {
+    const requests = [...byShard].map(([shard, conversations]) => {
       const questions = conversations.map((conversation) => ({
         conversation,
         after: NO_ROWS,
         sinceIndex: -1,
       }));
-      return this.#notices.ask(shard, questions, raw);
+      return this.#notices.query(shard, questions, raw);
     });
-    return countsIn((await Promise.all(asked)).flat());
+    return extractCounts((await Promise.all(requests)).flat());
   }
 }
 
-function countsIn(found: readonly FoundNotice[]): readonly UnreadCount[] {
+function extractCounts(found: readonly FetchedNotice[]): readonly UnreadCount[] {
   return found.flatMap(({ conversation, notice, epoch, index }) =>
     notice.members.map((member) => ({
       user: encodeUuid(member.user),

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import { MessageSchema } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { PushMessage } from './contract.ts';
-import { isMentioned, messageOf, type Told } from './wording.ts';
+import { isMentioned, buildPushMessage, type MessageContext } from './wording.ts';
 
-const messages = codecOf(MessageSchema);
+const messages = getCodec(MessageSchema);
 const ANA = 'usr_00000000000000000000000001';
 
-function told(body: string, more: Partial<Told> = {}): Told {
+function createContext(body: string, more: Partial<MessageContext> = {}): MessageContext {
   const content = { message: { text: { body } } };
   return {
     conversation: '00000000-0000-8000-8000-000000000001',
@@ -28,14 +28,17 @@ const shown = ({ title, body }: PushMessage): string[] => [title, body];
 
 describe('notification content', () => {
   it('includes only as much as the device is configured to show', () => {
-    const direct = told('hi');
-    assert.deepEqual(shown(messageOf(direct, { preview: 'full' })), ['Ana', 'hi']);
-    assert.deepEqual(shown(messageOf(direct, { preview: 'sender' })), ['Ana', '']);
-    assert.deepEqual(shown(messageOf(direct, { preview: 'none' })), ['', '']);
-    const group = told('hi', { isGroup: true, name: 'Climbing' });
-    assert.deepEqual(shown(messageOf(group, { preview: 'full' })), ['Climbing', 'Ana: hi']);
-    assert.deepEqual(shown(messageOf(group, { preview: 'sender' })), ['Climbing', 'Ana']);
-    assert.doesNotMatch(JSON.stringify(messageOf(group, { preview: 'none' })), /Climbing|Ana|hi/);
+    const direct = createContext('hi');
+    assert.deepEqual(shown(buildPushMessage(direct, { preview: 'full' })), ['Ana', 'hi']);
+    assert.deepEqual(shown(buildPushMessage(direct, { preview: 'sender' })), ['Ana', '']);
+    assert.deepEqual(shown(buildPushMessage(direct, { preview: 'none' })), ['', '']);
+    const group = createContext('hi', { isGroup: true, name: 'Climbing' });
+    assert.deepEqual(shown(buildPushMessage(group, { preview: 'full' })), ['Climbing', 'Ana: hi']);
+    assert.deepEqual(shown(buildPushMessage(group, { preview: 'sender' })), ['Climbing', 'Ana']);
+    assert.doesNotMatch(
+      JSON.stringify(buildPushMessage(group, { preview: 'none' })),
+      /Climbing|Ana|hi/,
+    );
   });
 
   it('is not delivered after its message has expired', () => {
@@ -45,7 +48,7 @@ describe('notification content', () => {
     ]) {
       const message = messages.decode(messages.encode({ timeMs: 1000, content }));
       const lifeAt = (nowMs: number): number =>
-        messageOf(told('', { message, nowMs }), { preview: 'full' }).lifeMs;
+        buildPushMessage(createContext('', { message, nowMs }), { preview: 'full' }).lifeMs;
       assert.deepEqual([lifeAt(2000), lifeAt(9000)], [4000, 0]);
     }
   });
@@ -54,21 +57,23 @@ describe('notification content', () => {
     const message = messages.decode(
       messages.encode({ sequence: 7, content: { sealed: { countable: true } } }),
     );
-    const pushed = messageOf(told('', { message, name: 'Climbing' }), { preview: 'full' });
+    const pushed = buildPushMessage(createContext('', { message, name: 'Climbing' }), {
+      preview: 'full',
+    });
     assert.deepEqual([...shown(pushed), pushed.kind, pushed.badge], ['', '', 'message', 3]);
     assert.equal(pushed.data['sealed'], 1);
-    const hidden = messageOf(told('', { message }), { preview: 'none' });
+    const hidden = buildPushMessage(createContext('', { message }), { preview: 'none' });
     assert.equal(hidden.data['sealed'], undefined);
   });
 
   it('shows long text on one line, truncated at a character boundary', () => {
-    const { body } = messageOf(told(`a\n${'👍'.repeat(500)}`), { preview: 'full' });
+    const { body } = buildPushMessage(createContext(`a\n${'👍'.repeat(500)}`), { preview: 'full' });
     assert.equal(Array.from(body).length, 160);
     assert.match(body, /^a 👍+…$/u);
   });
 
   it('is tagged with its conversation, so that the next notification replaces it', () => {
-    const { collapseId, data } = messageOf(told('hi'), { preview: 'none' });
+    const { collapseId, data } = buildPushMessage(createContext('hi'), { preview: 'none' });
     assert.equal(collapseId, data['conversationId']);
     assert.match(collapseId, /^[A-Za-z0-9_-]{1,32}$/);
   });

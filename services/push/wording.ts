@@ -5,7 +5,7 @@ import type { Plain } from '../../proto/codec.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { PushMessage, PushTarget } from './contract.ts';
 
-export interface Told {
+export interface MessageContext {
   /** UUID. */
   readonly conversation: string;
   readonly isGroup: boolean;
@@ -22,10 +22,13 @@ const PREVIEW_CODE_POINTS = 160;
 const DAY_MS = 24 * 3600 * 1000;
 const MESSAGE_LIFE_MS = 3 * DAY_MS;
 
-export function messageOf(told: Told, { preview }: Pick<PushTarget, 'preview'>): PushMessage {
-  const { conversation, isGroup, name, sender, message, isQuiet, badge, isMention } = told;
-  const text = preview === 'full' ? previewOf(message) : '';
-  const conversationId = conversationIdOf(conversation);
+export function buildPushMessage(
+  context: MessageContext,
+  { preview }: Pick<PushTarget, 'preview'>,
+): PushMessage {
+  const { conversation, isGroup, name, sender, message, isQuiet, badge, isMention } = context;
+  const text = preview === 'full' ? buildPreview(message) : '';
+  const conversationId = toConversationId(conversation);
   // Do not reveal anything about end-to-end encrypted messages to push providers.
   const isSealed = message.content?.sealed !== undefined;
   const isNamed = preview !== 'none' && !isSealed;
@@ -34,7 +37,7 @@ export function messageOf(told: Told, { preview }: Pick<PushTarget, 'preview'>):
     kind: 'message',
     collapseId: conversationId,
     isQuiet,
-    lifeMs: lifeOf(message, told.nowMs),
+    lifeMs: computeTtl(message, context.nowMs),
     badge,
     title: !isNamed ? '' : isGroup ? name || sender : sender,
     body: !isNamed ? '' : isGroup ? inGroup : text,
@@ -49,12 +52,12 @@ export function messageOf(told: Told, { preview }: Pick<PushTarget, 'preview'>):
 }
 
 /** Builds a push that removes this conversation's notification from a device, if one is showing. */
-export function readOf(
+export function buildReadPush(
   conversation: string,
   sequence: number,
   badge: number | undefined,
 ): PushMessage {
-  const conversationId = conversationIdOf(conversation);
+  const conversationId = toConversationId(conversation);
   return {
     kind: 'read',
     collapseId: conversationId,
@@ -75,19 +78,19 @@ export function isMentioned({ content }: Plain<Message>, userId: string): boolea
 }
 
 /** A push service must not deliver the text after the message has expired. */
-function lifeOf({ content, timeMs }: Plain<Message>, nowMs: number): number {
+function computeTtl({ content, timeMs }: Plain<Message>, nowMs: number): number {
   const expireAfterMs = (content?.message ?? content?.sealed)?.expireAfterMs ?? 0;
   if (expireAfterMs === 0) return MESSAGE_LIFE_MS;
   return Math.max(0, Math.min(MESSAGE_LIFE_MS, timeMs + expireAfterMs - nowMs));
 }
 
-function previewOf({ content }: Plain<Message>): string {
+function buildPreview({ content }: Plain<Message>): string {
   const written = content?.message;
   const text = written?.text?.body || written?.fallback || (written?.attachments[0]?.name ?? '');
   const line = text.replaceAll(/\s+/g, ' ').trim();
   return truncate(line, PREVIEW_CODE_POINTS, '…');
 }
 
-function conversationIdOf(uuid: string): string {
+function toConversationId(uuid: string): string {
   return encodeId('cnv', decodeUuid(uuid) ?? new Uint8Array(16));
 }

@@ -22,7 +22,7 @@ export function buildFilter(hashes: ReadonlySet<number>, textBytes: number): Uin
   const bits = filter.length * 8;
   for (const hash of hashes)
     for (let probe = 0; probe < PROBES; probe++) {
-      const bit = probeOf(hash, probe) % bits;
+      const bit = computeProbe(hash, probe) % bits;
       // PostgreSQL's get_bit counts from the least significant bit of each byte.
       filter[bit >> 3] = (filter[bit >> 3] ?? 0) | (1 << (bit & 7));
     }
@@ -30,14 +30,14 @@ export function buildFilter(hashes: ReadonlySet<number>, textBytes: number): Uin
 }
 
 /** A condition on the columns `filter` and `bits`. It is true for every part that may match. */
-export function filterCondition(query: TokenQuery<number>): string {
+export function buildFilterCondition(query: TokenQuery<number>): string {
   const probesPerForm = Math.ceil(PROBES_PER_QUERY_MAX / query.flat().length);
   const formCondition = (hashes: readonly number[]): string => {
     // Sorting by hash samples a long form evenly.
     const sample = hashes.toSorted((a, b) => a - b).slice(0, TOKENS_PER_FORM_MAX);
     // Test one bit of every token first, because any missing token short-circuits the evaluation.
     const tests = Array.from({ length: PROBES }, (_, probe) =>
-      sample.map((hash) => `get_bit(filter, ${probeOf(hash, probe)} % bits) = 1`),
+      sample.map((hash) => `get_bit(filter, ${computeProbe(hash, probe)} % bits) = 1`),
     );
     return tests.flat().slice(0, probesPerForm).join(' and ') || 'true';
   };
@@ -45,7 +45,7 @@ export function filterCondition(query: TokenQuery<number>): string {
 }
 
 /** A non-negative 31-bit number, mixed with the finalizer of MurmurHash3. */
-function probeOf(hash: number, probe: number): number {
+function computeProbe(hash: number, probe: number): number {
   let mixed = (hash + Math.imul(probe, 0x9e3779b9)) | 0;
   mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b);
   mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);

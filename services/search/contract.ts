@@ -12,16 +12,16 @@ export interface IndexedPart {
   readonly filter: Uint8Array;
 }
 
-export type FoundPart = Pick<IndexedPart, 'conversation' | 'first' | 'last' | 'lastTimeMs'>;
+export type PartMatch = Pick<IndexedPart, 'conversation' | 'first' | 'last' | 'lastTimeMs'>;
 
 /** The conversations, time range and page that a search covers. */
-export interface PartsScope {
+export interface SearchScope {
   /** Concatenated raw ids. */
   readonly conversations: Uint8Array;
   readonly fromTimeMs: number;
   /** 0 means no upper bound. */
   readonly untilTimeMs: number;
-  readonly after: FoundPart | undefined;
+  readonly after: PartMatch | undefined;
   readonly limit: number;
 }
 
@@ -29,7 +29,7 @@ export interface PartsScope {
 export type IndexedBlock = Pick<IndexedPart, 'conversation' | 'block'>;
 
 /** A conversation's indexing progress, in the form used by StandingQuery in link.proto. */
-export interface IndexedThrough {
+export interface IndexProgress {
   readonly conversation: Uint8Array;
   readonly epoch: number;
   readonly through: number;
@@ -39,9 +39,9 @@ export interface IndexedThrough {
 }
 
 /** The writes of one indexer step. */
-export interface IndexedStep {
+export interface IndexStep {
   readonly parts: readonly IndexedPart[];
-  readonly through: readonly IndexedThrough[];
+  readonly through: readonly IndexProgress[];
   /** Blocks whose existing parts are replaced by the new parts. */
   readonly stale: readonly IndexedBlock[];
   /** Conversations whose earlier rows were in the index when the step began. */
@@ -51,13 +51,13 @@ export interface IndexedStep {
 /** A conversation whose rows from `block` through `legacyThrough` are only in the legacy index. */
 export interface Backfill extends IndexedBlock {
   readonly legacyThrough: number;
-  /** As in IndexedThrough. */
+  /** As in IndexProgress. */
   readonly through: number;
   readonly changesThrough: number;
 }
 
 /** The writes of one step of the upgrade. */
-export interface BackfillStep extends Pick<IndexedStep, 'parts' | 'stale'> {
+export interface BackfillStep extends Pick<IndexStep, 'parts' | 'stale'> {
   /** Each conversation's state when the step read it, and the block at which its backfill continues. */
   readonly next: readonly (Backfill & { readonly nextBlock: number })[];
 }

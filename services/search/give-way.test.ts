@@ -2,24 +2,24 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import { GiveWay } from './give-way.ts';
+import { BackgroundThrottle } from './give-way.ts';
 
 /** Creates a node that has handled this send rate for one second. */
 async function node(rowsPerSecond: number, cores = 2) {
   const time = new VirtualTime();
   const store = { rowsPerSecond, rows: 0, isAway: false };
   time.every(50, () => (store.rows += store.rowsPerSecond / 20));
-  const rows = (): Promise<number> =>
+  const getRowCount = (): Promise<number> =>
     store.isAway
       ? Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'the store is starting'))
       : Promise.resolve(store.rows);
-  const way = new GiveWay({ rows, cores, clock: time, timers: time });
-  await way.rest(0);
+  const way = new BackgroundThrottle({ getRowCount, cores, clock: time, timers: time });
+  await way.pause(0);
   await time.advance(1_000);
   /** Measures the pause after a step. */
   const restMs = async (workedMs: number): Promise<number> => {
     const beganMs = time.monotonicMs();
-    const ended = way.rest(workedMs).then(() => time.monotonicMs() - beganMs);
+    const ended = way.pause(workedMs).then(() => time.monotonicMs() - beganMs);
     await time.advance(31_000);
     return ended;
   };

@@ -8,27 +8,27 @@ import {
   BLOCK_ROWS,
   type Backfill,
   type BackfillStep,
-  type FoundPart,
-  type PartsScope,
+  type PartMatch,
+  type SearchScope,
 } from './contract.ts';
 import type { LegacyIndex } from './legacy-index.ts';
-import { blockOf, type PartBuilder } from './part-builder.ts';
-import { newestFirst } from './parts-scope.ts';
+import { getBlockNumber, type PartBuilder } from './part-builder.ts';
+import { compareNewestFirst } from './parts-scope.ts';
 import type { SearchTables } from './search-tables.ts';
 import type { TokenHashes } from './token-hashes.ts';
 
 interface IndexUpgradeOptions {
-  readonly tables: Pick<SearchTables, 'backfills' | 'putBackfill' | 'find'>;
+  readonly tables: Pick<SearchTables, 'listBackfills' | 'putBackfill' | 'find'>;
   readonly legacy: LegacyIndex;
   readonly builder: PartBuilder;
   readonly hashes: TokenHashes;
   readonly shards: number;
   /** The shards that this worker indexes. */
-  readonly heldShards: () => readonly number[];
+  readonly getOwnedShards: () => readonly number[];
   /** True once nodes with an older version can no longer run. */
   readonly areNodesUpgraded: () => Promise<boolean>;
   /** Throttles the backfill after each step, in the same way as the indexer. */
-  readonly rest: (workedMs: number) => Promise<void>;
+  readonly throttle: (workedMs: number) => Promise<void>;
   readonly clock: Clock;
 }
 
@@ -54,25 +54,26 @@ export class IndexUpgrade {
   async find(
     query: string,
     labels: readonly string[],
-    scope: PartsScope,
-  ): Promise<readonly FoundPart[]> {
+    scope: SearchScope,
+  ): Promise<readonly PartMatch[]> {
     const { tables, legacy, hashes } = this.#options;
     this.#isBackfilled ||= !(await legacy.isNeeded());
     // Read in this order, so that a block that is backfilled between the two reads is found twice instead of being
     // missed.
     const old = this.#isBackfilled ? [] : await legacy.find(query, labels, scope);
     const current = await tables.find(hashes.hashQuery(query, labels), scope);
-    return [...old, ...current].toSorted(newestFirst).slice(0, scope.limit);
+    return [...old, ...current].toSorted(compareNewestFirst).slice(0, scope.limit);
   }
 
   /** Runs the upgrade for a short time. Returns true if this worker has more work to do immediately. */
   async advance(): Promise<boolean> {
-    const { tables, legacy, shards, heldShards, areNodesUpgraded, rest, clock } = this.#options;
+    const { tables, legacy, shards, getOwnedShards, areNodesUpgraded, throttle, clock } =
+      this.#options;
     const beganMs = clock.monotonicMs();
     if (this.#isFinished || beganMs < this.#pollAtMs) return false;
     for (;;) {
       const stepBeganMs = clock.monotonicMs();
-      const due = await tables.backfills(shards, heldShards(), CONVERSATIONS_AT_ONCE);
+      const due = await tables.listBackfills(shards, getOwnedShards(), CONVERSATIONS_AT_ONCE);
       if (due.length === 0) break;
       const steps = await Promise.all(due.map((backfill) => this.#read(backfill)));
       await tables.putBackfill({
@@ -80,7 +81,7 @@ export class IndexUpgrade {
         stale: steps.flatMap(({ stale }) => stale),
         next: steps.flatMap(({ next }) => next),
       });
-      await rest(clock.monotonicMs() - stepBeganMs);
+      await throttle(clock.monotonicMs() - stepBeganMs);
       if (clock.monotonicMs() - beganMs >= TURN_MS) return true;
     }
     this.#pollAtMs = clock.monotonicMs() + POLL_MS;
@@ -92,7 +93,7 @@ export class IndexUpgrade {
 
   async #read(backfill: Backfill): Promise<BackfillStep> {
     const { conversation, block, legacyThrough, through } = backfill;
-    const done = blockOf(legacyThrough) + 1;
+    const done = getBlockNumber(legacyThrough) + 1;
     const end = Math.min(block + BLOCKS_AT_ONCE, done);
     const last = Math.min(end * BLOCK_ROWS - 1, through);
     const { parts, firstKept } = await this.#options.builder.rebuild(backfill, last);
@@ -100,7 +101,7 @@ export class IndexUpgrade {
       conversation,
       block: block + i,
     }));
-    const next = firstKept === undefined ? done : Math.max(end, blockOf(firstKept));
+    const next = firstKept === undefined ? done : Math.max(end, getBlockNumber(firstKept));
     return { parts, stale, next: [{ ...backfill, nextBlock: next }] };
   }
 }

@@ -3,9 +3,9 @@ import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import { NotHeld } from '../consumers/contract.ts';
-import { filterCondition } from './bloom-filter.ts';
-import type { IndexedPart, IndexedThrough } from './contract.ts';
+import { LeaseLostError } from '../consumers/contract.ts';
+import { buildFilterCondition } from './bloom-filter.ts';
+import type { IndexedPart, IndexProgress } from './contract.ts';
 import { SearchIndexer } from './indexer.ts';
 import { PartBuilder } from './part-builder.ts';
 import { TokenHashes } from './token-hashes.ts';
@@ -23,9 +23,9 @@ function message(sequence: number, body: string): object {
 }
 
 /** A conversation that the store returns in pages of `page` messages. */
-function house(messages: object[], page: number) {
+function createFixture(messages: object[], page: number) {
   const parts: IndexedPart[] = [];
-  const known = new Map<string, IndexedThrough>();
+  const known = new Map<string, IndexProgress>();
   const forgotten: number[] = [];
   let isAway = false;
   const changed: object[] = [];
@@ -54,7 +54,7 @@ function house(messages: object[], page: number) {
   const indexer = new SearchIndexer({
     tables: {
       through: () => Promise.resolve(known),
-      cut: () => Promise.resolve([]),
+      trim: () => Promise.resolve([]),
       put: ({ parts: added, through, stale, continued }) => {
         if (continued.some((one) => !known.has(encodeUuid(one)))) return Promise.resolve(false);
         seen.puts++;
@@ -67,19 +67,19 @@ function house(messages: object[], page: number) {
     journal,
     builder: new PartBuilder(journal, new TokenHashes(KEY)),
     upgrade: () => Promise.resolve(false),
-    forget: (shard) => {
+    resetPosition: (shard) => {
       forgotten.push(shard);
       return Promise.resolve();
     },
-    rest: async (workedMs) => {
+    throttle: async (workedMs) => {
       seen.rests.push(workedMs);
       meanwhile.resting();
     },
-    isCalm: () => seen.isCalm,
+    isIdle: () => seen.isCalm,
     clock: time,
   });
   const take = (epoch = 1): Promise<ReadonlySet<number>> =>
-    indexer.take([{ shard: 3, epoch, since: 0, conversations: [CHAT], firstRows: [] }]);
+    indexer.process([{ shard: 3, epoch, since: 0, conversations: [CHAT], firstRows: [] }]);
   const remove = (sequence: number): void => {
     const gone = { ...messages[sequence - 1], deleted: true, content: undefined };
     messages[sequence - 1] = gone;
@@ -105,7 +105,7 @@ function rowsIn(parts: readonly IndexedPart[]): number {
 
 /** Evaluates the SQL condition of a query that has a single form. */
 function mayHave({ filter }: IndexedPart, query: string, key = KEY): boolean {
-  const condition = filterCondition(new TokenHashes(key).hashQuery(`"${query}"`, []));
+  const condition = buildFilterCondition(new TokenHashes(key).hashQuery(`"${query}"`, []));
   return [...condition.matchAll(/(\d+) % bits/g)].every(([, probe]) => {
     const bit = Number(probe) % (filter.length * 8);
     return ((filter[bit >> 3] ?? 0) & (1 << (bit & 7))) !== 0;
@@ -115,7 +115,7 @@ function mayHave({ filter }: IndexedPart, query: string, key = KEY): boolean {
 describe('the message index', () => {
   it('contains every message once, in parts that end with their block, with no plaintext words', async () => {
     const texts = Array.from({ length: 150 }, (_, i) => message(i + 1, `needle number ${i}`));
-    const { parts, take } = house(texts, 40);
+    const { parts, take } = createFixture(texts, 40);
     assert.equal((await take()).size, 0);
     const found = parts.filter((part) => mayHave(part, 'needle'));
     assert.deepEqual(found, parts);
@@ -129,7 +129,7 @@ describe('the message index', () => {
 
   it('drops a deleted message entirely and keeps the messages around it', async () => {
     const texts = Array.from({ length: 100 }, (_, i) => message(i + 1, `n${i + 1}x${i + 1}`));
-    const { parts, take, remove } = house(texts, 40);
+    const { parts, take, remove } = createFixture(texts, 40);
     await take();
     remove(70);
     await take();
@@ -140,7 +140,7 @@ describe('the message index', () => {
 
   it('merges the parts of messages that arrive one at a time', async () => {
     const texts: object[] = [];
-    const { parts, take } = house(texts, 40);
+    const { parts, take } = createFixture(texts, 40);
     for (let sequence = 1; sequence <= 130; sequence++) {
       texts.push(message(sequence, 'word'));
       await take();
@@ -152,7 +152,7 @@ describe('the message index', () => {
   it('splits a block of long messages, so that every filter fits into a database page', async () => {
     const han = (n: number): string => String.fromCodePoint(0x4e00 + (n % 20_000));
     const long = (i: number): string => Array.from({ length: 6000 }, (_, n) => han(i + n)).join('');
-    const { parts, take } = house([message(1, long(0)), message(2, long(1))], 40);
+    const { parts, take } = createFixture([message(1, long(0)), message(2, long(1))], 40);
     await take();
     assert.deepEqual(
       parts.map(({ filter }) => filter.length),
@@ -162,16 +162,16 @@ describe('the message index', () => {
   });
 
   it('reindexes a whole conversation after a backup is restored', async () => {
-    const { parts, take, indexer, forgotten } = house([message(1, 'one')], 10);
+    const { parts, take, indexer, forgotten } = createFixture([message(1, 'one')], 10);
     await take();
     await take(2);
     assert.equal(parts.length, 2);
-    await indexer.isVoid(3);
+    await indexer.onEpochChange(3);
     assert.deepEqual(forgotten, [3]);
   });
 
   it('pauses after each page and reports its lag in the meantime', async () => {
-    const { take, indexer, time, seen, meanwhile } = house(numbered(100), 40);
+    const { take, indexer, time, seen, meanwhile } = createFixture(numbered(100), 40);
     const lags = [indexer.lagMs];
     meanwhile.resting = () => {
       time.skip(990);
@@ -180,22 +180,22 @@ describe('the message index', () => {
     await take();
     assert.deepEqual(seen.rests, [10, 10, 10]);
     assert.deepEqual(lags, [undefined, 1000, 2000, 3000]);
-    await indexer.rested(false, time.nowMs());
+    await indexer.onRoundEnd(false, time.nowMs());
     assert.equal(indexer.lagMs, 3000);
-    await indexer.rested(true, time.nowMs() - 20);
+    await indexer.onRoundEnd(true, time.nowMs() - 20);
     assert.equal(indexer.lagMs, 20);
     seen.isCalm = true;
     time.skip(25_000);
-    await indexer.rested(false, time.nowMs());
+    await indexer.onRoundEnd(false, time.nowMs());
     assert.equal(indexer.lagMs, 0, 'time in which nothing happened is no lag');
   });
 
   it('resumes after an interruption at any page', async () => {
-    const { parts, take, meanwhile } = house(numbered(100), 40);
+    const { parts, take, meanwhile } = createFixture(numbered(100), 40);
     meanwhile.resting = () => {
-      throw new NotHeld();
+      throw new LeaseLostError();
     };
-    await assert.rejects(take(), NotHeld);
+    await assert.rejects(take(), LeaseLostError);
     assert.equal(rowsIn(parts), 40);
     meanwhile.resting = () => undefined;
     await take();
@@ -204,7 +204,7 @@ describe('the message index', () => {
 
   it('switches to other conversations while one grows faster than it can be read', async () => {
     const texts = numbered(100);
-    const { parts, take, meanwhile } = house(texts, 40);
+    const { parts, take, meanwhile } = createFixture(texts, 40);
     meanwhile.resting = () => void texts.push(...numbered(100, texts.length));
     await take();
     assert.equal(rowsIn(parts), 120);
@@ -214,14 +214,14 @@ describe('the message index', () => {
   });
 
   it('writes nothing for a conversation in which only markers moved', async () => {
-    const { take, seen } = house(numbered(3), 40);
+    const { take, seen } = createFixture(numbered(3), 40);
     await take();
     await take();
     assert.equal(seen.puts, 1);
   });
 
   it('fully indexes a conversation that was being read when the index was cleared', async () => {
-    const { parts, take, clear, seen, meanwhile } = house(numbered(100), 40);
+    const { parts, take, clear, seen, meanwhile } = createFixture(numbered(100), 40);
     meanwhile.reading = () => {
       if (seen.rests.length === 1) clear();
     };
@@ -230,7 +230,7 @@ describe('the message index', () => {
   });
 
   it('defers a shard that has no leader', async () => {
-    const { take, leave } = house([message(1, 'one')], 10);
+    const { take, leave } = createFixture([message(1, 'one')], 10);
     leave();
     assert.deepEqual([...(await take())], [3]);
   });

@@ -3,10 +3,10 @@
  * prefixes. Older nodes keep writing and reading it until the upgrade is finished, so this version does not modify it
  * before then.
  */
-import { folded } from '../../core/search-words.ts';
+import { foldText } from '../../core/search-words.ts';
 import type { Database } from '../database/database.ts';
-import type { FoundPart, PartsScope } from './contract.ts';
-import { foundPartIn, IN_SCOPE, NEWEST_FIRST, scopeValues } from './parts-scope.ts';
+import type { PartMatch, SearchScope } from './contract.ts';
+import { toPartMatch, IN_SCOPE, NEWEST_FIRST, toScopeValues } from './parts-scope.ts';
 import { SCHEMA } from './search-schema.ts';
 import type { TokenHashes } from './token-hashes.ts';
 
@@ -46,9 +46,9 @@ export class LegacyIndex {
   async find(
     query: string,
     labels: readonly string[],
-    scope: PartsScope,
-  ): Promise<readonly FoundPart[]> {
-    const stems = stemsOf(query);
+    scope: SearchScope,
+  ): Promise<readonly PartMatch[]> {
+    const stems = extractStems(query);
     const short = [...stems.filter(({ length }) => length <= SHORT_STEM_UNITS_MAX), ...labels];
     const long = stems.filter(({ length }) => length > SHORT_STEM_UNITS_MAX);
     const rows = await this.#database.query(
@@ -65,11 +65,11 @@ export class LegacyIndex {
         isRead: true,
       },
       [
-        ...scopeValues(scope),
+        ...toScopeValues(scope),
         ...[short, long].map((some) => some.map((stem) => this.#hashes.hash(stem))),
       ],
     );
-    return rows.map(foundPartIn);
+    return rows.map(toPartMatch);
   }
 
   async isEmpty(): Promise<boolean> {
@@ -85,9 +85,9 @@ export class LegacyIndex {
   }
 }
 
-function stemsOf(query: string): readonly string[] {
+function extractStems(query: string): readonly string[] {
   return [...query.matchAll(WORD)].slice(0, WORDS_MAX).flatMap(([word, unspaced]) => {
-    const letters = Array.from(folded(word));
+    const letters = Array.from(foldText(word));
     if (unspaced !== undefined && letters.length > 1)
       return letters.slice(1).map((letter, i) => `${letters[i]}${letter}`);
     return [SHORT_STEM_LETTERS, LONG_STEM_LETTERS].flatMap((lengths) => {

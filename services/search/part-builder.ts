@@ -4,8 +4,8 @@ import { BLOCK_ROWS, type IndexedBlock, type IndexedPart } from './contract.ts';
 import type { TokenHashes } from './token-hashes.ts';
 import type { BrokerJournal } from '../consumers/broker-queries.ts';
 
-export type Standing = NonNullable<Awaited<ReturnType<BrokerJournal['standing']>>>;
-type Message = Standing['messages'][number];
+export type ConversationState = NonNullable<Awaited<ReturnType<BrokerJournal['standing']>>>;
+type Message = ConversationState['messages'][number];
 
 /**
  * The maximum number of distinct tokens per part, which corresponds to about 3 kB of text. Larger parts repeat fewer
@@ -34,8 +34,9 @@ export class PartBuilder {
     let [hashes, textBytes, start] = [new Set<number>(), 0, 0];
     for (const [i, message] of live.entries()) {
       textBytes += this.#hashes.addMessage(message, hashes);
-      const block = blockOf(message.sequence);
-      if (hashes.size < PART_TOKENS && blockOf(live[i + 1]?.sequence ?? -1) === block) continue;
+      const block = getBlockNumber(message.sequence);
+      if (hashes.size < PART_TOKENS && getBlockNumber(live[i + 1]?.sequence ?? -1) === block)
+        continue;
       const times = live.slice(start, i + 1).map(({ timeMs }) => timeMs);
       parts.push({
         conversation,
@@ -61,7 +62,7 @@ export class PartBuilder {
   ): Promise<{ readonly parts: readonly IndexedPart[]; readonly firstKept: number | undefined }> {
     const messages: Message[] = [];
     let through = Math.max(1, block * BLOCK_ROWS) - 1;
-    let answer: Standing | undefined;
+    let answer: ConversationState | undefined;
     do {
       answer = await this.#journal.standing(conversation, { through, changesThrough: ALL_CHANGES });
       messages.push(...(answer?.messages.filter(({ sequence }) => sequence <= last) ?? []));
@@ -71,6 +72,6 @@ export class PartBuilder {
   }
 }
 
-export function blockOf(sequence: number): number {
+export function getBlockNumber(sequence: number): number {
   return Math.floor(sequence / BLOCK_ROWS);
 }

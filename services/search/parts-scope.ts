@@ -1,9 +1,9 @@
 /** The SQL that limits and orders a search, shared by the current and the legacy index. */
 import { sameBytes } from '../../core/bytes.ts';
-import { decodeUuid, encodeUuid, ID_BYTES, rawIdsIn } from '../../core/ids.ts';
+import { decodeUuid, encodeUuid, ID_BYTES, splitRawIds } from '../../core/ids.ts';
 import type { Row, Value } from '../database/database.ts';
-import { timeIn } from '../database/rows.ts';
-import type { FoundPart, PartsScope } from './contract.ts';
+import { readTime } from '../database/rows.ts';
+import type { PartMatch, SearchScope } from './contract.ts';
 
 const IN_RANGE = 'conversation_id = any($1::uuid[]) and last_at >= $2 and first_at <= $3';
 const AFTER_CURSOR = '(last_at, conversation_id, first_sequence) < ($4, $5, $6)';
@@ -18,10 +18,10 @@ const LAST_TIME = new Date(8_640_000_000_000_000);
 const LAST_ID = 'ffffffff-ffff-ffff-ffff-ffffffffffff';
 
 /** The parameters $1 to $7. */
-export function scopeValues(scope: PartsScope): readonly Value[] {
+export function toScopeValues(scope: SearchScope): readonly Value[] {
   const { conversations, fromTimeMs, untilTimeMs, after, limit } = scope;
   return [
-    rawIdsIn(conversations).map(encodeUuid),
+    splitRawIds(conversations).map(encodeUuid),
     new Date(fromTimeMs),
     untilTimeMs === 0 ? LAST_TIME : new Date(untilTimeMs),
     after === undefined ? LAST_TIME : new Date(after.lastTimeMs),
@@ -32,7 +32,7 @@ export function scopeValues(scope: PartsScope): readonly Value[] {
 }
 
 /** Reduces a merged part to its unread rows. The result sorts after the cursor, so paging never moves backwards. */
-export function clipToCursor(part: FoundPart, after: FoundPart | undefined): FoundPart {
+export function clipToCursor(part: PartMatch, after: PartMatch | undefined): PartMatch {
   if (after === undefined || !sameBytes(part.conversation, after.conversation)) return part;
   if (part.first >= after.first || part.last < after.first) return part;
   return {
@@ -43,7 +43,7 @@ export function clipToCursor(part: FoundPart, after: FoundPart | undefined): Fou
 }
 
 /** The same order as NEWEST_FIRST. */
-export function newestFirst(a: FoundPart, b: FoundPart): number {
+export function compareNewestFirst(a: PartMatch, b: PartMatch): number {
   return (
     b.lastTimeMs - a.lastTimeMs ||
     Buffer.compare(b.conversation, a.conversation) ||
@@ -51,15 +51,15 @@ export function newestFirst(a: FoundPart, b: FoundPart): number {
   );
 }
 
-export function foundPartIn(row: Row): FoundPart {
+export function toPartMatch(row: Row): PartMatch {
   return {
-    conversation: idIn(row),
+    conversation: readConversationId(row),
     first: Number(row['first_sequence']),
     last: Number(row['last_sequence']),
-    lastTimeMs: timeIn(row, 'last_at'),
+    lastTimeMs: readTime(row, 'last_at'),
   };
 }
 
-export function idIn(row: Row): Uint8Array {
+export function readConversationId(row: Row): Uint8Array {
   return decodeUuid(String(row['conversation_id'])) ?? new Uint8Array(ID_BYTES);
 }

@@ -2,25 +2,25 @@
 import { encodeUuid } from '../../core/ids.ts';
 import type { Database, DatabaseSession } from '../database/database.ts';
 import { inTransaction, migrate } from '../database/migrate.ts';
-import { filterCondition } from './bloom-filter.ts';
+import { buildFilterCondition } from './bloom-filter.ts';
 import {
   BLOCK_ROWS,
   type Backfill,
   type BackfillStep,
-  type FoundPart,
+  type PartMatch,
   type IndexedBlock,
   type IndexedPart,
-  type IndexedStep,
-  type IndexedThrough,
-  type PartsScope,
+  type IndexStep,
+  type IndexProgress,
+  type SearchScope,
 } from './contract.ts';
 import {
   clipToCursor,
-  foundPartIn,
-  idIn,
+  toPartMatch,
+  readConversationId,
   IN_SCOPE_OR_MERGED,
   NEWEST_FIRST,
-  scopeValues,
+  toScopeValues,
 } from './parts-scope.ts';
 import { MIGRATIONS, SCHEMA } from './search-schema.ts';
 import type { TokenQuery } from './tokens.ts';
@@ -43,9 +43,7 @@ export class SearchTables {
     await migrate(this.#database, MIGRATIONS, LOCK_MS, SCHEMA);
   }
 
-  async through(
-    conversations: readonly Uint8Array[],
-  ): Promise<ReadonlyMap<string, IndexedThrough>> {
+  async through(conversations: readonly Uint8Array[]): Promise<ReadonlyMap<string, IndexProgress>> {
     const rows = await this.#database.query(
       {
         name: 'search_through',
@@ -57,7 +55,7 @@ export class SearchTables {
       rows.map((row) => [
         String(row['conversation_id']),
         {
-          conversation: idIn(row),
+          conversation: readConversationId(row),
           epoch: Number(row['epoch']),
           through: Number(row['through']),
           changesThrough: Number(row['changes_through']),
@@ -68,7 +66,7 @@ export class SearchTables {
   }
 
   /** Deletes the parts that precede each conversation's first retained row. Returns the blocks that have a part spanning that boundary. */
-  async cut(
+  async trim(
     trimmed: readonly { readonly conversation: Uint8Array; readonly first: number }[],
   ): Promise<readonly IndexedBlock[]> {
     const kept = JSON.stringify(
@@ -91,7 +89,10 @@ export class SearchTables {
       },
       [kept],
     );
-    return rows.map((row) => ({ conversation: idIn(row), block: Number(row['block']) }));
+    return rows.map((row) => ({
+      conversation: readConversationId(row),
+      block: Number(row['block']),
+    }));
   }
 
   /**
@@ -99,7 +100,7 @@ export class SearchTables {
    * without writing if the index was cleared after the step began, because the earlier rows would then never be
    * indexed.
    */
-  put({ parts, through, stale, continued }: IndexedStep): Promise<boolean> {
+  put({ parts, through, stale, continued }: IndexStep): Promise<boolean> {
     return this.#database.session(
       (session) =>
         inTransaction(session, async () => {
@@ -137,7 +138,7 @@ export class SearchTables {
   }
 
   /** Returns the conversations in this worker's shards that still have rows to backfill. */
-  async backfills(
+  async listBackfills(
     shards: number,
     held: readonly number[],
     limit: number,
@@ -152,7 +153,7 @@ export class SearchTables {
       [shards, held, limit],
     );
     return rows.map((row) => ({
-      conversation: idIn(row),
+      conversation: readConversationId(row),
       block: Number(row['backfill_block']),
       legacyThrough: Number(row['legacy_through']),
       through: Number(row['through']),
@@ -161,7 +162,7 @@ export class SearchTables {
   }
 
   /** The number of shards that still have rows to backfill. */
-  async shardsToBackfill(shards: number): Promise<number> {
+  async countBackfillShards(shards: number): Promise<number> {
     const [row] = await this.#database.query(
       {
         name: 'search_shards_to_backfill',
@@ -192,7 +193,7 @@ export class SearchTables {
             [
               JSON.stringify(
                 next.map((one) => ({
-                  ...blockOf(one),
+                  ...toBlockRow(one),
                   through: one.through,
                   changes_through: one.changesThrough,
                   next_block: one.nextBlock,
@@ -210,18 +211,18 @@ export class SearchTables {
   }
 
   /** The parts that may match, newest first. */
-  find(query: TokenQuery<number>, scope: PartsScope): Promise<readonly FoundPart[]> {
+  find(query: TokenQuery<number>, scope: SearchScope): Promise<readonly PartMatch[]> {
     return this.#database.session(async (session) => {
       // Compiling the long condition would take longer than the scan. The `case` keeps the planner from estimating and
       // reordering each bit test.
       await session.run('begin read only; set local jit = off');
       const rows = await session.run(
         `select conversation_id, first_sequence, last_sequence, last_at from ${SCHEMA}.filters
-         where ${IN_SCOPE_OR_MERGED} and case when ${filterCondition(query)} then true end ${NEWEST_FIRST}`,
-        scopeValues(scope),
+         where ${IN_SCOPE_OR_MERGED} and case when ${buildFilterCondition(query)} then true end ${NEWEST_FIRST}`,
+        toScopeValues(scope),
       );
       await session.run('commit');
-      return rows.map((row) => clipToCursor(foundPartIn(row), scope.after));
+      return rows.map((row) => clipToCursor(toPartMatch(row), scope.after));
     }, AbortSignal.timeout(FIND_MS_MAX));
   }
 
@@ -269,17 +270,17 @@ async function replaceParts(
     await session.run(
       `insert into ${SCHEMA}.filters
        select * from json_populate_recordset(null::${SCHEMA}.filters, $1::json)`,
-      [JSON.stringify(parts.map(rowOf))],
+      [JSON.stringify(parts.map(toPartRow))],
     );
 }
 
-function blockOf({ conversation, block }: IndexedBlock): object {
+function toBlockRow({ conversation, block }: IndexedBlock): object {
   return { conversation_id: encodeUuid(conversation), block };
 }
 
-function rowOf(part: IndexedPart): object {
+function toPartRow(part: IndexedPart): object {
   return {
-    ...blockOf(part),
+    ...toBlockRow(part),
     first_sequence: part.first,
     last_sequence: part.last,
     first_at: new Date(part.firstTimeMs),

@@ -8,8 +8,8 @@ import { ID_BYTES } from '../../core/ids.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
 import { counter, gauge } from '../../core/observe.ts';
 import type { SearchPort } from '../../gateways/ports.ts';
-import type { SearchPart, WantedParts } from '../../gateways/api/search-parts.ts';
-import { NotHeld, RENEW_MS, type Positions } from '../consumers/contract.ts';
+import type { SearchPart, IndexQuery } from '../../gateways/api/search-parts.ts';
+import { LeaseLostError, RENEW_MS, type PositionStore } from '../consumers/contract.ts';
 import { JournalFollower } from '../consumers/journal-follower.ts';
 import { SharedPositions } from '../consumers/shared-positions.ts';
 import { Database } from '../database/database.ts';
@@ -20,14 +20,14 @@ import { LegacyIndex } from './legacy-index.ts';
 import { PartBuilder } from './part-builder.ts';
 import { SearchTables } from './search-tables.ts';
 import { TokenHashes } from './token-hashes.ts';
-import { GiveWay } from './give-way.ts';
+import { BackgroundThrottle } from './give-way.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
 export type SearchHandlers = Pick<AdminHandlers, 'getSearch' | 'rebuildSearch'>;
 
-interface SearchParts {
+interface SearchOptions {
   readonly target: DatabaseTarget;
   /** The secret from the key file, which is the same on all nodes. */
   readonly secret: Uint8Array;
@@ -38,7 +38,7 @@ interface SearchParts {
   /** If true, this node does the indexing only while no dedicated search node is available. */
   readonly isHelper: boolean;
   /** Returns the number of rows that this node's store has appended. */
-  readonly rows: () => Promise<number>;
+  readonly getRowCount: () => Promise<number>;
   readonly log: Logger;
 }
 
@@ -53,13 +53,22 @@ export class Search implements SearchPort, SearchHandlers {
   readonly #follower: JournalFollower;
   readonly #upgrade: IndexUpgrade;
   readonly #shards: number;
-  readonly #way: GiveWay;
+  readonly #throttle: BackgroundThrottle;
   /** True if this worker's assigned shards or positions differ from the ones it is currently processing. */
-  #isUnsettled = false;
+  #isRebalancing = false;
   #prepared: Promise<void> | undefined;
 
   /** Starts indexing on construction. */
-  constructor({ target, secret, broker, shards, worker, isHelper, rows, log }: SearchParts) {
+  constructor({
+    target,
+    secret,
+    broker,
+    shards,
+    worker,
+    isHelper,
+    getRowCount,
+    log,
+  }: SearchOptions) {
     // One connection writes to the index. The others serve user queries.
     const database = new Database({ target, poolMax: 4 });
     this.#tables = new SearchTables(database);
@@ -79,21 +88,26 @@ export class Search implements SearchPort, SearchHandlers {
       ...{ builder, hashes, shards },
       tables: this.#tables,
       legacy: new LegacyIndex(database, hashes),
-      heldShards: () => this.#follower.shards,
+      getOwnedShards: () => this.#follower.shards,
       areNodesUpgraded: () => areNodesUpgraded(broker),
-      rest: (workedMs) => this.#rest(workedMs),
+      throttle: (workedMs) => this.#pause(workedMs),
       clock: REAL_CLOCK,
     });
     const cores = availableParallelism();
-    this.#way = new GiveWay({ rows, cores, clock: REAL_CLOCK, timers: REAL_TIMERS });
+    this.#throttle = new BackgroundThrottle({
+      getRowCount,
+      cores,
+      clock: REAL_CLOCK,
+      timers: REAL_TIMERS,
+    });
     this.#indexer = new SearchIndexer({
       tables: this.#tables,
       journal,
       builder,
       upgrade: () => this.#advanceUpgrade(),
-      forget: (shard) => this.#positions.forget(shard),
-      rest: (workedMs) => this.#rest(workedMs),
-      isCalm: () => this.#follower.isCalm,
+      resetPosition: (shard) => this.#positions.reset(shard),
+      throttle: (workedMs) => this.#pause(workedMs),
+      isIdle: () => this.#follower.isCalm,
       clock: REAL_CLOCK,
     });
     this.#follower = new JournalFollower({
@@ -108,23 +122,23 @@ export class Search implements SearchPort, SearchHandlers {
     this.#follower.start();
   }
 
-  #followerPositions(): Positions {
+  #followerPositions(): PositionStore {
     return {
       prepare: async () => {
         await this.#prepare();
         await this.#positions.prepare();
       },
-      hold: () => this.#positions.hold(),
-      holdAsBefore: () => this.#positions.holdAsBefore(),
+      acquire: () => this.#positions.acquire(),
+      renewIfSettled: () => this.#positions.renewIfSettled(),
       save: (positions) => this.#positions.save(positions),
-      keep: () => this.#renewLeases(),
+      renew: () => this.#renewLeases(),
       release: () => this.#positions.release(),
     };
   }
 
   async #renewLeases(): Promise<void> {
-    await this.#positions.keep();
-    this.#isUnsettled = !(await this.#positions.isSettled(this.#follower.shards.length));
+    await this.#positions.renew();
+    this.#isRebalancing = !(await this.#positions.isSettled(this.#follower.shards.length));
   }
 
   /** A throttled step can outlast a lease, and the follower renews leases only while it delivers changes. */
@@ -136,12 +150,12 @@ export class Search implements SearchPort, SearchHandlers {
   }
 
   async stop(): Promise<void> {
-    this.#way.stop();
+    this.#throttle.stop();
     await Promise.race([this.#follower.stop(), sleep(STOP_MS, undefined, { ref: false })]);
     await Promise.race([this.#tables.stop(), sleep(STOP_MS, undefined, { ref: false })]);
   }
 
-  async findParts(wanted: WantedParts): Promise<readonly SearchPart[]> {
+  async findParts(wanted: IndexQuery): Promise<readonly SearchPart[]> {
     await this.#prepare();
     return this.#upgrade.find(wanted.query, wanted.labels, wanted);
   }
@@ -149,7 +163,7 @@ export class Search implements SearchPort, SearchHandlers {
   readonly getSearch: SearchHandlers['getSearch'] = async () => {
     await this.#prepare();
     const { shards, shardsWhole } = await this.#positions.walked();
-    const backfilled = this.#shards - (await this.#tables.shardsToBackfill(this.#shards));
+    const backfilled = this.#shards - (await this.#tables.countBackfillShards(this.#shards));
     return {
       ...(await this.#tables.size()),
       shards,
@@ -162,9 +176,9 @@ export class Search implements SearchPort, SearchHandlers {
     await this.#prepare();
     // Reset the positions before clearing, so that a crash cannot leave an empty index that is marked complete. Reset
     // them again afterwards, because a scan that started in between found nothing to index.
-    await this.#positions.forget();
+    await this.#positions.reset();
     await this.#tables.clear();
-    await this.#positions.forget();
+    await this.#positions.reset();
     return {};
   };
 
@@ -175,16 +189,16 @@ export class Search implements SearchPort, SearchHandlers {
     const rested = 'Time that search indexing was throttled in favor of sends';
     return [
       gauge('parley_search_lag_seconds', lag, lagMs / 1000),
-      counter('parley_search_gave_way_seconds_total', rested, this.#way.restedMs / 1000),
+      counter('parley_search_gave_way_seconds_total', rested, this.#throttle.restedMs / 1000),
     ];
   }
 
   /** A backlog can take hours and must not block a shutdown, a rebuild or a new worker. Data already indexed is kept. */
-  async #rest(workedMs: number): Promise<void> {
-    await this.#way.rest(workedMs);
-    if (!this.#isUnsettled && !this.#follower.isStopped) return;
-    this.#isUnsettled = false;
-    throw new NotHeld("this worker's shard assignment is changing");
+  async #pause(workedMs: number): Promise<void> {
+    await this.#throttle.pause(workedMs);
+    if (!this.#isRebalancing && !this.#follower.isStopped) return;
+    this.#isRebalancing = false;
+    throw new LeaseLostError("this worker's shard assignment is changing");
   }
 
   /** A failure is not cached, so the next call retries. */
@@ -206,7 +220,7 @@ export class Search implements SearchPort, SearchHandlers {
 
 /** The first shard reaches this level only after every node has finished the upgrade. */
 function areNodesUpgraded(broker: BrokerQueries): Promise<boolean> {
-  return broker.mustKnow(new Uint8Array(ID_BYTES), FEATURE_LEVEL.hardening).then(
+  return broker.requireLevel(new Uint8Array(ID_BYTES), FEATURE_LEVEL.hardening).then(
     () => true,
     () => false,
   );

@@ -3,13 +3,13 @@ import { createHmac } from 'node:crypto';
 import {
   isOfKind,
   kindLabel,
-  linkTargets,
-  SEARCHED_KINDS,
-  searchedText,
+  getLinkTargets,
+  SEARCH_KINDS,
+  getSearchText,
   senderLabel,
-  type Searched,
+  type SearchableMessage,
 } from '../../core/message-words.ts';
-import { queryTokens, textTokens, type TokenQuery } from './tokens.ts';
+import { tokenizeQuery, tokenizeText, type TokenQuery } from './tokens.ts';
 
 /** Most text uses a small set of distinct words, and hashing costs a hundred times as much as a cache lookup. */
 const TOKENS_CACHED_MAX = 200_000;
@@ -36,18 +36,18 @@ export class TokenHashes {
   }
 
   hashQuery(query: string, labels: readonly string[]): TokenQuery<number> {
-    return queryTokens(query, labels).map((forms) =>
+    return tokenizeQuery(query, labels).map((forms) =>
       forms.map((tokens) => tokens.map((token) => this.hash(token))),
     );
   }
 
   /** Adds the hashes of a message's text, sender and kinds. Returns the size of the text in bytes. */
-  addMessage(message: Searched, hashes: Set<number>): number {
-    const text = [searchedText(message), ...linkTargets(message)].join('\n');
+  addMessage(message: SearchableMessage, hashes: Set<number>): number {
+    const text = [getSearchText(message), ...getLinkTargets(message)].join('\n');
     for (const word of text.split(/[ \n]/))
       for (const hash of this.#hashWord(word)) hashes.add(hash);
     hashes.add(this.hash(senderLabel(message.senderUserId)));
-    for (const kind of SEARCHED_KINDS)
+    for (const kind of SEARCH_KINDS)
       if (isOfKind(message, kind)) hashes.add(this.hash(kindLabel(kind)));
     return Buffer.byteLength(text);
   }
@@ -55,7 +55,7 @@ export class TokenHashes {
   #hashWord(word: string): readonly number[] {
     const cached = this.#words.get(word);
     if (cached !== undefined) return cached;
-    const hashes = Array.from(textTokens(word), (token) => this.hash(token));
+    const hashes = Array.from(tokenizeText(word), (token) => this.hash(token));
     if (word.length > CACHED_WORD_UNITS_MAX) return hashes;
     if (this.#words.size >= WORDS_CACHED_MAX) this.#words.clear();
     // Copy the key, because a V8 string slice keeps the whole message alive.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { findSnippet, parseQuery, searchableTexts } from '../../core/message-query.ts';
+import { findSnippet, parseQuery, toSearchableTexts } from '../../core/message-query.ts';
 import { SEARCH_CASES, textMessage } from '../../core/testing/search-cases.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { TokenHashes } from './token-hashes.ts';
@@ -37,7 +37,7 @@ describe('search index tokens', () => {
       const from = Math.floor(random() * chars.length);
       const part = chars.slice(from, from + 1 + Math.floor(random() * 7)).join('');
       const [query, text] = [random() < 0.2 ? `"${part}"` : part, chars.join('')];
-      const hit = findSnippet(parseQuery(query), searchableTexts(textMessage(text)));
+      const hit = findSnippet(parseQuery(query), toSearchableTexts(textMessage(text)));
       if (hit === undefined) continue;
       matched++;
       const context = JSON.stringify({ query, text });

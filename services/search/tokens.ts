@@ -13,8 +13,8 @@ import {
   isUnspaced,
   isWordStart,
   JOINER,
-  piecesOf,
-  spellingsOf,
+  splitPieces,
+  getSpellings,
 } from '../../core/message-words.ts';
 
 /** Every term must match in at least one of its forms. A form can match only if all of its tokens are present. */
@@ -22,15 +22,15 @@ export type TokenQuery<Token> = readonly (readonly (readonly Token[])[])[];
 
 const GRAM = 4;
 
-export function textTokens(text: string): ReadonlySet<string> {
+export function tokenizeText(text: string): ReadonlySet<string> {
   const tokens = new Set<string>();
-  for (const piece of spellingsOf(text).flatMap(piecesOf)) {
+  for (const piece of getSpellings(text).flatMap(splitPieces)) {
     const joined = piece.replaceAll(JOINER, '');
     if (isUnspaced(piece)) {
-      for (const token of [...grams(joined, 1), ...grams(joined, 2)]) tokens.add(token);
+      for (const token of [...toNgrams(joined, 1), ...toNgrams(joined, 2)]) tokens.add(token);
       continue;
     }
-    for (const token of grams(joined, GRAM)) tokens.add(token);
+    for (const token of toNgrams(joined, GRAM)) tokens.add(token);
     for (let at = 0, joinedAt = 0; at < piece.length; at++) {
       if (piece[at] === JOINER) continue;
       const isLetter = isLetterAt(piece, at);
@@ -40,35 +40,35 @@ export function textTokens(text: string): ReadonlySet<string> {
         tokens.add(start.slice(0, length));
       joinedAt++;
       if (isLetter && isEnd && joinedAt >= GRAM - 1)
-        tokens.add(endToken(joined.slice(0, joinedAt)));
+        tokens.add(toEndToken(joined.slice(0, joinedAt)));
     }
   }
   return tokens;
 }
 
 /** `labels` are tokens that represent a message's sender and kind. */
-export function queryTokens(query: string, labels: readonly string[]): TokenQuery<string> {
-  const terms = parseQuery(query).map((forms) => forms.map(formTokens));
+export function tokenizeQuery(query: string, labels: readonly string[]): TokenQuery<string> {
+  const terms = parseQuery(query).map((forms) => forms.map(tokenizeForm));
   return [...terms, ...labels.map((label) => [[label]])];
 }
 
-function formTokens({ pieces, end, leadMin }: Form): readonly string[] {
+function tokenizeForm({ pieces, end, leadMin }: Form): readonly string[] {
   const tokens = pieces.flatMap((piece, i) => {
-    if (isUnspaced(piece)) return grams(piece, Math.min(2, piece.length));
+    if (isUnspaced(piece)) return toNgrams(piece, Math.min(2, piece.length));
     const isWhole =
       (end === 'word' || i < pieces.length - 1) && isLetterAt(piece, piece.length - 1);
-    const ending = isWhole && piece.length >= GRAM - 1 ? [endToken(piece)] : [];
-    if (piece.length >= GRAM) return [...grams(piece, GRAM), ...ending];
+    const ending = isWhole && piece.length >= GRAM - 1 ? [toEndToken(piece)] : [];
+    if (piece.length >= GRAM) return [...toNgrams(piece, GRAM), ...ending];
     return i === 0 && leadMin !== Infinity ? ending : [piece, ...ending];
   });
   return [...new Set(tokens)];
 }
 
-function endToken(word: string): string {
+function toEndToken(word: string): string {
   return `${word.slice(1 - GRAM)} `;
 }
 
-function grams(text: string, length: number): string[] {
+function toNgrams(text: string, length: number): string[] {
   const found: string[] = [];
   for (let at = 0; at + length <= text.length; at++) found.push(text.slice(at, at + length));
   return found;

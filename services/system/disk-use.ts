@@ -5,19 +5,19 @@ import { dirname, join } from 'node:path';
 /** The unit of `st_blocks`, which is the same on every system. */
 const BLOCK_BYTES = 512;
 
-interface DiskUse {
+interface DiskUsage {
   readonly usedBytes: number;
   readonly freeBytes: number;
 }
 
 /** Skips files that disappear during the scan or that this account cannot read. */
-export async function diskUseOf(folder: string): Promise<DiskUse> {
-  const { freeBytes } = await diskOf(folder);
-  return { usedBytes: await bytesBelow(folder), freeBytes };
+export async function measureDiskUsage(folder: string): Promise<DiskUsage> {
+  const { freeBytes } = await getDiskSpace(folder);
+  return { usedBytes: await measureDirectory(folder), freeBytes };
 }
 
 /** Returns the disk that holds a directory. For a directory that does not exist yet, it uses the parent's disk. */
-export async function diskOf(
+export async function getDiskSpace(
   folder: string,
 ): Promise<{ readonly freeBytes: number; readonly totalBytes: number }> {
   try {
@@ -25,16 +25,16 @@ export async function diskOf(
     return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
   } catch {
     const parent = dirname(folder);
-    return parent === folder ? { freeBytes: 0, totalBytes: 0 } : await diskOf(parent);
+    return parent === folder ? { freeBytes: 0, totalBytes: 0 } : await getDiskSpace(parent);
   }
 }
 
-async function bytesBelow(folder: string): Promise<number> {
+async function measureDirectory(folder: string): Promise<number> {
   let bytes = 0;
   const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
   for (const entry of entries) {
     const path = join(folder, entry.name);
-    if (entry.isDirectory()) bytes += await bytesBelow(path);
+    if (entry.isDirectory()) bytes += await measureDirectory(path);
     else
       bytes += await lstat(path).then(
         ({ blocks }) => blocks * BLOCK_BYTES,

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'mocha';
-import { linesOf } from './launched.ts';
+import { runProgram } from './launched.ts';
 
 /** On a busy machine, the lowest priority gets 1% of a core or less. */
 const LOWEST_MS_MAX = 120_000;
@@ -35,7 +35,7 @@ describe('a process that inspects untrusted files', () => {
       const path = join(directory, 'program.mjs');
       writeFileSync(path, SIGNALLING);
       const priority = constants.priority.PRIORITY_NORMAL;
-      assert.deepEqual(await linesOf({ path, input: '', msMax: 10_000, priority }), ['done']);
+      assert.deepEqual(await runProgram({ path, input: '', msMax: 10_000, priority }), ['done']);
     } finally {
       rmSync(directory, { recursive: true });
     }
@@ -46,7 +46,7 @@ describe('a process that inspects untrusted files', () => {
     try {
       const path = join(directory, 'program.mjs');
       writeFileSync(path, PROGRAM);
-      const lines = await linesOf({ path, input: '', msMax: LOWEST_MS_MAX });
+      const lines = await runProgram({ path, input: '', msMax: LOWEST_MS_MAX });
       assert.equal(lines[0], String(constants.priority.PRIORITY_LOW));
       assert.match(lines[1] ?? '', /nice 19$/);
     } finally {

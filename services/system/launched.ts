@@ -1,11 +1,11 @@
 /** Runs programs that process untrusted files, spawning them from a dedicated launcher process (see launcher.ts for why). */
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { threadFile } from '../../core/thread-file.ts';
-import type { Order, Outcome } from './launcher.ts';
+import { resolveThreadFile } from '../../core/thread-file.ts';
+import type { LaunchRequest, LaunchResult } from './launcher.ts';
 import type { Program } from './own-process.ts';
 
-const LAUNCHER = fileURLToPath(threadFile('./launcher', import.meta.url));
+const LAUNCHER = fileURLToPath(resolveThreadFile('./launcher', import.meta.url));
 
 /** Child processes do not inherit any secrets, only the path to ffmpeg and the scanner, and the trusted certificates. */
 const INHERITED = [
@@ -17,47 +17,47 @@ const INHERITED = [
 ];
 const CA_FLAG = /^--use-(system|openssl)-ca$/;
 
-interface Waiting {
-  readonly done: (lines: readonly string[]) => void;
-  readonly failed: (error: Error) => void;
+interface PendingRun {
+  readonly resolve: (lines: readonly string[]) => void;
+  readonly reject: (error: Error) => void;
 }
 
-const waiting = new Map<number, Waiting>();
+const pending = new Map<number, PendingRun>();
 let launcher: ChildProcess | undefined;
 let nextId = 1;
 
 /** Returns the program's output lines, which are incomplete if it failed or timed out. Rejects if it could not be started. */
-export function linesOf(program: Program): Promise<readonly string[]> {
-  const by = (launcher ??= started());
+export function runProgram(program: Program): Promise<readonly string[]> {
+  const by = (launcher ??= startLauncher());
   const id = nextId++;
-  return new Promise((done, failed) => {
-    waiting.set(id, { done, failed });
+  return new Promise((resolve, reject) => {
+    pending.set(id, { resolve, reject });
     by.ref();
     by.channel?.ref();
-    by.send({ id, program } satisfies Order, (error) => {
-      if (error !== null) take(id)?.failed(error);
+    by.send({ id, program } satisfies LaunchRequest, (error) => {
+      if (error !== null) takePending(id)?.reject(error);
     });
   });
 }
 
-function started(): ChildProcess {
+function startLauncher(): ChildProcess {
   const child = fork(LAUNCHER, {
     execArgv: ['--max-old-space-size=128'],
     env: inheritedEnvironment(),
     serialization: 'advanced',
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
   });
-  child.on('message', (outcome: Outcome) => {
+  child.on('message', (outcome: LaunchResult) => {
     const { id, lines, fault } = outcome;
-    const waits = take(id);
-    if (fault === undefined) waits?.done(lines);
-    else waits?.failed(new Error(fault));
+    const waits = takePending(id);
+    if (fault === undefined) waits?.resolve(lines);
+    else waits?.reject(new Error(fault));
   });
   const ended = (): void => {
     if (launcher !== child) return;
     launcher = undefined;
-    for (const id of [...waiting.keys()])
-      take(id)?.failed(new Error('the launcher process has exited'));
+    for (const id of [...pending.keys()])
+      takePending(id)?.reject(new Error('the launcher process has exited'));
   };
   child.once('error', ended).once('exit', ended);
   return child;
@@ -72,10 +72,10 @@ function inheritedEnvironment(): NodeJS.ProcessEnv {
 }
 
 /** An idle launcher must not keep the server from exiting. */
-function take(id: number): Waiting | undefined {
-  const waits = waiting.get(id);
-  waiting.delete(id);
-  if (waiting.size === 0) {
+function takePending(id: number): PendingRun | undefined {
+  const waits = pending.get(id);
+  pending.delete(id);
+  if (pending.size === 0) {
     launcher?.unref();
     launcher?.channel?.unref();
   }

@@ -21,12 +21,12 @@ export interface Program {
 const running = new Set<() => void>();
 
 /** Kills all running programs. Called once nothing is waiting for their results. */
-export function endAll(): void {
+export function killAll(): void {
   for (const end of running) end();
 }
 
 /** Yields the program's output line by line. The output ends early if the program fails or times out. */
-export async function* linesOf({
+export async function* runIsolated({
   path,
   input,
   msMax,
@@ -40,7 +40,7 @@ export async function* linesOf({
     detached: true,
   });
   const { pid } = child;
-  if (pid !== undefined) void lowered(pid, priority);
+  if (pid !== undefined) void lowerPriority(pid, priority);
   const end = (): void => {
     if (pid === undefined) return;
     try {
@@ -73,7 +73,7 @@ export async function* linesOf({
  * The process leads its own session, so that session's priority is lowered too. This keeps image processing from
  * delaying messages.
  */
-async function lowered(pid: number, priority: number): Promise<void> {
+async function lowerPriority(pid: number, priority: number): Promise<void> {
   for (let tries = 0; tries < 5; tries++)
     try {
       setPriority(pid, priority);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { untilRoundMs } from '../../core/clock.ts';
+import { msUntilNextPeriod } from '../../core/clock.ts';
 import { REAL_CLOCK, REAL_TIMERS } from './real-time.ts';
 
 describe('aligned timers', () => {
@@ -22,7 +22,9 @@ describe('aligned timers', () => {
   });
 
   it('wait for the next aligned time, skipping the one that they fired early for', () => {
-    const waits = [4000, 4030.5, 5999.5].map((ms) => untilRoundMs({ monotonicMs: () => ms }, 2000));
+    const waits = [4000, 4030.5, 5999.5].map((ms) =>
+      msUntilNextPeriod({ monotonicMs: () => ms }, 2000),
+    );
     assert.deepEqual(waits, [2000, 1970, 2001]);
   });
 });

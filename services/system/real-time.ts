@@ -23,7 +23,7 @@ export const REAL_TIMERS: Timers = {
     return { cancel: () => clearTimeout(timer) };
   },
   every(periodMs, fire): Timer {
-    if (periodMs >= IN_STEP_MS_MIN) return inStep(periodMs, fire);
+    if (periodMs >= IN_STEP_MS_MIN) return startAlignedTimer(periodMs, fire);
     const timer = setInterval(fire, periodMs).unref();
     return { cancel: () => clearInterval(timer) };
   },
@@ -37,7 +37,7 @@ export const REAL_TIMERS: Timers = {
  * thread costs more than the work that it then does. Because of the alignment, the first period may be up to a second
  * shorter.
  */
-function inStep(periodMs: number, fire: () => void): Timer {
+function startAlignedTimer(periodMs: number, fire: () => void): Timer {
   const nowMs = performance.now();
   let dueMs = nowMs + periodMs - (nowMs % Math.min(periodMs, STEP_MS_MAX));
   let timer = setTimeout(fired, Math.ceil(dueMs - nowMs)).unref();

@@ -1,6 +1,6 @@
 /** The webhook types and the dependencies of the webhook sender. */
 import type { TopicEvent } from '../events/contract.ts';
-import type { Sealer } from '../database/sealer.ts';
+import type { FieldCipher } from '../database/sealer.ts';
 
 /** A URL that receives the events of selected topics. */
 export interface Webhook {
@@ -22,7 +22,7 @@ export interface KeyedWebhook extends Webhook {
   /** The valid secrets, newest first. */
   readonly secrets: readonly Uint8Array[];
   /** Specific to this webhook. Keeps user content from being stored in the database as plaintext. */
-  readonly sealer: Sealer;
+  readonly sealer: FieldCipher;
 }
 
 export interface DueDelivery {
@@ -37,17 +37,17 @@ export interface DueDelivery {
 /** `failed` means that the delivery was retried for more than a day while the receiver accepted other deliveries. */
 export type DeliveryState = 'waiting' | 'taken' | 'failed';
 
-export interface Outcome {
+export interface DeliveryOutcome {
   readonly number: number;
   readonly state: DeliveryState;
   readonly tries: number;
   /** The time of the next attempt, or undefined if the delivery is finished. */
   readonly dueMs: number | undefined;
-  readonly answer: Answer;
+  readonly answer: AttemptResult;
 }
 
 /** The result of one request. */
-export interface Answer {
+export interface AttemptResult {
   readonly isTaken: boolean;
   /** True if the receiver has permanently opted out of events. */
   readonly isGone: boolean;
@@ -64,12 +64,12 @@ export interface WebhookLedger {
   /** Skips events that are already stored. */
   add(webhook: KeyedWebhook, events: readonly TopicEvent[], nowMs: number): Promise<void>;
   /** Whether at least `count` deliveries are pending. */
-  hasWaiting(webhookId: string, count: number): Promise<boolean>;
+  hasPending(webhookId: string, count: number): Promise<boolean>;
   due(
     webhook: KeyedWebhook,
-    asked: { readonly nowMs: number; readonly limit: number },
+    query: { readonly nowMs: number; readonly limit: number },
   ): Promise<readonly DueDelivery[]>;
-  settle(webhookId: string, outcomes: readonly Outcome[]): Promise<void>;
+  settle(webhookId: string, outcomes: readonly DeliveryOutcome[]): Promise<void>;
   /** Pass undefined when the receiver accepts events again. */
   setFailing(webhookId: string, sinceMs: number | undefined): Promise<void>;
   pause(webhookId: string, nowMs: number, reason: string): Promise<void>;

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import type { ShownMessage } from '../../gateways/api/routine.ts';
-import type { PublicAnswer, PublicRequest } from '../outside/public-fetch.ts';
+import type { ModeratedMessage } from '../../gateways/api/routine.ts';
+import type { PublicResponse, PublicRequest } from '../outside/public-fetch.ts';
 import { Secret } from '../system/secret.ts';
 import { SendHook } from './send-hook.ts';
 
-const MESSAGE: ShownMessage = {
+const MESSAGE: ModeratedMessage = {
   kind: 'message',
   conversationId: 'cnv_a',
   senderUserId: 'usr_a',
@@ -22,13 +22,13 @@ const MESSAGE: ShownMessage = {
 
 class Rules {
   readonly asked: PublicRequest[] = [];
-  answer: () => Partial<PublicAnswer> = () => ({});
+  answer: () => Partial<PublicResponse> = () => ({});
   readonly time = new VirtualTime();
 
   hook(unanswered: 'send' | 'refuse' = 'send'): SendHook {
     return new SendHook({
       ...{ url: 'https://rules.example', secret: new Secret('a secret of the operator') },
-      ...{ unanswered, clock: this.time, log: SILENT },
+      ...{ unanswered, clock: this.time, log: NOOP_LOGGER },
       fetch: async (request) => {
         this.asked.push(request);
         const answer = { url: '', status: 200, headers: {}, body: Buffer.from(''), isCut: false };
@@ -37,7 +37,7 @@ class Rules {
     });
   }
 
-  says(json: object): void {
+  respondWith(json: object): void {
     this.answer = () => ({ body: Buffer.from(JSON.stringify(json)) });
   }
 }
@@ -46,11 +46,11 @@ describe('the send hook', () => {
   it('receives each message with a signature, and its decision is applied', async () => {
     const rules = new Rules();
     const hook = rules.hook();
-    assert.deepEqual(await hook.judge(MESSAGE), { is: 'allow' });
-    rules.says({ action: 'refuse', text: 'no' });
-    assert.deepEqual(await hook.judge(MESSAGE), { is: 'refuse', text: 'no' });
-    rules.says({ action: 'change', text: 'ho' });
-    assert.deepEqual(await hook.judge(MESSAGE), { is: 'change', text: 'ho' });
+    assert.deepEqual(await hook.moderate(MESSAGE), { is: 'allow' });
+    rules.respondWith({ action: 'refuse', text: 'no' });
+    assert.deepEqual(await hook.moderate(MESSAGE), { is: 'refuse', text: 'no' });
+    rules.respondWith({ action: 'change', text: 'ho' });
+    assert.deepEqual(await hook.moderate(MESSAGE), { is: 'change', text: 'ho' });
     const [{ headers = {}, body = '', deadlineMs } = {} as PublicRequest] = rules.asked;
     assert.equal(deadlineMs, 300);
     assert.equal((JSON.parse(String(body)) as { text: string }).text, 'hi');
@@ -65,14 +65,14 @@ describe('the send hook', () => {
     rules.answer = () => {
       throw new ParleyError('DEADLINE', 'no answer');
     };
-    for (let i = 0; i < 5; i++) assert.deepEqual(await hook.judge(MESSAGE), { is: 'allow' });
+    for (let i = 0; i < 5; i++) assert.deepEqual(await hook.moderate(MESSAGE), { is: 'allow' });
     assert.equal(rules.asked.length, 3);
     const paused = (): unknown =>
       hook.metrics().find(({ name }) => name === 'parley_send_hook_paused')?.value;
     assert.equal(paused(), 1);
-    rules.time.pass(60_000);
-    rules.says({ action: 'refuse' });
-    assert.deepEqual(await hook.judge(MESSAGE), { is: 'refuse', text: '' });
+    rules.time.advanceSync(60_000);
+    rules.respondWith({ action: 'refuse' });
+    assert.deepEqual(await hook.moderate(MESSAGE), { is: 'refuse', text: '' });
     assert.equal(paused(), 0);
   });
 
@@ -80,15 +80,15 @@ describe('the send hook', () => {
     const rules = new Rules();
     const hook = rules.hook();
     rules.answer = () => ({ status: 500 });
-    for (let i = 0; i < 5; i++) assert.deepEqual(await hook.judge(MESSAGE), { is: 'allow' });
-    rules.says({ action: 'refuse', text: 'no' });
-    assert.deepEqual(await hook.judge(MESSAGE), { is: 'refuse', text: 'no' });
+    for (let i = 0; i < 5; i++) assert.deepEqual(await hook.moderate(MESSAGE), { is: 'allow' });
+    rules.respondWith({ action: 'refuse', text: 'no' });
+    assert.deepEqual(await hook.moderate(MESSAGE), { is: 'refuse', text: 'no' });
   });
 
   it('blocks messages that get no decision if the operator configures that', async () => {
     const rules = new Rules();
     rules.answer = () => ({ status: 500 });
-    const verdict = await rules.hook('refuse').judge(MESSAGE);
+    const verdict = await rules.hook('refuse').moderate(MESSAGE);
     assert.equal(verdict.is, 'later');
   });
 });

@@ -11,10 +11,10 @@ import {
   type Metered,
   type MetricSample,
 } from '../../core/observe.ts';
-import type { ShownMessage, Verdict } from '../../gateways/api/routine.ts';
+import type { ModeratedMessage, Verdict } from '../../gateways/api/routine.ts';
 import { REAL_NETWORK } from '../outside/public-address.ts';
-import { PublicFetch, type PublicAnswer, type PublicRequest } from '../outside/public-fetch.ts';
-import { secretIn, signedHeaders } from '../outside/signature.ts';
+import { PublicFetch, type PublicResponse, type PublicRequest } from '../outside/public-fetch.ts';
+import { parseSecret, buildSignedHeaders } from '../outside/signature.ts';
 import { REAL_CLOCK } from '../system/real-time.ts';
 import type { Secret } from '../system/secret.ts';
 
@@ -25,12 +25,12 @@ interface SendHookSettings {
   readonly sendHookUnanswered: 'send' | 'refuse';
 }
 
-interface SendHookParts {
+interface SendHookOptions {
   readonly url: string;
   readonly secret: Secret;
   /** How to handle messages while the hook is not responding. */
   readonly unanswered: 'send' | 'refuse';
-  readonly fetch: (request: PublicRequest) => Promise<PublicAnswer>;
+  readonly fetch: (request: PublicRequest) => Promise<PublicResponse>;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -43,36 +43,36 @@ const ALLOW: Verdict = { is: 'allow' };
 const OUTCOMES = ['allow', 'refuse', 'change', 'unanswered', 'paused'] as const;
 
 export class SendHook implements Metered {
-  readonly #parts: SendHookParts;
+  readonly #options: SendHookOptions;
   readonly #counts = new Map<(typeof OUTCOMES)[number], number>();
   /** The number of consecutive calls that did not receive a response. */
   #misses = 0;
   #pausedUntilMs = -Infinity;
-  #saidMs = -Infinity;
+  #loggedMs = -Infinity;
 
-  constructor(parts: SendHookParts) {
-    this.#parts = parts;
+  constructor(options: SendHookOptions) {
+    this.#options = options;
   }
 
-  async judge(message: ShownMessage): Promise<Verdict> {
-    const restMs = this.#pausedUntilMs - this.#parts.clock.monotonicMs();
-    if (restMs > 0) return this.#without('paused', restMs);
+  async moderate(message: ModeratedMessage): Promise<Verdict> {
+    const restMs = this.#pausedUntilMs - this.#options.clock.monotonicMs();
+    if (restMs > 0) return this.#fallBack('paused', restMs);
     try {
-      const verdict = await this.#ask(message);
+      const verdict = await this.#callHook(message);
       this.#misses = 0;
       this.#count(verdict.is === 'later' ? 'unanswered' : verdict.is);
       return verdict;
     } catch (thrown) {
       // Even a malformed response shows that the hook is reachable. Otherwise, users could disable the hook by sending
       // text that breaks it.
-      if (thrown instanceof ParleyError) this.#missed(thrown.message);
-      else this.#answeredBadly(thrown);
-      return this.#without('unanswered', DEADLINE_MS);
+      if (thrown instanceof ParleyError) this.#recordMiss(thrown.message);
+      else this.#logBadResponse(thrown);
+      return this.#fallBack('unanswered', DEADLINE_MS);
     }
   }
 
   metrics(): readonly MetricSample[] {
-    const isPaused = this.#pausedUntilMs > this.#parts.clock.monotonicMs();
+    const isPaused = this.#pausedUntilMs > this.#options.clock.monotonicMs();
     return [
       gauge(
         'parley_send_hook_paused',
@@ -90,25 +90,25 @@ export class SendHook implements Metered {
     ];
   }
 
-  async #ask(message: ShownMessage): Promise<Verdict> {
-    const { url, secret, fetch, clock } = this.#parts;
+  async #callHook(message: ModeratedMessage): Promise<Verdict> {
+    const { url, secret, fetch, clock } = this.#options;
     const timeMs = clock.nowMs();
     const body = JSON.stringify({ type: 'message.sending', timeMs, ...message });
-    const signed = signedHeaders({ id: message.clientMessageId, timeMs, body }, [
-      secretIn(secret.reveal()),
+    const signed = buildSignedHeaders({ id: message.clientMessageId, timeMs, body }, [
+      parseSecret(secret.reveal()),
     ]);
     const answer = await fetch({
       ...{ url, method: 'POST', body, headers: { 'content-type': 'application/json', ...signed } },
       ...{ bytesMax: ANSWER_BYTES_MAX, deadlineMs: DEADLINE_MS },
     });
     if (answer.status < 200 || answer.status > 299) throw new Error(`status ${answer.status}`);
-    return verdictIn(answer.body.toString('utf8'));
+    return parseVerdict(answer.body.toString('utf8'));
   }
 
-  #missed(cause: string): void {
+  #recordMiss(cause: string): void {
     this.#misses++;
     if (this.#misses < MISSES_MAX) return;
-    const { clock, log, unanswered } = this.#parts;
+    const { clock, log, unanswered } = this.#options;
     this.#misses = 0;
     this.#pausedUntilMs = clock.monotonicMs() + PAUSE_MS;
     const meanwhile = unanswered === 'send' ? 'bypass it' : 'are rejected';
@@ -118,18 +118,18 @@ export class SendHook implements Metered {
   }
 
   /** Logs at most once a minute. */
-  #answeredBadly(thrown: unknown): void {
-    const { clock, log } = this.#parts;
+  #logBadResponse(thrown: unknown): void {
+    const { clock, log } = this.#options;
     this.#misses = 0;
-    if (clock.monotonicMs() < this.#saidMs + PAUSE_MS) return;
-    this.#saidMs = clock.monotonicMs();
+    if (clock.monotonicMs() < this.#loggedMs + PAUSE_MS) return;
+    this.#loggedMs = clock.monotonicMs();
     const cause = thrown instanceof SyntaxError ? 'the response is not JSON' : String(thrown);
     log.warn('PARLEY_SEND_HOOK_URL returned an invalid response', { cause });
   }
 
-  #without(outcome: 'unanswered' | 'paused', retryAfterMs: number): Verdict {
+  #fallBack(outcome: 'unanswered' | 'paused', retryAfterMs: number): Verdict {
     this.#count(outcome);
-    return this.#parts.unanswered === 'send' ? ALLOW : { is: 'later', retryAfterMs };
+    return this.#options.unanswered === 'send' ? ALLOW : { is: 'later', retryAfterMs };
   }
 
   #count(outcome: (typeof OUTCOMES)[number]): void {
@@ -138,7 +138,7 @@ export class SendHook implements Metered {
 }
 
 /** The operator configures the URL, so any address is allowed. */
-export function sendHookOf(config: SendHookSettings, log: Logger): SendHook {
+export function createSendHook(config: SendHookSettings, log: Logger): SendHook {
   const outside = new PublicFetch({ ...REAL_NETWORK, allowsPrivate: true });
   return new SendHook({
     url: config.sendHookUrl,
@@ -151,7 +151,7 @@ export function sendHookOf(config: SendHookSettings, log: Logger): SendHook {
 }
 
 /** An empty body allows the message. Throws if the body is not a valid verdict. */
-function verdictIn(body: string): Verdict {
+function parseVerdict(body: string): Verdict {
   if (body.trim() === '') return ALLOW;
   const { action, text = '' } = JSON.parse(body) as { action?: unknown; text?: unknown };
   if (action === 'allow') return ALLOW;

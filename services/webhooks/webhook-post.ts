@@ -2,11 +2,11 @@
 import type { Clock } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import type { TopicEvent } from '../events/contract.ts';
-import { retryAfterOf, type PublicFetch } from '../outside/public-fetch.ts';
-import type { Answer, KeyedWebhook } from './contract.ts';
-import { signedHeaders } from '../outside/signature.ts';
+import { parseRetryAfter, type PublicFetch } from '../outside/public-fetch.ts';
+import type { AttemptResult, KeyedWebhook } from './contract.ts';
+import { buildSignedHeaders } from '../outside/signature.ts';
 
-interface PostParts {
+interface WebhookClientDependencies {
   readonly outside: Pick<PublicFetch, 'fetch'>;
   readonly clock: Clock;
 }
@@ -16,19 +16,19 @@ const DEADLINE_MS = 10_000;
 const ANSWER_BYTES_MAX = 64 * 1024;
 const GONE = 410;
 
-export class WebhookPost {
-  readonly #parts: PostParts;
+export class WebhookClient {
+  readonly #deps: WebhookClientDependencies;
 
-  constructor(parts: PostParts) {
-    this.#parts = parts;
+  constructor(deps: WebhookClientDependencies) {
+    this.#deps = deps;
   }
 
   /** Never rejects. */
   async send(
     { url, secrets }: Pick<KeyedWebhook, 'url' | 'secrets'>,
     { eventId: id, body }: { readonly eventId: string; readonly body: string },
-  ): Promise<Answer> {
-    const { outside, clock } = this.#parts;
+  ): Promise<AttemptResult> {
+    const { outside, clock } = this.#deps;
     const triedMs = clock.nowMs();
     const beganMs = clock.monotonicMs();
     const took = (): { readonly triedMs: number; readonly tookMs: number } => ({
@@ -41,7 +41,7 @@ export class WebhookPost {
         headers: {
           'content-type': 'application/json',
           'user-agent': 'Parley',
-          ...signedHeaders({ id, timeMs: triedMs, body }, secrets),
+          ...buildSignedHeaders({ id, timeMs: triedMs, body }, secrets),
         },
         ...{ bytesMax: ANSWER_BYTES_MAX, deadlineMs: DEADLINE_MS },
       });
@@ -51,7 +51,7 @@ export class WebhookPost {
         isTaken,
         isGone: status === GONE,
         text: isMoved ? `${status} (redirects are not followed)` : String(status),
-        retryAfterMs: isTaken ? 0 : retryAfterOf(headers['retry-after'] ?? ''),
+        retryAfterMs: isTaken ? 0 : parseRetryAfter(headers['retry-after'] ?? ''),
         ...took(),
       };
     } catch (thrown) {
@@ -62,7 +62,7 @@ export class WebhookPost {
 }
 
 /** The body is identical for every attempt. The names `type`, `timestamp` and `data` come from Standard Webhooks. */
-export function bodyOf({ eventId, topic, type, key, timeMs, data }: TopicEvent): string {
+export function buildBody({ eventId, topic, type, key, timeMs, data }: TopicEvent): string {
   const timestamp = new Date(timeMs).toISOString();
   return JSON.stringify({ type, timestamp, data, eventId, topic, key });
 }

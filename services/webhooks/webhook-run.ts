@@ -4,16 +4,16 @@
  */
 import type { Clock, Timers } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
-import { Turns } from '../consumers/turns.ts';
+import { WorkLoops } from '../consumers/turns.ts';
 import { TopicFollower } from '../events/topic-follower.ts';
 import type { Topics } from '../events/topics.ts';
 import type { KeyedWebhook, WebhookLedger } from './contract.ts';
 import type { WebhookSender } from './webhook-sender.ts';
 
-interface RunParts {
-  readonly ledger: Pick<WebhookLedger, 'add' | 'hasWaiting'>;
+interface WebhookRunnerOptions {
+  readonly ledger: Pick<WebhookLedger, 'add' | 'hasPending'>;
   readonly topics: Pick<Topics, 'read' | 'commit'>;
-  readonly sender: Pick<WebhookSender, 'round'>;
+  readonly sender: Pick<WebhookSender, 'sendDue'>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
@@ -25,42 +25,42 @@ const WAITING_MAX = 10_000;
 const AGAIN_MS = 1_000;
 
 /** The group name that a webhook uses to read its topics. */
-export function groupOf(webhookId: string): string {
+export function getGroupName(webhookId: string): string {
   return `webhook-${webhookId}`;
 }
 
-export class WebhookRun {
-  readonly #parts: RunParts;
-  readonly #turns: Turns;
+export class WebhookRunner {
+  readonly #options: WebhookRunnerOptions;
+  readonly #loops: WorkLoops;
   #webhook: KeyedWebhook;
-  #isNews = false;
+  #hasNewEvents = false;
 
-  constructor(parts: RunParts, webhook: KeyedWebhook) {
-    const { timers, log } = parts;
-    this.#parts = parts;
+  constructor(options: WebhookRunnerOptions, webhook: KeyedWebhook) {
+    const { timers, log } = options;
+    this.#options = options;
     this.#webhook = webhook;
-    this.#turns = new Turns({
+    this.#loops = new WorkLoops({
       ...{ name: 'webhook delivery', fields: { webhook: webhook.id }, timers, log },
       max: webhook.topics.length + 1,
     });
   }
 
   start(): void {
-    const { ledger, topics, clock } = this.#parts;
+    const { ledger, topics, clock } = this.#options;
     const { id } = this.#webhook;
-    this.#turns.repeat(() => this.#send());
+    this.#loops.repeat(() => this.#send());
     for (const topic of this.#webhook.topics) {
       const follower = new TopicFollower({
-        ...{ topics, topic, group: groupOf(id) },
-        take: async (events) => {
+        ...{ topics, topic, group: getGroupName(id) },
+        onEvents: async (events) => {
           await ledger.add(this.#webhook, events, clock.nowMs());
-          this.#isNews = true;
-          this.#turns.wake();
+          this.#hasNewEvents = true;
+          this.#loops.wake();
         },
       });
-      this.#turns.repeat(async () => {
-        if (await ledger.hasWaiting(id, WAITING_MAX)) return AGAIN_MS;
-        await follower.turn();
+      this.#loops.repeat(async () => {
+        if (await ledger.hasPending(id, WAITING_MAX)) return AGAIN_MS;
+        await follower.poll();
         return 0;
       });
     }
@@ -72,12 +72,12 @@ export class WebhookRun {
   }
 
   stop(): Promise<void> {
-    return this.#turns.stop();
+    return this.#loops.stop();
   }
 
   async #send(): Promise<number> {
-    this.#isNews = false;
-    const sent = await this.#parts.sender.round(this.#webhook);
-    return sent > 0 || this.#isNews ? 0 : AGAIN_MS;
+    this.#hasNewEvents = false;
+    const sent = await this.#options.sender.sendDue(this.#webhook);
+    return sent > 0 || this.#hasNewEvents ? 0 : AGAIN_MS;
   }
 }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SILENT } from '../../core/observe.ts';
-import type { Answer } from './contract.ts';
-import { MemoryLedger, webhookOf } from './testing/memory-ledger.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
+import type { AttemptResult } from './contract.ts';
+import { MemoryLedger, createWebhook } from './testing/memory-ledger.ts';
 import { WebhookSender } from './webhook-sender.ts';
 
 const HOUR_MS = 3_600_000;
-const WEBHOOK = webhookOf('whk_1');
+const WEBHOOK = createWebhook('whk_1');
 
 /** A fake receiver and a manually advanced clock. */
 class Sending {
@@ -14,7 +14,7 @@ class Sending {
   readonly sent: string[] = [];
   readonly ledger = new MemoryLedger();
   /** The receiver's response to an event. */
-  answer: (eventId: string) => number | Partial<Answer> = () => 200;
+  answer: (eventId: string) => number | Partial<AttemptResult> = () => 200;
   readonly sender = new WebhookSender(
     {
       ledger: this.ledger,
@@ -32,8 +32,8 @@ class Sending {
       },
       clock: { nowMs: () => this.nowMs, monotonicMs: () => this.nowMs },
       random: { unit: () => 0.5, bytes: (count) => new Uint8Array(count) },
-      log: SILENT,
-      answered: () => undefined,
+      log: NOOP_LOGGER,
+      onResult: () => undefined,
     },
     WEBHOOK,
   );
@@ -49,7 +49,7 @@ class Sending {
   /** Advances time one second at a time, running rounds at each step. */
   async pass(ms: number, stepMs = 1_000): Promise<void> {
     for (const untilMs = this.nowMs + ms; this.nowMs < untilMs; this.nowMs += stepMs)
-      while ((await this.sender.round(WEBHOOK)) > 0) if (this.ledger.pauseReason !== '') return;
+      while ((await this.sender.sendDue(WEBHOOK)) > 0) if (this.ledger.pauseReason !== '') return;
   }
 }
 
@@ -67,8 +67,8 @@ describe('sending to a webhook', () => {
 
   it('retries a rejected event without blocking other events', async () => {
     const sending = new Sending();
-    let refusals = 2;
-    sending.answer = (event) => (event === 'a1' && refusals-- > 0 ? 500 : 200);
+    let rejections = 2;
+    sending.answer = (event) => (event === 'a1' && rejections-- > 0 ? 500 : 200);
     sending.add('a1', 'a2', 'b1');
     await sending.pass(4_000);
     assert.deepEqual(new Set(sending.ledger.over.keys()), new Set(['a2', 'b1']));

@@ -5,21 +5,27 @@
  */
 import type { Clock, Random } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
-import type { Answer, DueDelivery, KeyedWebhook, Outcome, WebhookLedger } from './contract.ts';
-import type { WebhookPost } from './webhook-post.ts';
+import type {
+  AttemptResult,
+  DueDelivery,
+  KeyedWebhook,
+  DeliveryOutcome,
+  WebhookLedger,
+} from './contract.ts';
+import type { WebhookClient } from './webhook-post.ts';
 
-interface SenderParts {
+interface WebhookSenderOptions {
   readonly ledger: Pick<WebhookLedger, 'due' | 'settle' | 'setFailing' | 'pause'>;
-  readonly post: Pick<WebhookPost, 'send'>;
+  readonly post: Pick<WebhookClient, 'send'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  readonly answered: (answer: Answer) => void;
+  readonly onResult: (answer: AttemptResult) => void;
 }
 
-interface Tried {
+interface Attempt {
   readonly delivery: DueDelivery;
-  readonly answer: Answer;
+  readonly answer: AttemptResult;
 }
 
 const ROUND_MAX = 256;
@@ -38,38 +44,41 @@ const REST_MS = 1_000;
 const REST_MS_MAX = 5 * MINUTE_MS;
 
 export class WebhookSender {
-  readonly #parts: SenderParts;
+  readonly #options: WebhookSenderOptions;
   #failingSinceMs: number | undefined;
   /** The number of consecutive rounds in which all events failed. */
   #failures = 0;
-  #restUntilMs = -Infinity;
+  #backoffUntilMs = -Infinity;
 
-  constructor(parts: SenderParts, { failingSinceMs }: Pick<KeyedWebhook, 'failingSinceMs'>) {
-    this.#parts = parts;
+  constructor(
+    options: WebhookSenderOptions,
+    { failingSinceMs }: Pick<KeyedWebhook, 'failingSinceMs'>,
+  ) {
+    this.#options = options;
     this.#failingSinceMs = failingSinceMs;
   }
 
   /** Returns the number of events sent, which is 0 if nothing is due or the sender is backing off. */
-  async round(webhook: KeyedWebhook): Promise<number> {
-    const { ledger, clock } = this.#parts;
-    if (clock.monotonicMs() < this.#restUntilMs) return 0;
+  async sendDue(webhook: KeyedWebhook): Promise<number> {
+    const { ledger, clock } = this.#options;
+    if (clock.monotonicMs() < this.#backoffUntilMs) return 0;
     const limit = this.#failures > 0 ? 1 : ROUND_MAX;
     const due = await ledger.due(webhook, { nowMs: clock.nowMs(), limit });
     if (due.length === 0) return 0;
     const tried = await this.#send(webhook, due);
-    const reason = this.#reasonToPause(tried);
+    const reason = this.#findPauseReason(tried);
     const isPaused = reason !== undefined;
     await ledger.settle(
       webhook.id,
-      tried.map((one) => this.#outcomeOf(one, isPaused)),
+      tried.map((one) => this.#toOutcome(one, isPaused)),
     );
     if (isPaused) await this.#pause(webhook, reason);
-    else await this.#noteFailing(webhook, tried);
+    else await this.#updateBackoff(webhook, tried);
     return tried.length;
   }
 
-  async #send(webhook: KeyedWebhook, due: readonly DueDelivery[]): Promise<readonly Tried[]> {
-    const { post, answered } = this.#parts;
+  async #send(webhook: KeyedWebhook, due: readonly DueDelivery[]): Promise<readonly Attempt[]> {
+    const { post, onResult } = this.#options;
     const lanes = new Map<string, DueDelivery[]>();
     for (const delivery of due) {
       const lane = lanes.get(delivery.key);
@@ -77,14 +86,14 @@ export class WebhookSender {
       else lane.push(delivery);
     }
     const waiting = [...lanes.values()];
-    const tried: Tried[] = [];
-    const isHopeless = (): boolean => tried.length >= FAILURES_ENOUGH && !isAnyTaken(tried);
+    const tried: Attempt[] = [];
+    const isHopeless = (): boolean => tried.length >= FAILURES_ENOUGH && !isAnyAccepted(tried);
     const sendLanes = async (): Promise<void> => {
       for (let lane = waiting.shift(); lane !== undefined; lane = waiting.shift())
         for (const delivery of lane) {
           if (isHopeless()) return;
           const answer = await post.send(webhook, delivery);
-          answered(answer);
+          onResult(answer);
           tried.push({ delivery, answer });
         }
     };
@@ -92,7 +101,7 @@ export class WebhookSender {
     return tried;
   }
 
-  #outcomeOf({ delivery, answer }: Tried, isPaused: boolean): Outcome {
+  #toOutcome({ delivery, answer }: Attempt, isPaused: boolean): DeliveryOutcome {
     const { number } = delivery;
     const tries = delivery.tries + 1;
     if (answer.isTaken) return { number, state: 'taken', tries, dueMs: undefined, answer };
@@ -100,51 +109,51 @@ export class WebhookSender {
     if (isPaused) return { number, state: 'waiting', tries: 0, dueMs: answer.triedMs, answer };
     const againMs = AGAIN_MS[delivery.tries];
     if (againMs === undefined) return { number, state: 'failed', tries, dueMs: undefined, answer };
-    const waitMs = Math.max(this.#spread(againMs), answer.retryAfterMs);
+    const waitMs = Math.max(this.#addJitter(againMs), answer.retryAfterMs);
     return { number, state: 'waiting', tries, dueMs: answer.triedMs + waitMs, answer };
   }
 
-  #reasonToPause(tried: readonly Tried[]): string | undefined {
+  #findPauseReason(tried: readonly Attempt[]): string | undefined {
     if (tried.some(({ answer }) => answer.isGone)) return 'the endpoint returned 410 Gone';
-    if (isAnyTaken(tried) || this.#failingSinceMs === undefined) return undefined;
-    if (this.#parts.clock.nowMs() - this.#failingSinceMs < PAUSED_AFTER_MS) return undefined;
+    if (isAnyAccepted(tried) || this.#failingSinceMs === undefined) return undefined;
+    if (this.#options.clock.nowMs() - this.#failingSinceMs < PAUSED_AFTER_MS) return undefined;
     return `deliveries failed for a day; last response: ${tried.at(-1)?.answer.text}`;
   }
 
   async #pause({ id, url }: KeyedWebhook, reason: string): Promise<void> {
-    const { ledger, clock, log } = this.#parts;
+    const { ledger, clock, log } = this.#options;
     await ledger.pause(id, clock.nowMs(), reason);
     log.warn('a webhook is paused', { webhook: id, host: new URL(url).host, cause: reason });
     this.#failures = 0;
     this.#failingSinceMs = undefined;
   }
 
-  async #noteFailing({ id }: KeyedWebhook, tried: readonly Tried[]): Promise<void> {
-    const { ledger, clock } = this.#parts;
+  async #updateBackoff({ id }: KeyedWebhook, tried: readonly Attempt[]): Promise<void> {
+    const { ledger, clock } = this.#options;
     // The receiver may request a delay even while it accepts events.
     const retryAfterMs = Math.max(...tried.map(({ answer }) => answer.retryAfterMs));
     let restMs = 0;
-    if (isAnyTaken(tried)) {
+    if (isAnyAccepted(tried)) {
       this.#failures = 0;
       if (this.#failingSinceMs !== undefined) await ledger.setFailing(id, undefined);
       this.#failingSinceMs = undefined;
     } else {
-      restMs = this.#spread(Math.min(REST_MS_MAX, REST_MS * 2 ** this.#failures));
+      restMs = this.#addJitter(Math.min(REST_MS_MAX, REST_MS * 2 ** this.#failures));
       this.#failures = Math.min(this.#failures + 1, 16);
       if (this.#failingSinceMs === undefined) {
         this.#failingSinceMs = clock.nowMs();
         await ledger.setFailing(id, this.#failingSinceMs);
       }
     }
-    this.#restUntilMs = clock.monotonicMs() + Math.max(restMs, retryAfterMs);
+    this.#backoffUntilMs = clock.monotonicMs() + Math.max(restMs, retryAfterMs);
   }
 
   /** Adds jitter. */
-  #spread(ms: number): number {
-    return ms * (0.75 + this.#parts.random.unit() / 2);
+  #addJitter(ms: number): number {
+    return ms * (0.75 + this.#options.random.unit() / 2);
   }
 }
 
-function isAnyTaken(tried: readonly Tried[]): boolean {
+function isAnyAccepted(tried: readonly Attempt[]): boolean {
   return tried.some(({ answer }) => answer.isTaken);
 }

@@ -8,26 +8,26 @@ import type { TopicEvent } from '../events/contract.ts';
 import type { Database, Row, Value } from '../database/database.ts';
 import { migrate } from '../database/migrate.ts';
 import {
-  bytesIn,
-  idIn,
-  numberIn,
-  oneOfIn,
-  optionalTimeIn,
-  textIn,
-  timeIn,
-  uuidOf,
+  readBytes,
+  readId,
+  readNumber,
+  readEnum,
+  readOptionalTime,
+  readText,
+  readTime,
+  toUuid,
 } from '../database/rows.ts';
 import type { KeyWrap } from '../identity/ports.ts';
-import { Sealer } from '../database/sealer.ts';
+import { FieldCipher } from '../database/sealer.ts';
 import type {
-  Answer,
+  AttemptResult,
   DeliveryState,
   DueDelivery,
   KeyedWebhook,
-  Outcome,
+  DeliveryOutcome,
   WebhookLedger,
 } from './contract.ts';
-import { bodyOf } from './webhook-post.ts';
+import { buildBody } from './webhook-post.ts';
 import { MIGRATIONS, SCHEMA } from './webhook-schema.ts';
 
 /** A delivery as shown to an operator. */
@@ -46,7 +46,7 @@ export interface ListedDelivery {
   readonly answer: string;
 }
 
-export interface DeliveriesWanted {
+export interface DeliveriesQuery {
   readonly webhookId: string;
   /** Lists the deliveries that are older than this event. If '', the list starts from the newest delivery. */
   readonly after: string;
@@ -79,9 +79,9 @@ export class WebhookTables implements WebhookLedger {
   }
 
   /** Returns webhooks oldest first, including removed ones that have not been deleted yet. */
-  async webhooks(): Promise<readonly KeyedWebhook[]> {
+  async listWebhooks(): Promise<readonly KeyedWebhook[]> {
     const text = `select *, former_until > now() as has_former from ${SCHEMA}.webhooks order by webhook_id`;
-    return (await this.#read('all', text, [])).map((row) => this.#webhookIn(row));
+    return (await this.#read('all', text, [])).map((row) => this.#toWebhook(row));
   }
 
   async insert(
@@ -94,7 +94,7 @@ export class WebhookTables implements WebhookLedger {
       `insert into ${SCHEMA}.webhooks (webhook_id, url, topics, created_at, secret, body_key)
        values ($1, $2, $3, $4, $5, $6)`,
       [
-        ...[uuidOf('whk', id), url, topics, new Date(createTimeMs)],
+        ...[toUuid('whk', id), url, topics, new Date(createTimeMs)],
         ...[this.#wrap(secret), this.#wrap(randomBytes(32))],
       ],
     );
@@ -102,11 +102,11 @@ export class WebhookTables implements WebhookLedger {
 
   async markRemoved(webhookId: string): Promise<void> {
     const text = `update ${SCHEMA}.webhooks set is_removed = true where webhook_id = $1`;
-    await this.#write('mark_removed', text, [uuidOf('whk', webhookId)]);
+    await this.#write('mark_removed', text, [toUuid('whk', webhookId)]);
   }
 
   async remove(webhookId: string): Promise<void> {
-    const webhook = uuidOf('whk', webhookId);
+    const webhook = toUuid('whk', webhookId);
     await this.#write('remove', `delete from ${SCHEMA}.webhooks where webhook_id = $1`, [webhook]);
     await this.#deleteAll('remove_deliveries', 'webhook_id = $1', webhook);
   }
@@ -117,7 +117,7 @@ export class WebhookTables implements WebhookLedger {
       'rotate',
       `update ${SCHEMA}.webhooks set (secret, former_secret, former_until) = row($2::bytea, secret, $3::timestamptz)
        where webhook_id = $1`,
-      [uuidOf('whk', webhookId), this.#wrap(secret), new Date(formerUntilMs)],
+      [toUuid('whk', webhookId), this.#wrap(secret), new Date(formerUntilMs)],
     );
   }
 
@@ -126,7 +126,7 @@ export class WebhookTables implements WebhookLedger {
       'resume',
       `update ${SCHEMA}.webhooks set paused_at = null, pause_reason = '', failing_since = null
        where webhook_id = $1`,
-      [uuidOf('whk', webhookId)],
+      [toUuid('whk', webhookId)],
     );
   }
 
@@ -134,7 +134,7 @@ export class WebhookTables implements WebhookLedger {
     await this.#write(
       'pause',
       `update ${SCHEMA}.webhooks set paused_at = $2, pause_reason = $3 where webhook_id = $1`,
-      [uuidOf('whk', webhookId), new Date(nowMs), truncate(reason, TEXT_MAX)],
+      [toUuid('whk', webhookId), new Date(nowMs), truncate(reason, TEXT_MAX)],
     );
   }
 
@@ -142,7 +142,7 @@ export class WebhookTables implements WebhookLedger {
     await this.#write(
       'set_failing',
       `update ${SCHEMA}.webhooks set failing_since = $2 where webhook_id = $1`,
-      [uuidOf('whk', webhookId), sinceMs === undefined ? null : new Date(sinceMs)],
+      [toUuid('whk', webhookId), sinceMs === undefined ? null : new Date(sinceMs)],
     );
   }
 
@@ -155,7 +155,7 @@ export class WebhookTables implements WebhookLedger {
     const rows = events.map((event, i) => ({
       ...{ i, event_id: event.eventId, topic: event.topic, type: event.type, key: event.key },
       event_at: new Date(event.timeMs),
-      body: webhook.sealer.seal(event.eventId, bodyOf(event)).toString('base64'),
+      body: webhook.sealer.seal(event.eventId, buildBody(event)).toString('base64'),
     }));
     await this.#write(
       'add',
@@ -167,18 +167,18 @@ export class WebhookTables implements WebhookLedger {
          key varchar, event_at timestamptz, body text)
        order by i on conflict do nothing`,
       [
-        ...[uuidOf('whk', webhook.id), JSON.stringify(rows), new Date(nowMs)],
+        ...[toUuid('whk', webhook.id), JSON.stringify(rows), new Date(nowMs)],
         isDue ? new Date(nowMs) : null,
       ],
     );
   }
 
-  async hasWaiting(webhookId: string, count: number): Promise<boolean> {
+  async hasPending(webhookId: string, count: number): Promise<boolean> {
     const rows = await this.#read(
       'has_waiting',
       `select from ${SCHEMA}.deliveries where webhook_id = $1 and due_at is not null
        order by number offset $2 limit 1`,
-      [uuidOf('whk', webhookId), count - 1],
+      [toUuid('whk', webhookId), count - 1],
     );
     return rows.length > 0;
   }
@@ -191,22 +191,22 @@ export class WebhookTables implements WebhookLedger {
       'due',
       `select number, event_id, key, body, tries from ${SCHEMA}.deliveries
        where webhook_id = $1 and due_at is not null and due_at <= $2 order by number limit $3`,
-      [uuidOf('whk', webhook.id), new Date(nowMs), limit],
+      [toUuid('whk', webhook.id), new Date(nowMs), limit],
     );
     return rows.map((row) => {
-      const eventId = textIn(row, 'event_id');
+      const eventId = readText(row, 'event_id');
       return {
-        ...{ eventId, number: numberIn(row, 'number'), key: textIn(row, 'key') },
-        ...{ body: String(webhook.sealer.open(eventId, bytesIn(row, 'body'))) },
-        tries: numberIn(row, 'tries'),
+        ...{ eventId, number: readNumber(row, 'number'), key: readText(row, 'key') },
+        ...{ body: String(webhook.sealer.open(eventId, readBytes(row, 'body'))) },
+        tries: readNumber(row, 'tries'),
       };
     });
   }
 
-  async settle(webhookId: string, outcomes: readonly Outcome[]): Promise<void> {
+  async settle(webhookId: string, outcomes: readonly DeliveryOutcome[]): Promise<void> {
     const rows = outcomes.map(({ number, state, tries, dueMs, answer }) => ({
       ...{ number, state, tries, due_at: dueMs === undefined ? null : new Date(dueMs) },
-      ...answered(answer),
+      ...toResultColumns(answer),
     }));
     await this.#write(
       'settle',
@@ -215,19 +215,19 @@ export class WebhookTables implements WebhookLedger {
        from json_to_recordset($2::json) as r (number bigint, state varchar, tries integer,
          due_at timestamptz, tried_at timestamptz, took_ms integer, answer varchar)
        where d.webhook_id = $1 and d.number = r.number`,
-      [uuidOf('whk', webhookId), JSON.stringify(rows)],
+      [toUuid('whk', webhookId), JSON.stringify(rows)],
     );
   }
 
   /** Records the result for an event that was added without being scheduled. */
-  async settleEvent(webhookId: string, eventId: string, answer: Answer): Promise<void> {
-    const { tried_at: triedAt, took_ms: tookMs, answer: text } = answered(answer);
+  async settleEvent(webhookId: string, eventId: string, answer: AttemptResult): Promise<void> {
+    const { tried_at: triedAt, took_ms: tookMs, answer: text } = toResultColumns(answer);
     await this.#write(
       'settle_event',
       `update ${SCHEMA}.deliveries set (state, tries, tried_at, took_ms, answer) = row($3::varchar, 1, $4::timestamptz,
          $5::integer, $6::varchar) where webhook_id = $1 and event_id = $2`,
       [
-        ...[uuidOf('whk', webhookId), eventId, answer.isTaken ? 'taken' : 'failed'],
+        ...[toUuid('whk', webhookId), eventId, answer.isTaken ? 'taken' : 'failed'],
         ...[triedAt, tookMs, text],
       ],
     );
@@ -239,22 +239,22 @@ export class WebhookTables implements WebhookLedger {
     after,
     limit,
     onlyUntaken,
-  }: DeliveriesWanted): Promise<readonly ListedDelivery[]> {
+  }: DeliveriesQuery): Promise<readonly ListedDelivery[]> {
     const rows = await this.#read(
       'list',
       `select * from ${SCHEMA}.deliveries where webhook_id = $1
          and ($2 = '' or number < (select number from ${SCHEMA}.deliveries where webhook_id = $1 and event_id = $2))
          and (not $3::boolean or state <> 'taken')
        order by number desc limit $4`,
-      [uuidOf('whk', webhookId), after, onlyUntaken, limit],
+      [toUuid('whk', webhookId), after, onlyUntaken, limit],
     );
     return rows.map((row) => ({
-      ...{ eventId: textIn(row, 'event_id'), topic: textIn(row, 'topic') },
-      ...{ type: textIn(row, 'type'), timeMs: timeIn(row, 'event_at') },
-      ...{ state: oneOfIn(row, 'state', STATES), tries: numberIn(row, 'tries') },
-      dueTimeMs: optionalTimeIn(row, 'due_at') ?? 0,
-      triedTimeMs: optionalTimeIn(row, 'tried_at') ?? 0,
-      ...{ tookMs: numberIn(row, 'took_ms'), answer: textIn(row, 'answer') },
+      ...{ eventId: readText(row, 'event_id'), topic: readText(row, 'topic') },
+      ...{ type: readText(row, 'type'), timeMs: readTime(row, 'event_at') },
+      ...{ state: readEnum(row, 'state', STATES), tries: readNumber(row, 'tries') },
+      dueTimeMs: readOptionalTime(row, 'due_at') ?? 0,
+      triedTimeMs: readOptionalTime(row, 'tried_at') ?? 0,
+      ...{ tookMs: readNumber(row, 'took_ms'), answer: readText(row, 'answer') },
     }));
   }
 
@@ -264,7 +264,7 @@ export class WebhookTables implements WebhookLedger {
     which: { readonly eventId: string } | { readonly sinceMs: number },
     nowMs: number,
   ): Promise<number> {
-    const webhook = uuidOf('whk', webhookId);
+    const webhook = toUuid('whk', webhookId);
     const wanted = 'eventId' in which ? 'event_id = $4' : "event_at >= $4 and topic <> ''";
     const value = 'eventId' in which ? which.eventId : new Date(which.sinceMs);
     let replayed = 0;
@@ -281,7 +281,7 @@ export class WebhookTables implements WebhookLedger {
       last =
         rows.length < ROWS_AT_ONCE
           ? undefined
-          : Math.max(...rows.map((row) => numberIn(row, 'number')));
+          : Math.max(...rows.map((row) => readNumber(row, 'number')));
     }
     return replayed;
   }
@@ -298,19 +298,19 @@ export class WebhookTables implements WebhookLedger {
       deleted = (await this.#write(name, text, [value])).length;
   }
 
-  #webhookIn(row: Row): KeyedWebhook {
-    const sealer = new Sealer();
-    sealer.use(this.#keyWrap.unwrap(bytesIn(row, 'body_key')));
-    const secrets = [this.#keyWrap.unwrap(bytesIn(row, 'secret'))];
+  #toWebhook(row: Row): KeyedWebhook {
+    const sealer = new FieldCipher();
+    sealer.setSecret(this.#keyWrap.unwrap(readBytes(row, 'body_key')));
+    const secrets = [this.#keyWrap.unwrap(readBytes(row, 'secret'))];
     if (row['has_former'] === true)
-      secrets.push(this.#keyWrap.unwrap(bytesIn(row, 'former_secret')));
+      secrets.push(this.#keyWrap.unwrap(readBytes(row, 'former_secret')));
     return {
-      ...{ id: idIn('whk', row, 'webhook_id'), url: textIn(row, 'url') },
+      ...{ id: readId('whk', row, 'webhook_id'), url: readText(row, 'url') },
       topics: row['topics'] as readonly string[],
-      createTimeMs: timeIn(row, 'created_at'),
-      failingSinceMs: optionalTimeIn(row, 'failing_since'),
-      pausedMs: optionalTimeIn(row, 'paused_at'),
-      pauseReason: textIn(row, 'pause_reason'),
+      createTimeMs: readTime(row, 'created_at'),
+      failingSinceMs: readOptionalTime(row, 'failing_since'),
+      pausedMs: readOptionalTime(row, 'paused_at'),
+      pauseReason: readText(row, 'pause_reason'),
       ...{ secrets, sealer, isRemoved: row['is_removed'] === true },
     };
   }
@@ -328,7 +328,7 @@ export class WebhookTables implements WebhookLedger {
   }
 }
 
-function answered({ triedMs, tookMs, text }: Answer): {
+function toResultColumns({ triedMs, tookMs, text }: AttemptResult): {
   readonly tried_at: Date;
   readonly took_ms: number;
   readonly answer: string;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Timers } from '../../core/clock.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { MemoryLedger, webhookOf } from './testing/memory-ledger.ts';
-import { WebhookPost } from './webhook-post.ts';
+import { MemoryLedger, createWebhook } from './testing/memory-ledger.ts';
+import { WebhookClient } from './webhook-post.ts';
 import { SLOTS, WebhookWorker } from './webhook-worker.ts';
 
 /** Timers fire immediately, so time passes as fast as the test can poll. */
@@ -31,7 +31,7 @@ describe('a worker’s webhooks', () => {
       ledger,
       positions: {
         prepare: async () => undefined,
-        hold: async () => Array.from({ length: SLOTS }, (_, slot) => slot),
+        acquire: async () => Array.from({ length: SLOTS }, (_, slot) => slot),
         release: async () => undefined,
       },
       topics: {
@@ -44,9 +44,9 @@ describe('a worker’s webhooks', () => {
           return { events: read.has(group) ? [] : events, position: 'behind them' };
         },
         commit: async (_, group) => void read.add(group),
-        forget: async (_, group) => void forgotten.push(group),
+        deleteGroup: async (_, group) => void forgotten.push(group),
       },
-      post: new WebhookPost({
+      post: new WebhookClient({
         clock,
         outside: {
           fetch: (request) =>
@@ -60,7 +60,7 @@ describe('a worker’s webhooks', () => {
         },
       }),
       ...{ clock, timers: TIMERS, random: { unit: () => 0.5, bytes: () => new Uint8Array(0) } },
-      log: SILENT,
+      log: NOOP_LOGGER,
     });
   }
 
@@ -73,7 +73,7 @@ describe('a worker’s webhooks', () => {
 
   it('an unresponsive receiver does not block other receivers', async () => {
     const ledger = new MemoryLedger();
-    ledger.all = [webhookOf('whk_slow'), webhookOf('whk_quick')];
+    ledger.all = [createWebhook('whk_slow'), createWebhook('whk_quick')];
     const requests: Request[] = [];
     const worker = workerOf(ledger, requests);
     worker.start();
@@ -91,13 +91,13 @@ describe('a worker’s webhooks', () => {
 
   it('a removed webhook is forgotten, along with its position in the topics', async () => {
     const ledger = new MemoryLedger();
-    ledger.all = [webhookOf('whk_one')];
+    ledger.all = [createWebhook('whk_one')];
     const forgotten: string[] = [];
     const requests: Request[] = [];
     const worker = workerOf(ledger, requests, forgotten);
     worker.start();
     await waitFor(() => requests.length >= 3);
-    ledger.all = [{ ...webhookOf('whk_one'), isRemoved: true }];
+    ledger.all = [{ ...createWebhook('whk_one'), isRemoved: true }];
     await waitFor(() => ledger.all.length === 0);
     await worker.stop();
     assert.deepEqual(forgotten, ['webhook-whk_one']);

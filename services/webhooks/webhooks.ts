@@ -12,8 +12,8 @@ import type { KeyWrap } from '../identity/ports.ts';
 import { REAL_NETWORK } from '../outside/public-address.ts';
 import { PublicFetch } from '../outside/public-fetch.ts';
 import type { Webhook } from './contract.ts';
-import { WebhookDesk } from './webhook-desk.ts';
-import { WebhookPost } from './webhook-post.ts';
+import { WebhookAdminService } from './webhook-desk.ts';
+import { WebhookClient } from './webhook-post.ts';
 import { WebhookTables } from './webhook-tables.ts';
 import { SLOTS, WebhookWorker } from './webhook-worker.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../system/real-time.ts';
@@ -31,7 +31,7 @@ export type WebhookHandlers = Pick<
   | 'replayWebhook'
 >;
 
-interface WebhooksParts {
+interface WebhooksOptions {
   readonly target: DatabaseTarget;
   readonly keyWrap: KeyWrap;
   readonly topics: Topics;
@@ -47,20 +47,20 @@ const STOP_MS = 1_000;
 
 export class Webhooks implements WebhookHandlers {
   readonly #tables: WebhookTables;
-  readonly #outside: PublicFetch;
-  readonly #desk: WebhookDesk;
+  readonly #publicFetch: PublicFetch;
+  readonly #service: WebhookAdminService;
   readonly #worker: WebhookWorker;
   #prepared: Promise<void> | undefined;
 
   /** Starts sending on construction. */
-  constructor({ target, keyWrap, topics, allowsPrivate, worker, isHelper, log }: WebhooksParts) {
+  constructor({ target, keyWrap, topics, allowsPrivate, worker, isHelper, log }: WebhooksOptions) {
     const database = new Database({ target, poolMax: 3 });
     const rules = { ...REAL_NETWORK, allowsPrivate, setting: 'PARLEY_WEBHOOK_PRIVATE' };
     this.#tables = new WebhookTables(database, keyWrap);
-    this.#outside = new PublicFetch(rules);
-    const post = new WebhookPost({ outside: this.#outside, clock: REAL_CLOCK });
+    this.#publicFetch = new PublicFetch(rules);
+    const post = new WebhookClient({ outside: this.#publicFetch, clock: REAL_CLOCK });
     const shared = { topics, post, clock: REAL_CLOCK };
-    this.#desk = new WebhookDesk({ ...shared, tables: this.#tables, rules });
+    this.#service = new WebhookAdminService({ ...shared, tables: this.#tables, rules });
     this.#worker = new WebhookWorker({
       ...shared,
       ledger: this.#tables,
@@ -77,7 +77,7 @@ export class Webhooks implements WebhookHandlers {
     const ended = this.#worker.stop();
     await Promise.race([ended, sleep(STOP_MS, undefined, { ref: false })]);
     // In-flight requests fail now, and their events are redelivered later.
-    this.#outside.stop();
+    this.#publicFetch.stop();
     await Promise.race([ended, sleep(STOP_MS, undefined, { ref: false })]);
     await Promise.race([this.#tables.stop(), sleep(STOP_MS, undefined, { ref: false })]);
   }
@@ -88,15 +88,15 @@ export class Webhooks implements WebhookHandlers {
 
   readonly addWebhook: WebhookHandlers['addWebhook'] = async (request) => {
     const { webhook, secret } = await (await this.#open()).add(request);
-    return { webhook: shapeOf(webhook), secret };
+    return { webhook: toApiWebhook(webhook), secret };
   };
 
   readonly listWebhooks: WebhookHandlers['listWebhooks'] = async () => ({
-    webhooks: (await (await this.#open()).list()).map(shapeOf),
+    webhooks: (await (await this.#open()).list()).map(toApiWebhook),
   });
 
   readonly removeWebhook: WebhookHandlers['removeWebhook'] = async ({ webhookId }) =>
-    shapeOf(await (await this.#open()).remove(webhookId));
+    toApiWebhook(await (await this.#open()).remove(webhookId));
 
   readonly testWebhook: WebhookHandlers['testWebhook'] = async ({ webhookId }) => {
     const { isTaken, text, tookMs } = await (await this.#open()).test(webhookId);
@@ -108,19 +108,19 @@ export class Webhooks implements WebhookHandlers {
 
   readonly resumeWebhook: WebhookHandlers['resumeWebhook'] = async ({ webhookId }) => {
     const { webhook, changed } = await (await this.#open()).resume(webhookId);
-    return { webhook: shapeOf(webhook), changed };
+    return { webhook: toApiWebhook(webhook), changed };
   };
 
   readonly listWebhookDeliveries: WebhookHandlers['listWebhookDeliveries'] = async (wanted) =>
-    (await this.#open()).deliveries(wanted);
+    (await this.#open()).listDeliveries(wanted);
 
-  readonly replayWebhook: WebhookHandlers['replayWebhook'] = async (asked) => {
-    const { webhookId, eventId, sinceTimeMs } = asked;
+  readonly replayWebhook: WebhookHandlers['replayWebhook'] = async (request) => {
+    const { webhookId, eventId, sinceTimeMs } = request;
     return { deliveries: await (await this.#open()).replay(webhookId, eventId, sinceTimeMs) };
   };
 
   /** A failure is not cached, so the next call retries. */
-  async #open(): Promise<WebhookDesk> {
+  async #open(): Promise<WebhookAdminService> {
     this.#prepared ??= this.#tables.prepare().catch((thrown: unknown) => {
       this.#prepared = undefined;
       throw thrown instanceof ParleyError
@@ -133,11 +133,11 @@ export class Webhooks implements WebhookHandlers {
           );
     });
     await this.#prepared;
-    return this.#desk;
+    return this.#service;
   }
 }
 
-function shapeOf(webhook: Webhook): Fields<pb.Webhook> {
+function toApiWebhook(webhook: Webhook): Fields<pb.Webhook> {
   const { id: webhookId, url, topics, createTimeMs, pauseReason } = webhook;
   return {
     ...{ webhookId, url, topics, createTimeMs, pauseReason },

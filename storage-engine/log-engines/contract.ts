@@ -38,14 +38,14 @@ export interface LogBounds {
 
 export interface FeedListener {
   /** Delivers each record once, in order within its shard, and only after the record meets the `Durability` guarantee. */
-  readonly records: (records: readonly StoredRecord[]) => void;
+  readonly onRecords: (records: readonly StoredRecord[]) => void;
   /** Called when records that this feed has not delivered yet were trimmed. The feed stops delivering that shard. */
   readonly trimmed: (shard: number) => void;
   /**
    * Called with the cause when the engine cannot be read, and with undefined when it recovers. The feed retries
    * automatically.
    */
-  readonly troubled: (cause: unknown) => void;
+  readonly onError: (cause: unknown) => void;
 }
 
 /** The listener is never called from inside one of these calls. */
@@ -53,7 +53,7 @@ export interface Feed {
   /** Delivers the shard's records after the given position, replacing any pending deliveries for that shard. */
   follow(shard: number, after: number): void;
   /** Stops delivering the shard until it is followed again. This bounds the backlog of a slow reader. */
-  leave(shard: number): void;
+  unfollow(shard: number): void;
   close(): Promise<void>;
 }
 
@@ -67,16 +67,16 @@ export interface LogEngine {
    * call.
    */
   append(records: readonly ShardRecord[]): Promise<readonly number[]>;
-  feed(listener: FeedListener): Feed;
+  createFeed(listener: FeedListener): Feed;
   /** Returns the bounds of each shard, indexed by shard number. */
-  bounds(): Promise<readonly LogBounds[]>;
+  getBounds(): Promise<readonly LogBounds[]>;
   /** Allows records up to and including `through` to be removed. */
   trim(shard: number, through: number): Promise<void>;
   close(): Promise<void>;
 }
 
 /** Encrypts records to hide their contents from the engine and its operators. */
-export interface RecordSeal {
+export interface RecordCipher {
   /** Adds less than 1 KiB. */
   readonly seal: (shard: number, bytes: Uint8Array) => Uint8Array;
   /** Returns undefined if the record is corrupt or belongs to another key file, cluster or shard. */

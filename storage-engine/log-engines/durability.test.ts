@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Durability } from './contract.ts';
-import { kafkaDurability } from './kafka-topics.ts';
-import { postgresDurability } from './postgres-driver.ts';
+import { assessKafkaDurability } from './kafka-topics.ts';
+import { assessPostgresDurability } from './postgres-driver.ts';
 
 /** Returns the durability promise, followed by the advice in each warning. */
 const gistOf = ({ promise, warnings }: Durability): string[] => [
@@ -32,17 +32,21 @@ describe('durability guarantees of log engine settings', () => {
     ];
     for (const [changed, ...gist] of cases)
       assert.deepEqual(
-        gistOf(postgresDurability(new Map(Object.entries({ ...sound, ...changed })))),
+        gistOf(assessPostgresDurability(new Map(Object.entries({ ...sound, ...changed })))),
         gist,
       );
-    assert.match(postgresDurability(new Map()).warnings.join(), /does not report/);
+    assert.match(assessPostgresDurability(new Map()).warnings.join(), /does not report/);
   });
 
   // https://docs.redpanda.com/current/develop/produce-data/configure-producers/
   it('Redpanda, and brokers that do not report their settings', () => {
     const gist = (settings: Record<string, string>): string[] =>
       gistOf(
-        kafkaDurability({ topic: 't', replicas: 3, settings: new Map(Object.entries(settings)) }),
+        assessKafkaDurability({
+          topic: 't',
+          replicas: 3,
+          settings: new Map(Object.entries(settings)),
+        }),
       );
     for (const caching of ['false', 'disabled'])
       assert.deepEqual(gist({ 'write.caching': caching }), ['synced on 2 brokers or more']);
@@ -61,7 +65,11 @@ describe('durability guarantees of log engine settings', () => {
         'retention.ms': '-1',
         ...changed,
       };
-      return kafkaDurability({ topic: 't', replicas: 3, settings: new Map(Object.entries(all)) });
+      return assessKafkaDurability({
+        topic: 't',
+        replicas: 3,
+        settings: new Map(Object.entries(all)),
+      });
     };
     const [two, unclean] = ['synced on 2 brokers or more', 'unclean.leader.election.enable'];
     const cases: [Record<string, string>, ...string[]][] = [

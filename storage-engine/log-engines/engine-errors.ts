@@ -3,31 +3,34 @@ import { ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
 import { RECORD_BYTES_MAX, type LogEngine, type ShardRecord } from './contract.ts';
 
-export type Logs = Parameters<LogEngine['open']>[0];
+export type LogIdentity = Parameters<LogEngine['open']>[0];
 
 /** A possibly transient error. The caller retries. */
-export function unavailable(message: string, cause?: unknown): ParleyError {
+export function unavailableError(message: string, cause?: unknown): ParleyError {
   return new ParleyError('BACKEND_UNAVAILABLE', message, {}, { cause, retryAfterMs: 1_000 });
 }
 
 /** An error that persists until an operator changes the setting or the engine. */
-export function misconfigured(message: string, cause?: unknown): ParleyError {
+export function configError(message: string, cause?: unknown): ParleyError {
   return new ParleyError('BAD_FIELD', message, { field: 'logUrl' }, { cause });
 }
 
-export function closed(): ParleyError {
+export function closedError(): ParleyError {
   return new ParleyError('DRAINING', 'the connection to the log engine is closed');
 }
 
 /** `where` describes the location of the logs, such as "the topic parley.log". */
-export function checkSameLogs(where: string, logs: { found: Logs; wanted: Logs }): void {
+export function assertSameLogs(
+  where: string,
+  logs: { found: LogIdentity; wanted: LogIdentity },
+): void {
   const { found, wanted } = logs;
   if (found.cluster !== wanted.cluster)
-    throw misconfigured(
+    throw configError(
       `${where} holds the logs of another cluster (${found.cluster}; this one is ${wanted.cluster}): use a separate log location for each cluster`,
     );
   if (found.shards !== wanted.shards)
-    throw misconfigured(
+    throw configError(
       `${where} holds the logs of ${found.shards} shards, but this cluster has ${wanted.shards}`,
     );
 }

@@ -13,10 +13,10 @@ import {
   type ConnectionOptions,
 } from '@platformatic/kafka';
 import { ParleyError } from '../../core/errors.ts';
-import { closed, misconfigured, unavailable } from './engine-errors.ts';
+import { closedError, configError, unavailableError } from './engine-errors.ts';
 import type { Lane } from './log-driver.ts';
 
-export interface KafkaAccess {
+export interface KafkaConfig {
   readonly brokers: readonly string[];
   readonly security: Pick<ConnectionOptions, 'tls' | 'sasl'>;
 }
@@ -40,63 +40,63 @@ const LASTING =
   /AUTHENTICATION|AUTHORIZATION|SASL_MECHANISM|CERT|^UNABLE_TO_|POLICY_VIOLATION|INVALID_(CONFIG|TOPIC)|TOO_LARGE/;
 
 export class KafkaBrokers {
-  readonly #access: KafkaAccess;
+  readonly #config: KafkaConfig;
   readonly #connections = new Map<string, { connection: Connection; ready: Promise<void> }>();
   readonly #topics = new Map<string, readonly Partition[]>();
   #addresses = new Map<number, string>();
   #controller = -1;
-  #turn = 0;
+  #brokerIndex = 0;
   #isClosed = false;
 
-  constructor(access: KafkaAccess) {
-    this.#access = access;
+  constructor(access: KafkaConfig) {
+    this.#config = access;
   }
 
   /** Runs `attempt` until it succeeds or times out. Refreshes the partition leaders after each failure. */
-  async persist<T>(attempt: () => Promise<T>, attemptsMsMax: number = ATTEMPTS_MS_MAX): Promise<T> {
+  async retry<T>(attempt: () => Promise<T>, attemptsMsMax: number = ATTEMPTS_MS_MAX): Promise<T> {
     const endMs = performance.now() + attemptsMsMax;
     for (;;) {
       try {
         return await attempt();
       } catch (cause) {
-        if (this.#isClosed) throw closed();
+        if (this.#isClosed) throw closedError();
         this.#topics.clear();
-        const refusal = refusalOf(cause);
-        if (refusal.reason !== 'BACKEND_UNAVAILABLE' || performance.now() >= endMs) throw refusal;
+        const error = toEngineError(cause);
+        if (error.reason !== 'BACKEND_UNAVAILABLE' || performance.now() >= endMs) throw error;
       }
       await sleep(ATTEMPT_PAUSE_MS);
     }
   }
 
   /** Queries all leaders concurrently, each for its own partitions. Rejects only after every leader has responded or failed. */
-  async askLeaders(
+  async queryLeaders(
     lane: Lane,
     { topic, partitions }: Partitions,
-    ask: (connection: Connection, led: readonly Partition[]) => Promise<void>,
+    query: (connection: Connection, led: readonly Partition[]) => Promise<void>,
   ): Promise<void> {
     const known = this.#topics.get(topic) ?? (await this.describe(lane, topic));
     const wanted = known.filter(({ partitionIndex }) => partitions.includes(partitionIndex));
     if (wanted.length < partitions.length) throw new Error(`${topic} is missing a partition`);
-    const asked = [...new Set(wanted.map(({ leaderId }) => leaderId))].map(async (id) => {
+    const requests = [...new Set(wanted.map(({ leaderId }) => leaderId))].map(async (id) => {
       const address = this.#addresses.get(id);
       if (address === undefined) throw new Error(`a partition of ${topic} has no leader`);
       const led = wanted.filter(({ leaderId }) => leaderId === id);
-      await ask(await this.#connect(lane, address), led);
+      await query(await this.#connect(lane, address), led);
     });
-    for (const outcome of await Promise.allSettled(asked))
+    for (const outcome of await Promise.allSettled(requests))
       if (outcome.status === 'rejected') throw outcome.reason;
   }
 
   /** Always bypasses the cache. */
   async describe(lane: Lane, topic: string): Promise<readonly Partition[]> {
-    const partitions = (await this.#metadata(lane, [topic])).topics[0]?.partitions ?? [];
+    const partitions = (await this.#fetchMetadata(lane, [topic])).topics[0]?.partitions ?? [];
     this.#topics.set(topic, partitions);
     return partitions;
   }
 
   /** Returns the broker that creates topics, and the number of brokers. */
-  async controller(): Promise<{ connection: Connection; brokers: number }> {
-    const { brokers } = await this.#metadata('upkeep', []);
+  async getController(): Promise<{ connection: Connection; brokers: number }> {
+    const { brokers } = await this.#fetchMetadata('upkeep', []);
     const address = this.#addresses.get(this.#controller);
     if (address === undefined) throw new Error('no controller is available');
     return { connection: await this.#connect('upkeep', address), brokers: brokers.length };
@@ -104,39 +104,39 @@ export class KafkaBrokers {
 
   close(): void {
     this.#isClosed = true;
-    for (const { connection } of this.#connections.values()) end(connection);
+    for (const { connection } of this.#connections.values()) destroyConnection(connection);
     this.#connections.clear();
   }
 
   /** Tries the broker that responded last, and moves on to the next broker after a failure. */
-  async #metadata(lane: Lane, topics: string[]): Promise<metadataV7.MetadataResponse> {
-    const all = [...new Set([...this.#access.brokers, ...this.#addresses.values()])];
-    const turn = this.#turn;
+  async #fetchMetadata(lane: Lane, topics: string[]): Promise<metadataV7.MetadataResponse> {
+    const all = [...new Set([...this.#config.brokers, ...this.#addresses.values()])];
+    const turn = this.#brokerIndex;
     try {
       const connection = await this.#connect(lane, all[turn % all.length] as string);
-      const answer = await answerOf(metadataV7.api.async(connection, topics, false));
+      const answer = await awaitResponse(metadataV7.api.async(connection, topics, false));
       const addressOf = (host: string, port: number): string =>
         host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
       this.#addresses = new Map(
         answer.brokers.map(({ nodeId, host, port }) => [nodeId, addressOf(host, port)]),
       );
       this.#controller = answer.controllerId;
-      for (const { errorCode } of answer.topics) checkCode(errorCode);
+      for (const { errorCode } of answer.topics) checkErrorCode(errorCode);
       return answer;
     } catch (cause) {
-      this.#turn = turn + 1;
+      this.#brokerIndex = turn + 1;
       throw cause;
     }
   }
 
   async #connect(lane: Lane, address: string): Promise<Connection> {
-    if (this.#isClosed) throw closed();
+    if (this.#isClosed) throw closedError();
     const key = `${lane} ${address}`;
     let kept = this.#connections.get(key);
     if (kept === undefined || /^(closing|closed|error)$/.test(kept.connection.status)) {
-      if (kept !== undefined) end(kept.connection);
+      if (kept !== undefined) destroyConnection(kept.connection);
       const connection = new Connection('parley-log', {
-        ...this.#access.security,
+        ...this.#config.security,
         connectTimeout: CONNECT_DEADLINE_MS,
         requestTimeout: REQUEST_DEADLINE_MS,
       });
@@ -149,7 +149,7 @@ export class KafkaBrokers {
     try {
       await kept.ready;
     } catch (cause) {
-      end(kept.connection);
+      destroyConnection(kept.connection);
       if (this.#connections.get(key) === kept) this.#connections.delete(key);
       throw cause;
     }
@@ -158,7 +158,7 @@ export class KafkaBrokers {
 }
 
 /** The library throws if any partition in a response has an error, but the other partitions' results are still valid. */
-export async function answerOf<T>(request: Promise<T>): Promise<T> {
+export async function awaitResponse<T>(request: Promise<T>): Promise<T> {
   try {
     return await request;
   } catch (cause) {
@@ -167,12 +167,12 @@ export async function answerOf<T>(request: Promise<T>): Promise<T> {
   }
 }
 
-export function checkCode(errorCode: number, words: string | null | undefined = null): void {
+export function checkErrorCode(errorCode: number, words: string | null | undefined = null): void {
   if (errorCode !== 0) throw new ProtocolError(errorCode, words ?? null);
 }
 
 /** Skips the graceful close, because a hung broker would block the caller. */
-function end(connection: Connection): void {
+function destroyConnection(connection: Connection): void {
   (connection.socket as Connection['socket'] | undefined)?.destroy(
     new Error('the connection was closed'),
   );
@@ -182,7 +182,7 @@ function end(connection: Connection): void {
  * The library nests errors, and the innermost error is the most informative. The error object is not retained, because
  * it may contain a response.
  */
-function refusalOf(thrown: unknown): ParleyError {
+function toEngineError(thrown: unknown): ParleyError {
   if (thrown instanceof ParleyError) return thrown;
   let [words, isLasting] = ['unknown error', false];
   for (
@@ -198,5 +198,5 @@ function refusalOf(thrown: unknown): ParleyError {
         : at.message;
   }
   const message = `the Kafka log engine is unavailable (${words})`;
-  return isLasting ? misconfigured(message) : unavailable(message);
+  return isLasting ? configError(message) : unavailableError(message);
 }

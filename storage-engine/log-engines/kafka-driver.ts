@@ -11,16 +11,21 @@ import {
   produceV7,
 } from '@platformatic/kafka';
 import type { Durability, LogBounds, ShardRecord, StoredRecord } from './contract.ts';
-import { checkSameLogs, misconfigured, type Logs } from './engine-errors.ts';
+import { assertSameLogs, configError, type LogIdentity } from './engine-errors.ts';
 import {
-  answerOf,
+  awaitResponse,
   BROKER_WAIT_MS,
-  checkCode,
+  checkErrorCode,
   KafkaBrokers,
-  type KafkaAccess,
+  type KafkaConfig,
 } from './kafka-brokers.ts';
-import { BATCH_BYTES_MAX, kafkaDurability, makeTopic, settingsOf } from './kafka-topics.ts';
-import type { Lane, LogDriver, ReadFrom, ReadRecords } from './log-driver.ts';
+import {
+  BATCH_BYTES_MAX,
+  assessKafkaDurability,
+  ensureTopic,
+  fetchTopicSettings,
+} from './kafka-topics.ts';
+import type { Lane, LogDriver, ReadCursor, ReadResult } from './log-driver.ts';
 
 const LOGS_FORMAT = 1;
 /** New topics take a while to elect leaders. */
@@ -38,26 +43,30 @@ export class KafkaDriver implements LogDriver {
   #shards: readonly number[] = [];
   #reads = 0;
 
-  constructor(target: KafkaAccess & { readonly prefix: string }) {
+  constructor(target: KafkaConfig & { readonly prefix: string }) {
     this.#brokers = new KafkaBrokers(target);
     this.#topic = `${target.prefix}.log`;
   }
 
-  async open(wanted: Logs): Promise<Durability> {
+  async open(wanted: LogIdentity): Promise<Durability> {
     const [brokers, topic] = [this.#brokers, this.#topic];
     const where = `the topic ${topic}`;
-    return brokers.persist(async () => {
-      checkSameLogs(where, { found: await this.#owner(wanted), wanted });
-      await makeTopic(brokers, topic, wanted.shards);
+    return brokers.retry(async () => {
+      assertSameLogs(where, { found: await this.#claimOwnership(wanted), wanted });
+      await ensureTopic(brokers, topic, wanted.shards);
       const partitions = await brokers.describe('upkeep', topic);
       if (partitions.length < wanted.shards)
-        throw misconfigured(
+        throw configError(
           `${where} has ${partitions.length} partitions, but needs one for each of the ${wanted.shards} shards`,
         );
       this.#shards = Array.from({ length: wanted.shards }, (_, shard) => shard);
-      await this.#ends('upkeep', this.#shards, ENDS.next);
+      await this.#listOffsets('upkeep', this.#shards, ENDS.next);
       const replicas = Math.min(...partitions.map(({ replicaNodes }) => replicaNodes.length));
-      return kafkaDurability({ topic, replicas, settings: await settingsOf(brokers, topic) });
+      return assessKafkaDurability({
+        topic,
+        replicas,
+        settings: await fetchTopicSettings(brokers, topic),
+      });
     }, OPEN_MS_MAX);
   }
 
@@ -70,8 +79,8 @@ export class KafkaDriver implements LogDriver {
       waiting.set(record.shard, ofShard);
     }
     while (waiting.size > 0)
-      await this.#brokers.persist(() => {
-        const batches = new Map([...waiting].map(([shard, all]) => [shard, firstBatchOf(all)]));
+      await this.#brokers.retry(() => {
+        const batches = new Map([...waiting].map(([shard, all]) => [shard, takeFirstBatch(all)]));
         return this.#produce(this.#topic, batches, (shard, firstPosition) => {
           const left = waiting.get(shard) ?? [];
           for (const [nth, { at }] of left.splice(0, batches.get(shard)?.length).entries())
@@ -82,25 +91,25 @@ export class KafkaDriver implements LogDriver {
     return positions;
   }
 
-  read(from: readonly ReadFrom[]): Promise<ReadRecords> {
+  read(from: readonly ReadCursor[]): Promise<ReadResult> {
     // When a response is full, the partitions listed first are served first, so rotate the order.
     const first = this.#reads++ % from.length;
     const turned = [...from.slice(first), ...from.slice(0, first)];
-    return this.#brokers.persist(async () => {
+    return this.#brokers.retry(async () => {
       const { records, outside } = await this.#fetch('read', this.#topic, turned);
       if (outside.length === 0) return { records, trimmed: [] };
-      const firsts = await this.#ends('read', outside, ENDS.first);
+      const firsts = await this.#listOffsets('read', outside, ENDS.first);
       const behind = from.filter(({ shard, after }) => after < (firsts.get(shard) ?? 0));
       return { records, trimmed: behind.map(({ shard }) => shard) };
     });
   }
 
   bounds(): Promise<readonly LogBounds[]> {
-    return this.#brokers.persist(async () => {
+    return this.#brokers.retry(async () => {
       // A leader that does not yet know it has been deposed would report a stale end offset.
       await this.#brokers.describe('bounds', this.#topic);
-      const firsts = await this.#ends('bounds', this.#shards, ENDS.first);
-      const nexts = await this.#ends('bounds', this.#shards, ENDS.next);
+      const firsts = await this.#listOffsets('bounds', this.#shards, ENDS.first);
+      const nexts = await this.#listOffsets('bounds', this.#shards, ENDS.next);
       return this.#shards.map((shard) => ({
         first: (firsts.get(shard) as number) + 1,
         last: nexts.get(shard) as number,
@@ -110,10 +119,10 @@ export class KafkaDriver implements LogDriver {
 
   trim(shard: number, through: number): Promise<void> {
     const topic = this.#topic;
-    return this.#brokers.persist(async () => {
-      const last = (await this.#ends('upkeep', [shard], ENDS.next)).get(shard) as number;
+    return this.#brokers.retry(async () => {
+      const last = (await this.#listOffsets('upkeep', [shard], ENDS.next)).get(shard) as number;
       const partitions = [{ partitionIndex: shard, offset: BigInt(Math.min(through, last)) }];
-      await this.#brokers.askLeaders('upkeep', { topic, partitions: [shard] }, async (leader) => {
+      await this.#brokers.queryLeaders('upkeep', { topic, partitions: [shard] }, async (leader) => {
         await deleteRecordsV1.api.async(leader, [{ name: topic, partitions }], BROKER_WAIT_MS);
       });
     });
@@ -125,10 +134,10 @@ export class KafkaDriver implements LogDriver {
   }
 
   /** If several clusters start at once, the one whose record comes first is the owner. */
-  async #owner({ cluster, shards }: Logs): Promise<Logs> {
+  async #claimOwnership({ cluster, shards }: LogIdentity): Promise<LogIdentity> {
     const topic = `${this.#topic}-owner`;
-    await makeTopic(this.#brokers, topic, 1);
-    const read = (): Promise<Fetched> => this.#fetch('upkeep', topic, [{ shard: 0, after: 0 }]);
+    await ensureTopic(this.#brokers, topic, 1);
+    const read = (): Promise<FetchResult> => this.#fetch('upkeep', topic, [{ shard: 0, after: 0 }]);
     let found = await read();
     if (found.records.length === 0 && found.outside.length === 0) {
       const bytes = Buffer.from(`parley-logs ${LOGS_FORMAT} ${shards} ${cluster}`);
@@ -136,13 +145,13 @@ export class KafkaDriver implements LogDriver {
       found = await read();
     }
     if (found.outside.length > 0)
-      throw misconfigured(
+      throw configError(
         `the topic ${topic} has lost its first record: delete the topic, and the next start recreates it with retention.ms=-1`,
       );
-    const said = new TextDecoder().decode(found.records[0]?.bytes);
-    const [, format, count, owner = ''] = /^parley-logs (\d+) (\d+) (.*)$/s.exec(said) ?? [];
+    const text = new TextDecoder().decode(found.records[0]?.bytes);
+    const [, format, count, owner = ''] = /^parley-logs (\d+) (\d+) (.*)$/s.exec(text) ?? [];
     if (Number(format) !== LOGS_FORMAT)
-      throw misconfigured(
+      throw configError(
         `the topic ${topic} describes no logs that this version of Parley can read`,
       );
     return { cluster: owner, shards: Number(count) };
@@ -155,14 +164,14 @@ export class KafkaDriver implements LogDriver {
     stored: (shard: number, firstPosition: number) => void,
   ): Promise<void> {
     const partitions = [...batches.keys()];
-    return this.#brokers.askLeaders('write', { topic, partitions }, async (leader, led) => {
+    return this.#brokers.queryLeaders('write', { topic, partitions }, async (leader, led) => {
       const messages = led
         .flatMap(({ partitionIndex }) => batches.get(partitionIndex) ?? [])
         .map(({ shard, bytes }) => ({
           ...{ topic, partition: shard },
           value: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length),
         }));
-      const answer = await answerOf(
+      const answer = await awaitResponse(
         produceV7.api.async(leader, ProduceAcks.ALL, BROKER_WAIT_MS, messages, {}),
       );
       const each =
@@ -171,15 +180,15 @@ export class KafkaDriver implements LogDriver {
           : answer.responses.flatMap((one) => one.partitionResponses);
       for (const { index, errorCode, baseOffset } of each)
         if (errorCode === 0) stored(index, Number(baseOffset) + 1);
-      for (const { errorCode } of each) checkCode(errorCode);
+      for (const { errorCode } of each) checkErrorCode(errorCode);
       if (each.length !== led.length) throw new Error('the response is missing a partition');
     });
   }
 
-  async #fetch(lane: Lane, topic: string, from: readonly ReadFrom[]): Promise<Fetched> {
+  async #fetch(lane: Lane, topic: string, from: readonly ReadCursor[]): Promise<FetchResult> {
     const afters = new Map(from.map(({ shard, after }) => [shard, after]));
-    const found: Fetched = { records: [], outside: [] };
-    await this.#brokers.askLeaders(
+    const found: FetchResult = { records: [], outside: [] };
+    await this.#brokers.queryLeaders(
       lane,
       { topic, partitions: [...afters.keys()] },
       async (leader, led) => {
@@ -189,7 +198,7 @@ export class KafkaDriver implements LogDriver {
           partitionMaxBytes: READ_BYTES.partition,
         }));
         // No waiting, no transactions and no fetch session.
-        const answer = await answerOf(
+        const answer = await awaitResponse(
           fetchV11.api.async(
             leader,
             0,
@@ -203,22 +212,22 @@ export class KafkaDriver implements LogDriver {
             '',
           ),
         );
-        checkCode(answer.errorCode);
+        checkErrorCode(answer.errorCode);
         for (const partition of answer.responses.flatMap((one) => one.partitions))
-          gather(found, partition, afters.get(partition.partitionIndex) as number);
+          collectRecords(found, partition, afters.get(partition.partitionIndex) as number);
       },
     );
     return found;
   }
 
   /** Offsets, by shard. */
-  async #ends(
+  async #listOffsets(
     lane: Lane,
     shards: readonly number[],
     timestamp: bigint,
   ): Promise<Map<number, number>> {
     const [topic, ends] = [this.#topic, new Map<number, number>()];
-    await this.#brokers.askLeaders(lane, { topic, partitions: shards }, async (leader, led) => {
+    await this.#brokers.queryLeaders(lane, { topic, partitions: shards }, async (leader, led) => {
       const partitions = led.map(({ partitionIndex, leaderEpoch }) => ({
         ...{ partitionIndex, currentLeaderEpoch: leaderEpoch, timestamp },
       }));
@@ -230,17 +239,21 @@ export class KafkaDriver implements LogDriver {
   }
 }
 
-interface Fetched {
+interface FetchResult {
   readonly records: StoredRecord[];
   /** Partitions for which the requested offset was out of range. */
   readonly outside: number[];
 }
 
 /** Brokers send whole batches, which may start before the requested offset. */
-function gather(found: Fetched, partition: fetchV11.FetchResponsePartition, after: number): void {
+function collectRecords(
+  found: FetchResult,
+  partition: fetchV11.FetchResponsePartition,
+  after: number,
+): void {
   const shard = partition.partitionIndex;
   if (partition.errorCode === OFFSET_OUT_OF_RANGE) return void found.outside.push(shard);
-  checkCode(partition.errorCode);
+  checkErrorCode(partition.errorCode);
   for (const { firstOffset, records } of partition.records ?? [])
     for (const { offsetDelta, value } of records) {
       const position = Number(firstOffset) + offsetDelta + 1;
@@ -249,7 +262,7 @@ function gather(found: Fetched, partition: fetchV11.FetchResponsePartition, afte
     }
 }
 
-function firstBatchOf(records: readonly ShardRecord[]): readonly ShardRecord[] {
+function takeFirstBatch(records: readonly ShardRecord[]): readonly ShardRecord[] {
   let bytes: number = OVERHEAD_BYTES.batch;
   const beyond = records.findIndex(
     (record) => (bytes += record.bytes.length + OVERHEAD_BYTES.record) > BATCH_BYTES_MAX,

@@ -1,8 +1,13 @@
 /** Creates the log topics and derives durability guarantees from their settings. */
 import { createTopicsV4, describeConfigsV2 } from '@platformatic/kafka';
 import { RECORD_BYTES_MAX, type Durability } from './contract.ts';
-import { misconfigured } from './engine-errors.ts';
-import { answerOf, BROKER_WAIT_MS, checkCode, type KafkaBrokers } from './kafka-brokers.ts';
+import { configError } from './engine-errors.ts';
+import {
+  awaitResponse,
+  BROKER_WAIT_MS,
+  checkErrorCode,
+  type KafkaBrokers,
+} from './kafka-brokers.ts';
 
 /** The maximum amount of data that one request sends to one partition. A broker accepts or rejects the batch as a whole. */
 export const BATCH_BYTES_MAX: number = RECORD_BYTES_MAX + 1024;
@@ -21,7 +26,7 @@ const SETTINGS = {
   'flush.messages': '1',
 } as const;
 
-export interface TopicFacts {
+export interface TopicInfo {
   readonly topic: string;
   /** The lowest replica count of any partition. */
   readonly replicas: number;
@@ -29,7 +34,7 @@ export interface TopicFacts {
 }
 
 /** If an operator has already created the topic, it is left unchanged, and permission to create topics is not required. */
-export async function makeTopic(
+export async function ensureTopic(
   brokers: KafkaBrokers,
   name: string,
   partitions: number,
@@ -41,23 +46,23 @@ export async function makeTopic(
     if (!(cause instanceof Error && 'apiCode' in cause && cause.apiCode === CODES.unknownTopic))
       throw cause;
   }
-  const controller = await brokers.controller();
+  const controller = await brokers.getController();
   const replicationFactor = Math.min(REPLICAS, controller.brokers);
   const settings = { ...SETTINGS, 'min.insync.replicas': String(Math.min(2, replicationFactor)) };
   const configs = Object.entries(settings).map(([key, value]) => ({ name: key, value }));
   const topic = { name, numPartitions: partitions, replicationFactor, assignments: [], configs };
-  const answer = await answerOf(
+  const answer = await awaitResponse(
     createTopicsV4.api.async(controller.connection, [topic], BROKER_WAIT_MS, false),
   );
   for (const { errorCode, errorMessage } of answer.topics)
-    if (errorCode !== CODES.topicExists) checkCode(errorCode, errorMessage);
+    if (errorCode !== CODES.topicExists) checkErrorCode(errorCode, errorMessage);
 }
 
-export async function settingsOf(
+export async function fetchTopicSettings(
   brokers: KafkaBrokers,
   topic: string,
-): Promise<TopicFacts['settings']> {
-  const { connection } = await brokers.controller();
+): Promise<TopicInfo['settings']> {
+  const { connection } = await brokers.getController();
   const { results } = await describeConfigsV2.api.async(connection, [
     { resourceType: TOPIC_RESOURCE, resourceName: topic, configurationKeys: null },
   ]);
@@ -65,16 +70,16 @@ export async function settingsOf(
 }
 
 /** Throws if the topic is unsuitable for the records. */
-export function kafkaDurability({ topic, replicas, settings }: TopicFacts): Durability {
+export function assessKafkaDurability({ topic, replicas, settings }: TopicInfo): Durability {
   if (settings.get('cleanup.policy')?.includes('compact') === true)
-    throw misconfigured(`the topic ${topic} is compacted: set cleanup.policy=delete`);
+    throw configError(`the topic ${topic} is compacted: set cleanup.policy=delete`);
   if (Number(settings.get('max.message.bytes') ?? Infinity) < BATCH_BYTES_MAX)
-    throw misconfigured(
+    throw configError(
       `the topic ${topic} rejects large records: set max.message.bytes=${BATCH_BYTES_MAX} or more`,
     );
   const warnings: string[] = [];
-  const warn = (what: string, mend: string): void =>
-    void warnings.push(`the topic ${topic} ${what} loses acknowledged messages: ${mend}`);
+  const warn = (what: string, fix: string): void =>
+    void warnings.push(`the topic ${topic} ${what} loses acknowledged messages: ${fix}`);
   // Only Redpanda has `write.caching`. It acknowledges once a majority has synced, unless that setting is on.
   const caching = settings.get('write.caching') ?? undefined;
   const flush = settings.get('flush.messages') ?? undefined;

@@ -1,13 +1,13 @@
 /** The engine-specific requests of an external log engine. `RemoteLogEngine` builds a LogEngine on top of them. */
 import type { Durability, LogBounds, ShardRecord, StoredRecord } from './contract.ts';
-import type { Logs } from './engine-errors.ts';
+import type { LogIdentity } from './engine-errors.ts';
 
-export interface ReadFrom {
+export interface ReadCursor {
   readonly shard: number;
   readonly after: number;
 }
 
-export interface ReadRecords {
+export interface ReadResult {
   /** The next records of each shard, in order and without gaps. They have the same durability as acknowledged records. */
   readonly records: readonly StoredRecord[];
   /** Shards whose next record has been trimmed. */
@@ -16,11 +16,11 @@ export interface ReadRecords {
 
 /** Every call has a deadline and rejects with a ParleyError on failure. */
 export interface LogDriver {
-  open(logs: Logs): Promise<Durability>;
+  open(logs: LogIdentity): Promise<Durability>;
   /** Only one call may be in flight at a time. Resolves with the position of each record. */
   write(records: readonly ShardRecord[]): Promise<readonly number[]>;
   /** Does not wait for records. */
-  read(from: readonly ReadFrom[]): Promise<ReadRecords>;
+  read(from: readonly ReadCursor[]): Promise<ReadResult>;
   bounds(): Promise<readonly LogBounds[]>;
   trim(shard: number, through: number): Promise<void>;
   /** Aborts in-flight calls. */

@@ -3,7 +3,7 @@ import { after, before, describe, it } from 'mocha';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { MemoryLogs } from './memory-log-engine.ts';
-import { LOGS, logEngineContract, record } from './testing/log-engine-contract.ts';
+import { LOGS, testLogEngineContract, createRecord } from './testing/log-engine-contract.ts';
 
 const WAIT_MS_MAX = 60_000;
 
@@ -23,17 +23,17 @@ for (const isWeak of [false, true])
       return running;
     });
 
-    logEngineContract(() => {
+    testLogEngineContract(() => {
       const logs = new MemoryLogs({ timers: time, random, isWeak });
       return {
         connect: () => Promise.resolve(logs.connect()),
-        until: async (holds, what) => {
+        waitUntil: async (holds, what) => {
           for (const endMs = time.monotonicMs() + WAIT_MS_MAX; !holds(); ) {
             assert.ok(time.monotonicMs() < endMs, what);
             await new Promise<void>((done) => time.after(10, done));
           }
         },
-        without: async (meanwhile) => {
+        withOutage: async (meanwhile) => {
           logs.isAway = true;
           await meanwhile();
           logs.isAway = false;
@@ -46,7 +46,9 @@ for (const isWeak of [false, true])
       const engine = logs.connect();
       await engine.open(LOGS);
       const texts = Array.from({ length: 1000 }, (_, at) => String(at));
-      const ends = await Promise.allSettled(texts.map((text) => engine.append([record(0, text)])));
+      const ends = await Promise.allSettled(
+        texts.map((text) => engine.append([createRecord(0, text)])),
+      );
       await new Promise<void>((done) => time.after(10_000, done));
       const stored =
         logs.shards[0]?.records.map(({ bytes }) => Buffer.from(bytes).toString()) ?? [];

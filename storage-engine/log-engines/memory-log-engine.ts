@@ -13,7 +13,13 @@ import type {
   ShardRecord,
   StoredRecord,
 } from './contract.ts';
-import { checkRecords, checkSameLogs, closed, unavailable, type Logs } from './engine-errors.ts';
+import {
+  checkRecords,
+  assertSameLogs,
+  closedError,
+  unavailableError,
+  type LogIdentity,
+} from './engine-errors.ts';
 
 /** The fraction of appends affected by each behavior in weak mode. */
 const WEAK = { rejected: 0.03, doubled: 0.05, slow: 0.03 } as const;
@@ -22,7 +28,7 @@ const SLOW_MS_MAX = 400;
 /** Longer than an election, so that an owner's record can arrive after the next owner's claim. */
 const LATE_MS_MAX = 8_000;
 /** While the engine is unavailable, calls are rejected and feeds poll again after this delay. */
-const AWAY_MS = 200;
+const UNAVAILABLE_MS = 200;
 const SHOWN_AT_ONCE_MAX = 64;
 
 interface ShardLog {
@@ -34,13 +40,13 @@ interface ShardLog {
 export class MemoryLogs {
   /** May be changed at any time. Operations already delayed in weak mode still complete. */
   isWeak: boolean;
-  #isAway = false;
+  #isUnavailable = false;
   /** Counts each weak behavior, so that a test can verify that it was exercised. */
   readonly liberties = { rejected: 0, doubled: 0, late: 0 };
   readonly timers: Timers;
   readonly random: Random;
   readonly watchers: Set<() => void> = new Set();
-  #logs: Logs | undefined;
+  #logs: LogIdentity | undefined;
   #shards: ShardLog[] = [];
 
   constructor(options: { timers: Timers; random: Random; isWeak?: boolean }) {
@@ -50,11 +56,11 @@ export class MemoryLogs {
   }
 
   get isAway(): boolean {
-    return this.#isAway;
+    return this.#isUnavailable;
   }
 
-  set isAway(isAway: boolean) {
-    this.#isAway = isAway;
+  set isAway(isUnavailable: boolean) {
+    this.#isUnavailable = isUnavailable;
     for (const wake of this.watchers) wake();
   }
 
@@ -66,13 +72,13 @@ export class MemoryLogs {
     return new MemoryLogEngine(this, timers);
   }
 
-  open(wanted: Logs): void {
+  open(wanted: LogIdentity): void {
     if (this.#logs === undefined) {
       this.#logs = wanted;
       const empty = (): ShardLog => ({ records: [], trimmed: 0, last: 0 });
       this.#shards = Array.from({ length: wanted.shards }, empty);
     }
-    checkSameLogs('the in-memory engine', { found: this.#logs, wanted });
+    assertSameLogs('the in-memory engine', { found: this.#logs, wanted });
   }
 
   get shards(): readonly Readonly<ShardLog>[] {
@@ -82,7 +88,7 @@ export class MemoryLogs {
   store(records: readonly ShardRecord[]): number[] {
     const positions = records.map(({ shard, bytes }) => {
       const log = this.#shards[shard] as ShardLog;
-      log.last += this.chance(0.1) ? 2 : 1;
+      log.last += this.shouldInjectFault(0.1) ? 2 : 1;
       log.records.push({ shard, bytes, position: log.last });
       return log.last;
     });
@@ -97,14 +103,14 @@ export class MemoryLogs {
   }
 
   /** Always false unless the engine is in weak mode. */
-  chance(share: number): boolean {
+  shouldInjectFault(share: number): boolean {
     return this.isWeak && this.random.unit() < share;
   }
 
   /** Simulates a one-way trip between a node and the engine. In weak mode, messages may be reordered. */
-  travel(timers: Timers, arrive: () => void): void {
+  simulateLatency(timers: Timers, arrive: () => void): void {
     if (!this.isWeak) return timers.soon(arrive);
-    const msMax = this.chance(WEAK.slow) ? SLOW_MS_MAX : USUAL_MS_MAX;
+    const msMax = this.shouldInjectFault(WEAK.slow) ? SLOW_MS_MAX : USUAL_MS_MAX;
     timers.after(Math.floor(this.random.unit() * msMax), arrive);
   }
 }
@@ -122,7 +128,7 @@ export class MemoryLogEngine implements LogEngine {
     this.#timers = timers;
   }
 
-  async open(logs: Logs): Promise<Durability> {
+  async open(logs: LogIdentity): Promise<Durability> {
     await this.#call(() => this.#logs.open(logs));
     return { promise: 'in the memory of this process', warnings: [] };
   }
@@ -132,13 +138,13 @@ export class MemoryLogEngine implements LogEngine {
     checkRecords(given, logs.shards.length);
     const records = given.map(({ shard, bytes }) => ({ shard, bytes: Uint8Array.from(bytes) }));
     return this.#call(() => {
-      if (logs.chance(WEAK.rejected)) {
+      if (logs.shouldInjectFault(WEAK.rejected)) {
         logs.liberties.rejected++;
         this.#storeSome(records);
-        throw unavailable('the log engine did not respond');
+        throw unavailableError('the log engine did not respond');
       }
       const positions = logs.store(records);
-      if (logs.chance(WEAK.doubled)) {
+      if (logs.shouldInjectFault(WEAK.doubled)) {
         logs.liberties.doubled++;
         this.#storeSome(records);
       }
@@ -146,14 +152,19 @@ export class MemoryLogEngine implements LogEngine {
     });
   }
 
-  feed(listener: FeedListener): Feed {
-    const isAway = (): boolean => this.#isAway();
-    const feed = new MemoryFeed({ logs: this.#logs, timers: this.#timers, listener, isAway });
+  createFeed(listener: FeedListener): Feed {
+    const isUnavailable = (): boolean => this.#isUnavailable();
+    const feed = new MemoryFeed({
+      logs: this.#logs,
+      timers: this.#timers,
+      listener,
+      isUnavailable,
+    });
     this.#feeds.add(feed);
     return feed;
   }
 
-  bounds(): Promise<readonly LogBounds[]> {
+  getBounds(): Promise<readonly LogBounds[]> {
     return this.#call(() =>
       this.#logs.shards.map(({ trimmed, last }) => ({ first: trimmed + 1, last })),
     );
@@ -168,15 +179,17 @@ export class MemoryLogEngine implements LogEngine {
     await Promise.all([...this.#feeds].map((feed) => feed.close()));
   }
 
-  #isAway(): boolean {
+  #isUnavailable(): boolean {
     return this.isCutOff || this.#logs.isAway;
   }
 
   /** Stores all or some of the records, immediately or much later. */
   #storeSome(records: readonly ShardRecord[]): void {
     const logs = this.#logs;
-    const some = logs.chance(0.5) ? records : records.filter(() => logs.chance(0.5));
-    if (logs.chance(0.5)) return void logs.store(some);
+    const some = logs.shouldInjectFault(0.5)
+      ? records
+      : records.filter(() => logs.shouldInjectFault(0.5));
+    if (logs.shouldInjectFault(0.5)) return void logs.store(some);
     logs.liberties.late++;
     const delayMs = Math.floor(logs.random.unit() ** 3 * LATE_MS_MAX);
     logs.timers.after(delayMs, () => void logs.store(some));
@@ -184,17 +197,17 @@ export class MemoryLogEngine implements LogEngine {
 
   /** The engine may become unavailable before the request arrives, or after the work is done but before the response arrives. */
   #call<T>(work: () => T): Promise<T> {
-    if (this.#isClosed) return Promise.reject(closed());
+    if (this.#isClosed) return Promise.reject(closedError());
     const logs = this.#logs;
     return new Promise((resolve, reject) => {
       const lose = (): void =>
-        void this.#timers.after(AWAY_MS, () =>
-          reject(unavailable('the log engine is unavailable')),
+        void this.#timers.after(UNAVAILABLE_MS, () =>
+          reject(unavailableError('the log engine is unavailable')),
         );
       const answer = (settle: () => void): void =>
-        logs.travel(this.#timers, () => (this.#isAway() ? lose() : settle()));
-      logs.travel(logs.timers, () => {
-        if (this.#isAway()) return lose();
+        logs.simulateLatency(this.#timers, () => (this.#isUnavailable() ? lose() : settle()));
+      logs.simulateLatency(logs.timers, () => {
+        if (this.#isUnavailable()) return lose();
         try {
           const result = work();
           answer(() => resolve(result));
@@ -206,76 +219,78 @@ export class MemoryLogEngine implements LogEngine {
   }
 }
 
-interface FeedParts {
+interface MemoryFeedOptions {
   readonly logs: MemoryLogs;
   readonly timers: Timers;
   readonly listener: FeedListener;
-  readonly isAway: () => boolean;
+  readonly isUnavailable: () => boolean;
 }
 
 class MemoryFeed implements Feed {
-  readonly #parts: FeedParts;
-  readonly #after = new Map<number, number>();
-  #isDue = false;
-  #isTroubled = false;
+  readonly #options: MemoryFeedOptions;
+  readonly #positions = new Map<number, number>();
+  #isScheduled = false;
+  #isFailing = false;
   #isClosed = false;
 
-  constructor(parts: FeedParts) {
-    this.#parts = parts;
+  constructor(options: MemoryFeedOptions) {
+    this.#options = options;
   }
 
   follow(shard: number, after: number): void {
     if (this.#isClosed) return;
-    this.#after.set(shard, after);
-    this.#parts.logs.watchers.add(this.#wake);
+    this.#positions.set(shard, after);
+    this.#options.logs.watchers.add(this.#wake);
     this.#wake();
   }
 
-  leave(shard: number): void {
-    this.#after.delete(shard);
+  unfollow(shard: number): void {
+    this.#positions.delete(shard);
   }
 
   close(): Promise<void> {
     this.#isClosed = true;
-    this.#after.clear();
-    this.#parts.logs.watchers.delete(this.#wake);
+    this.#positions.clear();
+    this.#options.logs.watchers.delete(this.#wake);
     return Promise.resolve();
   }
 
   readonly #wake = (): void => {
-    if (this.#isDue) return;
-    this.#isDue = true;
-    this.#parts.logs.travel(this.#parts.timers, this.#look);
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#options.logs.simulateLatency(this.#options.timers, this.#poll);
   };
 
-  readonly #look = (): void => {
+  readonly #poll = (): void => {
     if (this.#isClosed) return;
-    const { timers, listener } = this.#parts;
-    const isAway = this.#parts.isAway();
-    if (isAway !== this.#isTroubled) {
-      this.#isTroubled = isAway;
-      listener.troubled(isAway ? unavailable('the log engine is unavailable') : undefined);
+    const { timers, listener } = this.#options;
+    const isUnavailable = this.#options.isUnavailable();
+    if (isUnavailable !== this.#isFailing) {
+      this.#isFailing = isUnavailable;
+      listener.onError(
+        isUnavailable ? unavailableError('the log engine is unavailable') : undefined,
+      );
     }
-    if (isAway) return void timers.after(AWAY_MS, this.#look);
-    this.#isDue = false;
-    for (const shard of [...this.#after.keys()]) this.#show(shard);
+    if (isUnavailable) return void timers.after(UNAVAILABLE_MS, this.#poll);
+    this.#isScheduled = false;
+    for (const shard of [...this.#positions.keys()]) this.#deliver(shard);
   };
 
-  #show(shard: number): void {
-    const { logs, listener } = this.#parts;
-    const [after, log] = [this.#after.get(shard), logs.shards[shard]];
+  #deliver(shard: number): void {
+    const { logs, listener } = this.#options;
+    const [after, log] = [this.#positions.get(shard), logs.shards[shard]];
     if (after === undefined || log === undefined || after >= log.last) return;
     if (after < log.trimmed) {
-      this.#after.delete(shard);
+      this.#positions.delete(shard);
       return listener.trimmed(shard);
     }
     const from = log.records.findLastIndex(({ position }) => position <= after) + 1;
-    const count = logs.chance(0.2) ? 1 : SHOWN_AT_ONCE_MAX;
+    const count = logs.shouldInjectFault(0.2) ? 1 : SHOWN_AT_ONCE_MAX;
     const records = log.records.slice(from, from + count);
     const through = records.at(-1)?.position ?? log.last;
-    this.#after.set(shard, through);
+    this.#positions.set(shard, through);
     if (through < log.last) this.#wake();
     // Deliver copies, as a network would, because a reader may decrypt them in place.
-    listener.records(records.map((one) => ({ ...one, bytes: one.bytes.slice() })));
+    listener.onRecords(records.map((one) => ({ ...one, bytes: one.bytes.slice() })));
   }
 }

@@ -6,11 +6,11 @@ import { randomInt } from 'node:crypto';
 import type pg from 'pg';
 import { invariant } from '../../core/invariant.ts';
 import type { Durability, LogBounds, ShardRecord, StoredRecord } from './contract.ts';
-import { checkSameLogs, misconfigured, type Logs } from './engine-errors.ts';
-import type { LogDriver, ReadFrom, ReadRecords } from './log-driver.ts';
-import { BEHIND } from './polling-feed.ts';
-import { codeOf, PostgresPrimary, type Row } from './postgres-primary.ts';
-import { LOGS_FORMAT, statementsOf, type Statements } from './postgres-statements.ts';
+import { assertSameLogs, configError, type LogIdentity } from './engine-errors.ts';
+import type { LogDriver, ReadCursor, ReadResult } from './log-driver.ts';
+import { LAG_THRESHOLD } from './polling-feed.ts';
+import { getErrorCode, PostgresPrimary, type Row } from './postgres-primary.ts';
+import { LOGS_FORMAT, buildStatements, type Statements } from './postgres-statements.ts';
 
 export interface PostgresLogTarget {
   readonly hosts: readonly pg.ClientConfig[];
@@ -31,12 +31,12 @@ export class PostgresDriver implements LogDriver {
   readonly #statements: Statements;
   readonly #primary: PostgresPrimary;
   readonly #reader = randomInt(READERS_MAX);
-  #logs: Logs | undefined;
+  #logs: LogIdentity | undefined;
   #provedAtMs = performance.now();
 
   constructor({ hosts, schema }: PostgresLogTarget) {
     this.#schema = schema;
-    this.#statements = statementsOf(schema);
+    this.#statements = buildStatements(schema);
     // Another host in the URL may be a completely different server.
     const check = async (client: pg.Client): Promise<void> => {
       if (this.#logs === undefined) return;
@@ -45,15 +45,16 @@ export class PostgresDriver implements LogDriver {
     this.#primary = new PostgresPrimary({ hosts, check });
   }
 
-  async open(logs: Logs): Promise<Durability> {
+  async open(logs: LogIdentity): Promise<Durability> {
     const statements = this.#statements;
-    const [present] = await this.#upkeep(statements.present, [this.#schema]);
-    if (present?.['has_schema'] !== true) await this.#make(statements.makeSchema);
-    if (present?.['has_tables'] !== true) await this.#make(statements.makeTables(logs));
-    this.#checkLogs(await this.#upkeep(statements.logs), logs);
+    const [present] = await this.#runMaintenance(statements.present, [this.#schema]);
+    if (present?.['has_schema'] !== true) await this.#createIfMissing(statements.makeSchema);
+    if (present?.['has_tables'] !== true)
+      await this.#createIfMissing(statements.createTables(logs));
+    this.#checkLogs(await this.#runMaintenance(statements.logs), logs);
     this.#logs = logs;
-    const rows = await this.#upkeep(statements.settings);
-    return postgresDurability(
+    const rows = await this.#runMaintenance(statements.settings);
+    return assessPostgresDurability(
       new Map(rows.map(({ name, setting }) => [String(name), String(setting)])),
     );
   }
@@ -83,10 +84,10 @@ export class PostgresDriver implements LogDriver {
     return records.map(({ shard }, at) => (before.get(shard) as number) + (nths[at] as number));
   }
 
-  async read(from: readonly ReadFrom[]): Promise<ReadRecords> {
+  async read(from: readonly ReadCursor[]): Promise<ReadResult> {
     const nowMs = performance.now();
     const isProofDue = nowMs - this.#provedAtMs >= PROOF_PERIOD_MS;
-    const bytesEach = Math.max(BEHIND.bytes, Math.floor(READ_BYTES / from.length));
+    const bytesEach = Math.max(LAG_THRESHOLD.bytes, Math.floor(READ_BYTES / from.length));
     const [shards, afters] = [from.map(({ shard }) => shard), from.map(({ after }) => after)];
     // Not a prepared statement, because a plan created for an empty table would be reused once the table is full.
     const { rows } = await this.#primary.query('read', {
@@ -115,7 +116,7 @@ export class PostgresDriver implements LogDriver {
    * left over from an interrupted trim.
    */
   async trim(shard: number, through: number): Promise<void> {
-    const [head] = await this.#upkeep(this.#statements.markTrimmed, [shard, through]);
+    const [head] = await this.#runMaintenance(this.#statements.markTrimmed, [shard, through]);
     const removal = {
       text: this.#statements.removeTrimmed,
       values: [shard, head?.['trimmed'] ?? 0],
@@ -128,27 +129,27 @@ export class PostgresDriver implements LogDriver {
     return this.#primary.close();
   }
 
-  async #upkeep(text: string, values: unknown[] = []): Promise<readonly Row[]> {
+  async #runMaintenance(text: string, values: unknown[] = []): Promise<readonly Row[]> {
     return (await this.#primary.query('upkeep', { text, values })).rows;
   }
 
-  async #make(text: string): Promise<void> {
-    await this.#upkeep(text).catch((cause: unknown) => {
-      if (!TAKEN.test(codeOf(cause))) throw cause;
+  async #createIfMissing(text: string): Promise<void> {
+    await this.#runMaintenance(text).catch((cause: unknown) => {
+      if (!TAKEN.test(getErrorCode(cause))) throw cause;
     });
   }
 
-  #checkLogs([row]: readonly Row[], wanted: Logs): void {
+  #checkLogs([row]: readonly Row[], wanted: LogIdentity): void {
     const where = `the schema ${this.#schema}`;
     if (row?.['format'] !== LOGS_FORMAT)
-      throw misconfigured(`${where} holds no logs that this version of Parley can read`);
+      throw configError(`${where} holds no logs that this version of Parley can read`);
     const found = { cluster: String(row['cluster']), shards: Number(row['shards']) };
-    checkSameLogs(where, { found, wanted });
+    assertSameLogs(where, { found, wanted });
   }
 }
 
 /** Derives the durability from the server settings in effect for this user and database. */
-export function postgresDurability(settings: ReadonlyMap<string, string>): Durability {
+export function assessPostgresDurability(settings: ReadonlyMap<string, string>): Durability {
   const [fsync, commit, names] = ['fsync', 'synchronous_commit', 'synchronous_standby_names'].map(
     (name) => settings.get(name),
   );
@@ -160,8 +161,8 @@ export function postgresDurability(settings: ReadonlyMap<string, string>): Durab
       ],
     };
   const warnings: string[] = [];
-  const warn = (what: string, mend: string): void =>
-    void warnings.push(`the PostgreSQL log engine ${what}: set ${mend}`);
+  const warn = (what: string, fix: string): void =>
+    void warnings.push(`the PostgreSQL log engine ${what}: set ${fix}`);
   const [commitOn, lost] = ['synchronous_commit = on', 'loses acknowledged messages'];
   if (fsync === 'off') warn(`never syncs, so a power failure ${lost}`, 'fsync = on');
   if (commit === 'off') warn(`acknowledges before it syncs, so a crash ${lost}`, commitOn);

@@ -1,7 +1,7 @@
 /** Connections to whichever of several PostgreSQL servers is currently the primary. */
 import pg from 'pg';
 import { ParleyError } from '../../core/errors.ts';
-import { closed, misconfigured, unavailable } from './engine-errors.ts';
+import { closedError, configError, unavailableError } from './engine-errors.ts';
 import type { Lane } from './log-driver.ts';
 
 export type Row = Readonly<Record<string, unknown>>;
@@ -51,7 +51,7 @@ export class PostgresPrimary {
 
   /** Runs one transaction. Resolves only if the commit waited for everything that the server's settings require. */
   async query(name: Lane, query: pg.QueryConfig): Promise<pg.QueryResult<Row>> {
-    const lane = this.#laneOf(name);
+    const lane = this.#getLane(name);
     if (lane.waiting >= WAITING_MAX)
       throw new ParleyError('OVERLOADED', 'the log engine has too many requests waiting');
     lane.waiting++;
@@ -71,7 +71,7 @@ export class PostgresPrimary {
     await Promise.all([...this.#lanes.values()].map(({ last }) => last));
   }
 
-  #laneOf(name: Lane): LaneState {
+  #getLane(name: Lane): LaneState {
     const idle = { connection: undefined, last: Promise.resolve(), waiting: 0, failure: undefined };
     const lane = this.#lanes.get(name) ?? idle;
     this.#lanes.set(name, lane);
@@ -85,14 +85,17 @@ export class PostgresPrimary {
         if (kept !== undefined) this.#drop(kept.client);
         lane.connection = await this.#connect();
       }
-      return await this.#ask(lane.connection as Connection, query);
+      return await this.#execute(lane.connection as Connection, query);
     } catch (cause) {
-      lane.failure = this.#isClosed ? closed() : (cause as ParleyError);
+      lane.failure = this.#isClosed ? closedError() : (cause as ParleyError);
       throw lane.failure;
     }
   }
 
-  async #ask({ client, host }: Connection, query: pg.QueryConfig): Promise<pg.QueryResult<Row>> {
+  async #execute(
+    { client, host }: Connection,
+    query: pg.QueryConfig,
+  ): Promise<pg.QueryResult<Row>> {
     // If the wait for the standby is canceled, the commit still reports success, with only a warning.
     let warning: string | undefined;
     const heed = (notice: { code?: string | undefined; message?: string | undefined }): void => {
@@ -107,7 +110,7 @@ export class PostgresPrimary {
       this.#drop(client);
       // An unresponsive server may have been deposed, so try the other hosts first.
       if (host === this.#host) this.#host = (host + 1) % this.#options.hosts.length;
-      throw refusalOf([{ client, cause }]);
+      throw toConnectError([{ client, cause }]);
     } finally {
       client.off('notice', heed);
     }
@@ -119,7 +122,7 @@ export class PostgresPrimary {
     const first = this.#host;
     for (let tried = 0; tried < hosts.length && !this.#isClosed; tried++) {
       const host = (first + tried) % hosts.length;
-      const client = this.#clientOf(hosts[host] as pg.ClientConfig);
+      const client = this.#createClient(hosts[host] as pg.ClientConfig);
       try {
         await client.connect();
         await client.query(SESSION);
@@ -134,10 +137,10 @@ export class PostgresPrimary {
         failures.push({ client, cause });
       }
     }
-    throw refusalOf(failures);
+    throw toConnectError(failures);
   }
 
-  #clientOf(config: pg.ClientConfig): pg.Client {
+  #createClient(config: pg.ClientConfig): pg.Client {
     const client = new pg.Client({
       ...config,
       connectionTimeoutMillis: CONNECT_DEADLINE_MS,
@@ -162,36 +165,36 @@ interface Failure {
 }
 
 /** Returns the SQLSTATE, system error code or TLS error code underlying an error. */
-export function codeOf(thrown: unknown): string {
+export function getErrorCode(thrown: unknown): string {
   const cause = thrown instanceof ParleyError ? thrown.cause : thrown;
   return cause instanceof Error && 'code' in cause ? String(cause.code) : '';
 }
 
-function refusalOf(failures: readonly Failure[]): ParleyError {
+function toConnectError(failures: readonly Failure[]): ParleyError {
   const ours = failures.find(({ cause }) => cause instanceof ParleyError)?.cause;
   if (ours instanceof ParleyError) return ours;
   const each = failures.map(
-    ({ client, cause }) => `${client.host}:${client.port}: ${wordsOf(cause)}`,
+    ({ client, cause }) => `${client.host}:${client.port}: ${describeCause(cause)}`,
   );
   const message = `the PostgreSQL log engine is unavailable (${each.join('; ')})`;
-  const lasting = failures.find(({ cause }) => isLasting(cause));
+  const lasting = failures.find(({ cause }) => isPermanent(cause));
   return lasting === undefined
-    ? unavailable(message, failures[0]?.cause)
-    : misconfigured(message, lasting.cause);
+    ? unavailableError(message, failures[0]?.cause)
+    : configError(message, lasting.cause);
 }
 
-function isLasting(cause: unknown): boolean {
+function isPermanent(cause: unknown): boolean {
   return (
-    LASTING.test(codeOf(cause)) ||
-    /CERT|^UNABLE_TO_/.test(codeOf(cause)) ||
+    LASTING.test(getErrorCode(cause)) ||
+    /CERT|^UNABLE_TO_/.test(getErrorCode(cause)) ||
     // The library does not provide codes for these errors.
-    /does not support SSL|password must be a/.test(wordsOf(cause))
+    /does not support SSL|password must be a/.test(describeCause(cause))
   );
 }
 
-function wordsOf(cause: unknown): string {
+function describeCause(cause: unknown): string {
   const words = cause instanceof Error ? cause.message : '';
   if (words === 'Query read timeout')
     return `no response within ${QUERY_DEADLINE_MS / 1000} s; its synchronous standby may be unavailable`;
-  return words === '' ? codeOf(cause) : words;
+  return words === '' ? getErrorCode(cause) : words;
 }

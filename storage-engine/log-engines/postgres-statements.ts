@@ -16,7 +16,7 @@
  * primary never acknowledges it.
  */
 import pg from 'pg';
-import type { Logs } from './engine-errors.ts';
+import type { LogIdentity } from './engine-errors.ts';
 
 export const LOGS_FORMAT = 1;
 const READ_RECORDS_MAX = 1024;
@@ -35,16 +35,16 @@ export type Statements = Readonly<
     | 'removeTrimmed',
     string
   >
-> & { readonly makeTables: (logs: Logs) => string };
+> & { readonly createTables: (logs: LogIdentity) => string };
 
-export function statementsOf(schemaName: string): Statements {
+export function buildStatements(schemaName: string): Statements {
   const schema = pg.escapeIdentifier(schemaName);
   const prove = (condition: string): string => `
     insert into ${schema}.proofs as proofs (reader, count) select $1::int, 1 where ${condition}
     on conflict (reader) do update set count = proofs.count + 1`;
   return {
     makeSchema: `create schema ${schema}`,
-    makeTables: (logs) => `
+    createTables: (logs) => `
       create table ${schema}.logs (format int primary key, cluster text not null, shards int not null);
       create table ${schema}.heads (shard int primary key, last bigint not null, trimmed bigint not null);
       create table ${schema}.records (

@@ -7,7 +7,7 @@
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import { hex } from '../../core/bytes.ts';
-import type { RecordSeal } from './contract.ts';
+import type { RecordCipher } from './contract.ts';
 
 const VERSION = 1;
 const SALT_BYTES = 16;
@@ -18,7 +18,7 @@ const TAG_BYTES = 16;
 const KEYS_MAX = 256;
 
 /** `secret` is 32 bytes from the key file. */
-export function recordSeal(secret: Uint8Array, clusterId: Uint8Array): RecordSeal {
+export function createRecordCipher(secret: Uint8Array, clusterId: Uint8Array): RecordCipher {
   const keys = new Map<string, Buffer>();
   const keyOf = (salt: Uint8Array): Buffer => {
     const name = hex(salt);
@@ -37,7 +37,7 @@ export function recordSeal(secret: Uint8Array, clusterId: Uint8Array): RecordSea
     seal: (shard, bytes) => {
       head.writeBigUInt64LE(sealed++, NONCE_AT);
       const cipher = createCipheriv('aes-256-gcm', ownKey, head.subarray(NONCE_AT));
-      cipher.setAAD(boundTo(shard));
+      cipher.setAAD(buildAad(shard));
       return Buffer.concat([head, cipher.update(bytes), cipher.final(), cipher.getAuthTag()]);
     },
     open: (shard, bytes) => {
@@ -45,7 +45,7 @@ export function recordSeal(secret: Uint8Array, clusterId: Uint8Array): RecordSea
       if (bytes[0] !== VERSION || end < HEAD_BYTES) return undefined;
       const key = keyOf(bytes.subarray(1, NONCE_AT));
       const decipher = createDecipheriv('aes-256-gcm', key, bytes.subarray(NONCE_AT, HEAD_BYTES));
-      decipher.setAAD(boundTo(shard)).setAuthTag(bytes.subarray(end));
+      decipher.setAAD(buildAad(shard)).setAuthTag(bytes.subarray(end));
       const plain = decipher.update(bytes.subarray(HEAD_BYTES, end));
       try {
         decipher.final();
@@ -58,6 +58,6 @@ export function recordSeal(secret: Uint8Array, clusterId: Uint8Array): RecordSea
   };
 }
 
-function boundTo(shard: number): Uint8Array {
+function buildAad(shard: number): Uint8Array {
   return Uint8Array.of(VERSION, shard & 255, shard >>> 8);
 }

@@ -11,7 +11,7 @@ import type {
   LogEngine,
   ShardRecord,
 } from './contract.ts';
-import { checkRecords, closed, type Logs } from './engine-errors.ts';
+import { checkRecords, closedError, type LogIdentity } from './engine-errors.ts';
 import type { LogDriver } from './log-driver.ts';
 import { PollingFeed } from './polling-feed.ts';
 
@@ -21,7 +21,7 @@ const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 /** The assumed overhead of a record, in addition to its bytes. */
 const RECORD_OVERHEAD_BYTES = 100;
 
-interface Waiting {
+interface PendingAppend {
   readonly records: readonly ShardRecord[];
   readonly bytes: number;
   readonly resolve: (positions: readonly number[]) => void;
@@ -31,8 +31,8 @@ interface Waiting {
 export class RemoteLogEngine implements LogEngine {
   readonly #driver: LogDriver;
   readonly #feeds = new Set<PollingFeed>();
-  readonly #waiting: Waiting[] = [];
-  #waitingBytes = 0;
+  readonly #pending: PendingAppend[] = [];
+  #pendingBytes = 0;
   #shards = 0;
   #writing: Promise<void> | undefined;
   #isClosed = false;
@@ -41,39 +41,39 @@ export class RemoteLogEngine implements LogEngine {
     this.#driver = driver;
   }
 
-  async open(logs: Logs): Promise<Durability> {
+  async open(logs: LogIdentity): Promise<Durability> {
     const durability = await this.#driver.open(logs);
     this.#shards = logs.shards;
     return durability;
   }
 
   async append(given: readonly ShardRecord[]): Promise<readonly number[]> {
-    if (this.#isClosed) throw closed();
+    if (this.#isClosed) throw closedError();
     checkRecords(given, this.#shards);
     if (given.length === 0) return [];
-    if (this.#waitingBytes >= WAITING_BYTES_MAX)
+    if (this.#pendingBytes >= WAITING_BYTES_MAX)
       throw new ParleyError('OVERLOADED', 'the log engine cannot keep up with writes');
     // Copy the bytes, because the caller may reuse its buffers.
     const records = given.map(({ shard, bytes }) => ({ shard, bytes: Buffer.from(bytes) }));
     const bytes = records.reduce((sum, one) => sum + one.bytes.length + RECORD_OVERHEAD_BYTES, 0);
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ records, bytes, resolve, reject });
-      this.#waitingBytes += bytes;
+      this.#pending.push({ records, bytes, resolve, reject });
+      this.#pendingBytes += bytes;
       this.#writing ??= this.#writeAll();
     });
   }
 
-  feed(listener: FeedListener): Feed {
+  createFeed(listener: FeedListener): Feed {
     const feed: PollingFeed = new PollingFeed({
       listener,
       read: (from) => this.#driver.read(from),
-      ended: () => this.#feeds.delete(feed),
+      onClosed: () => this.#feeds.delete(feed),
     });
     this.#feeds.add(feed);
     return feed;
   }
 
-  bounds(): Promise<readonly LogBounds[]> {
+  getBounds(): Promise<readonly LogBounds[]> {
     return this.#driver.bounds();
   }
 
@@ -90,34 +90,34 @@ export class RemoteLogEngine implements LogEngine {
   async #writeAll(): Promise<void> {
     // Batch the calls made in the same event loop iteration.
     await Promise.resolve();
-    while (this.#waiting.length > 0) await this.#write(this.#take(WRITE_BYTES));
+    while (this.#pending.length > 0) await this.#write(this.#takeBatch(WRITE_BYTES));
     this.#writing = undefined;
   }
 
-  async #write(calls: readonly Waiting[]): Promise<void> {
+  async #write(calls: readonly PendingAppend[]): Promise<void> {
     const records = calls.flatMap((call) => call.records);
     let positions: readonly number[];
     try {
       positions = await this.#driver.write(records);
     } catch (cause) {
       // Queued calls fail together with this write, so no call waits longer than one deadline.
-      for (const { reject } of [...calls, ...this.#take(Infinity)]) reject(cause);
+      for (const { reject } of [...calls, ...this.#takeBatch(Infinity)]) reject(cause);
       return;
     }
     let at = 0;
     for (const call of calls) call.resolve(positions.slice(at, (at += call.records.length)));
     const stored = records.map((one, index) => ({ ...one, position: positions[index] as number }));
-    for (const feed of this.#feeds) feed.acknowledged(stored);
+    for (const feed of this.#feeds) feed.onAcknowledged(stored);
   }
 
-  #take(bytesWanted: number): Waiting[] {
+  #takeBatch(bytesWanted: number): PendingAppend[] {
     let [count, bytes] = [0, 0];
-    for (const call of this.#waiting) {
+    for (const call of this.#pending) {
       if (bytes >= bytesWanted) break;
       count++;
       bytes += call.bytes;
     }
-    this.#waitingBytes -= bytes;
-    return this.#waiting.splice(0, count);
+    this.#pendingBytes -= bytes;
+    return this.#pending.splice(0, count);
   }
 }

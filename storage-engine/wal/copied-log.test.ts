@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import { RECORD_KIND, type ShardRemains } from '../contract.ts';
+import { RECORD_KIND, type RecoveredShard } from '../contract.ts';
 import { MemoryDisk } from '../memory-disk.ts';
 import { TEST_KEYS, testDataKey } from '../testing.ts';
-import { cutLog } from './cut-log.ts';
-import { FrameWriter, frameBody } from './frame.ts';
+import { truncateLog } from './cut-log.ts';
+import { FrameWriter, getFrameBody } from './frame.ts';
 import { recoverWal } from './recovery.ts';
-import { segmentEnd } from './segment-end.ts';
-import { segmentIds, segmentPath, WAL_DIRECTORY } from './segment.ts';
+import { findSegmentEnd } from './segment-end.ts';
+import { parseSegmentIds, segmentPath, WAL_DIRECTORY } from './segment.ts';
 import { WalWriter } from './wal-writer.ts';
 
 const OPTIONS = {
@@ -38,13 +38,13 @@ function written(count: number): { readonly disk: MemoryDisk; readonly writer: W
     const frame = new FrameWriter();
     const payload = new Uint8Array(200).fill(index);
     frame.add(RECORD_KIND.entry, 0, { term: 1, index } as never, payload);
-    writer.append(frameBody(frame.take()));
+    writer.append(getFrameBody(frame.take()));
   }
   return { disk, writer };
 }
 
 function entriesOf(disk: MemoryDisk): readonly number[] {
-  const shards: Iterable<ShardRemains> = recoverWal({ disk, keys: TEST_KEYS }).shards.values();
+  const shards: Iterable<RecoveredShard> = recoverWal({ disk, keys: TEST_KEYS }).shards.values();
   return [...shards].flatMap(({ log }) => log.map(({ index }) => index));
 }
 
@@ -53,10 +53,10 @@ describe('a copied log', () => {
     const { disk, writer } = written(50);
     const copy = new MemoryDisk({ random: seededRandom(2) });
     copy.makeDirectory(WAL_DIRECTORY);
-    const ids = segmentIds(disk.list(WAL_DIRECTORY));
+    const ids = parseSegmentIds(disk.list(WAL_DIRECTORY));
     assert.ok(ids.length > 2, 'several segments');
     for (const id of ids) {
-      const end = await segmentEnd(disk, id);
+      const end = await findSegmentEnd(disk, id);
       const file = copy.open(segmentPath(id), { create: true });
       file.write(0, [await disk.load(segmentPath(id), 0, end)]);
       file.close();
@@ -70,22 +70,22 @@ describe('a copied log', () => {
 
   it('ends at a partial frame in the last segment', async () => {
     const { disk } = written(50);
-    const last = segmentIds(disk.list(WAL_DIRECTORY)).at(-1) ?? 0;
-    const end = await segmentEnd(disk, last);
+    const last = parseSegmentIds(disk.list(WAL_DIRECTORY)).at(-1) ?? 0;
+    const end = await findSegmentEnd(disk, last);
     const file = disk.open(segmentPath(last));
     const half = new Uint8Array(100);
     file.read(end - 300, half);
     file.write(end, [half]);
     file.close();
-    assert.equal(await segmentEnd(disk, last), end);
+    assert.equal(await findSegmentEnd(disk, last), end);
   });
 
   it('is truncated after the last entry up to a given time, and stays contiguous', () => {
     for (const through of [3, 20, 49, 50]) {
       const { disk, writer } = written(50);
       writer.close();
-      const isLate = ({ index }: { readonly index: number }): boolean => index > through;
-      cutLog({ disk, keys: TEST_KEYS, isLate, from: { segment: 1, offset: 0 } });
+      const isAfterCutoff = ({ index }: { readonly index: number }): boolean => index > through;
+      truncateLog({ disk, keys: TEST_KEYS, isAfterCutoff, from: { segment: 1, offset: 0 } });
       assert.equal(entriesOf(disk).at(-1), through);
     }
   });
@@ -93,10 +93,10 @@ describe('a copied log', () => {
   it('is never truncated before the entries that the state already contains', async () => {
     const { disk, writer } = written(50);
     writer.close();
-    const from = { segment: 1, offset: await segmentEnd(disk, 1) };
-    cutLog({ disk, keys: TEST_KEYS, isLate: () => true, from });
+    const from = { segment: 1, offset: await findSegmentEnd(disk, 1) };
+    truncateLog({ disk, keys: TEST_KEYS, isAfterCutoff: () => true, from });
     const left = entriesOf(disk).at(-1) ?? 0;
     assert.ok(left > 5 && left < 30, String(left));
-    assert.deepEqual(segmentIds(disk.list(WAL_DIRECTORY)), [1, 2]);
+    assert.deepEqual(parseSegmentIds(disk.list(WAL_DIRECTORY)), [1, 2]);
   });
 });

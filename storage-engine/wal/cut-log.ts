@@ -9,17 +9,17 @@ import { FRAME_KIND } from './sealed-frame.ts';
 import { WAL_DIRECTORY, segmentPath } from './segment.ts';
 import { WalReader } from './wal-reader.ts';
 
-interface CutParts {
+interface TruncateOptions {
   readonly disk: Disk;
   readonly keys: DataKeys;
   /** Whether the record is later than the cutoff time. */
-  readonly isLate: (record: WalRecord) => boolean;
+  readonly isAfterCutoff: (record: WalRecord) => boolean;
   /** Records before this position are already in the state and are kept. */
   readonly from: { readonly segment: number; readonly offset: number };
 }
 
 /** The truncation is durable when this returns. Requires a non-empty log. */
-export function cutLog({ disk, keys, isLate, from }: CutParts): void {
+export function truncateLog({ disk, keys, isAfterCutoff, from }: TruncateOptions): void {
   const reader = new WalReader(disk, keys);
   const segments = reader.open();
   for (const [i, segment] of segments.entries()) {
@@ -29,7 +29,7 @@ export function cutLog({ disk, keys, isLate, from }: CutParts): void {
       // The first frame repeats data from the earlier segments.
       if (cut !== undefined || kind !== FRAME_KIND.data || number === 0) return;
       if (segment.id === from.segment && at < from.offset) return;
-      for (const record of readRecords(body)) if (isLate(record)) cut = at;
+      for (const record of readRecords(body)) if (isAfterCutoff(record)) cut = at;
     });
     if (cut === undefined) continue;
     // Remove the newest segments first, so that an interruption at any point leaves a contiguous log.

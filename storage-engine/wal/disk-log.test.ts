@@ -7,7 +7,7 @@ import { RECORD_KIND, type CommittedLog } from '../contract.ts';
 import { MemoryDisk } from '../memory-disk.ts';
 import { TEST_KEYS, testDataKey } from '../testing.ts';
 import { DiskLog } from './disk-log.ts';
-import { FrameWriter, frameBody } from './frame.ts';
+import { FrameWriter, getFrameBody } from './frame.ts';
 import { recoverWal } from './recovery.ts';
 import { segmentPath } from './segment.ts';
 import { WalWriter } from './wal-writer.ts';
@@ -61,7 +61,7 @@ class Bench {
     }
     for (let index = from; index <= through; index++)
       frame.add(RECORD_KIND.entry, shard, { term, index }, new Uint8Array(1000).fill(index));
-    this.#writer.append(frameBody(frame.take()));
+    this.#writer.append(getFrameBody(frame.take()));
   }
 
   open(after: Readonly<Record<number, number>>): Promise<DiskLog> {
@@ -148,7 +148,7 @@ describe('reading the on-disk log while it is being written', () => {
   it('rejects data that was corrupted in the meantime', async () => {
     const bench = new Bench();
     for (let i = 0; i < 40; i++) bench.write(i + 1, i + 1, { committed: i });
-    bench.disk.damage(segmentPath(1), (bytes) => {
+    bench.disk.corrupt(segmentPath(1), (bytes) => {
       bytes[9000] = (bytes[9000] ?? 0) ^ 4;
     });
     await assert.rejects(rest(await bench.open({ 1: 0 })), (error: unknown) => {

@@ -14,35 +14,35 @@ import {
 import type { DataKey, DataKeys } from '../key-ring.ts';
 import { storageError } from '../storage-error.ts';
 import { readRecords } from './frame.ts';
-import { FRAME_KIND, openFrame, sealedBytesAt, type OpenedFrame } from './sealed-frame.ts';
+import { FRAME_KIND, decryptFrame, readFrameSize, type DecryptedFrame } from './sealed-frame.ts';
 import {
-  SEGMENT_HEAD_BYTES,
+  SEGMENT_HEADER_BYTES,
   WAL_DIRECTORY,
-  decodeSegmentHead,
-  segmentIds,
+  decodeSegmentHeader,
+  parseSegmentIds,
   segmentPath,
-  type SegmentHead,
+  type SegmentHeader,
 } from './segment.ts';
 import { corruptFile } from './wal-reader.ts';
 
-interface DiskLogParts {
+interface DiskLogDependencies {
   readonly disk: Disk;
   readonly keys: DataKeys;
 }
 
-interface Place {
+interface LogPosition {
   readonly term: Term;
   readonly index: Index;
 }
 
 /** The read progress for one shard. */
-interface Reading {
+interface ShardProgress {
   /** Entries up to and including this index are skipped. */
   readonly after: number;
   /** The last entry that was returned or skipped. */
-  previous: Place;
+  previous: LogPosition;
   /** The last entry that was read. */
-  last: Place;
+  last: LogPosition;
   committed: number;
   /** Entries after `previous` that are not yet known to be committed. */
   pending: WalRecord[];
@@ -51,70 +51,73 @@ interface Reading {
 const READ_BYTES: number = 1 << 20;
 /** Segment headers and first frames are small, and many may have to be read. */
 const FIRST_READ_BYTES: number = 1 << 14;
-const NOWHERE: Place = { term: 0 as Term, index: 0 as Index };
+const NOWHERE: LogPosition = { term: 0 as Term, index: 0 as Index };
 
 export class DiskLog implements CommittedLog {
   readonly missing: Set<number> = new Set();
-  readonly #parts: DiskLogParts;
-  readonly #shards = new Map<number, Reading>();
+  readonly #deps: DiskLogDependencies;
+  readonly #shards = new Map<number, ShardProgress>();
   #segment = 0;
   #key: DataKey | undefined;
   /** The number and offset of the next frame. */
-  #number = 0;
+  #frameNumber = 0;
   #offset = 0;
   /** The most recently read bytes of the segment, and their offset. */
   #bytes: Uint8Array = new Uint8Array(0);
   #base = 0;
 
-  private constructor(parts: DiskLogParts) {
-    this.#parts = parts;
+  private constructor(deps: DiskLogDependencies) {
+    this.#deps = deps;
   }
 
   /** Opens the log at a point that covers all committed entries after these indexes, or at the beginning if there is no such point. */
-  static async open(parts: DiskLogParts, after: ReadonlyMap<number, number>): Promise<DiskLog> {
-    const log = new DiskLog(parts);
-    const ids = segmentIds(parts.disk.list(WAL_DIRECTORY)).reverse();
+  static async open(
+    deps: DiskLogDependencies,
+    after: ReadonlyMap<number, number>,
+  ): Promise<DiskLog> {
+    const log = new DiskLog(deps);
+    const ids = parseSegmentIds(deps.disk.list(WAL_DIRECTORY)).reverse();
     for (const [i, id] of ids.entries()) {
       const isOldest = i === ids.length - 1;
-      if (await log.#beginsAt(id, after, isOldest)) break;
+      if (await log.#canStartAt(id, after, isOldest)) break;
     }
     return log;
   }
 
   async next(committed: ReadonlyMap<number, number>): Promise<readonly CommittedRun[] | undefined> {
-    const runs = new Map<number, { previous: Place; records: WalRecord[] }>();
+    const runs = new Map<number, { previous: LogPosition; records: WalRecord[] }>();
     let isEnd = false;
     for (let bytes = 0; bytes < READ_BYTES; ) {
-      const frame = await this.#next();
+      const frame = await this.#nextFrame();
       if (frame === undefined) {
         isEnd = true;
         break;
       }
       bytes += frame.end - frame.at;
-      this.#take(frame);
-      this.#settle(runs);
+      this.#processFrame(frame);
+      this.#collectCommitted(runs);
     }
     if (isEnd) {
       // Everything that was durable when the caller checked has been read.
       for (const [shard, reading] of this.#shards)
         reading.committed = Math.max(reading.committed, committed.get(shard) ?? 0);
-      this.#settle(runs);
+      this.#collectCommitted(runs);
       if (runs.size === 0) return undefined;
     }
     return [...runs].map(([shard, run]) => ({ shard: shard as ShardId, ...run }));
   }
 
   /** Whether reading from this segment covers all requested entries. The oldest segment always qualifies. */
-  async #beginsAt(
+  async #canStartAt(
     id: number,
     after: ReadonlyMap<number, number>,
     isOldest: boolean,
   ): Promise<boolean> {
-    const head = await this.#headOf(id);
+    const head = await this.#readHeader(id);
     if (head === undefined) throw corruptFile(segmentPath(id), 0, 'the segment is missing');
-    this.#enter(head);
-    const first = await this.#frame(FIRST_READ_BYTES);
-    if (first === undefined) throw this.#corrupt();
+    this.#enterSegment(head);
+    const first = await this.#readFrame(FIRST_READ_BYTES);
+    if (first === undefined) throw this.#corruptionError();
     this.#shards.clear();
     for (const [shard, index] of after)
       this.#shards.set(shard, {
@@ -124,86 +127,86 @@ export class DiskLog implements CommittedLog {
         committed: 0,
         pending: [],
       });
-    for (const record of recordsOf(first)) this.#carried(record, true);
+    for (const record of getRecords(first)) this.#processCarried(record, true);
     const late = [...this.#shards].filter(([, { last, after: wanted }]) => last.index > wanted);
     if (late.length > 0 && !isOldest) return false;
-    for (const [shard] of late) this.#miss(shard);
+    for (const [shard] of late) this.#markMissing(shard);
     return true;
   }
 
   /** Returns the next frame, or undefined if it has not been written yet. */
-  async #next(): Promise<OpenedFrame | undefined> {
+  async #nextFrame(): Promise<DecryptedFrame | undefined> {
     for (;;) {
-      const frame = await this.#frame(READ_BYTES);
+      const frame = await this.#readFrame(READ_BYTES);
       if (frame !== undefined) return frame;
-      const next = await this.#headOf(this.#segment + 1);
+      const next = await this.#readHeader(this.#segment + 1);
       if (next === undefined) return undefined;
       if (next.previousEndOffset !== this.#offset) {
         // The writer advanced between the two checks.
-        const late = await this.#frame(READ_BYTES);
-        if (late === undefined) throw this.#corrupt();
+        const late = await this.#readFrame(READ_BYTES);
+        if (late === undefined) throw this.#corruptionError();
         return late;
       }
-      this.#enter(next);
+      this.#enterSegment(next);
     }
   }
 
-  async #frame(readBytes: number): Promise<OpenedFrame | undefined> {
-    let frame = this.#open();
+  async #readFrame(readBytes: number): Promise<DecryptedFrame | undefined> {
+    let frame = this.#decryptFrame();
     for (let bytes = readBytes; frame === undefined; ) {
-      this.#bytes = await this.#parts.disk.load(segmentPath(this.#segment), this.#offset, bytes);
+      this.#bytes = await this.#deps.disk.load(segmentPath(this.#segment), this.#offset, bytes);
       this.#base = this.#offset;
-      frame = this.#open();
-      const needed = sealedBytesAt(this.#bytes, 0);
+      frame = this.#decryptFrame();
+      const needed = readFrameSize(this.#bytes, 0);
       if (frame === undefined && (needed <= bytes || this.#bytes.length < bytes)) return undefined;
       bytes = needed;
     }
     this.#offset = this.#base + frame.end;
-    this.#number++;
+    this.#frameNumber++;
     return frame;
   }
 
-  #open(): OpenedFrame | undefined {
+  #decryptFrame(): DecryptedFrame | undefined {
     const key = this.#key;
     if (key === undefined) return undefined;
-    const place = { segment: this.#segment, number: this.#number, key, base: this.#base };
-    return openFrame(this.#bytes, this.#offset - this.#base, place);
+    const place = { segment: this.#segment, number: this.#frameNumber, key, base: this.#base };
+    return decryptFrame(this.#bytes, this.#offset - this.#base, place);
   }
 
   /** Returns undefined if the segment does not exist. */
-  async #headOf(id: number): Promise<SegmentHead | undefined> {
-    const { disk } = this.#parts;
+  async #readHeader(id: number): Promise<SegmentHeader | undefined> {
+    const { disk } = this.#deps;
     const path = segmentPath(id);
-    if (disk.sizeOf(path) === undefined) return undefined;
-    const head = decodeSegmentHead(await disk.load(path, 0, SEGMENT_HEAD_BYTES));
+    if (disk.getSize(path) === undefined) return undefined;
+    const head = decodeSegmentHeader(await disk.load(path, 0, SEGMENT_HEADER_BYTES));
     if (head === undefined) throw corruptFile(path, 0, 'the segment header is damaged');
     return head;
   }
 
-  #enter({ id, keyNumber }: SegmentHead): void {
-    const key = this.#parts.keys.find('wal', keyNumber);
+  #enterSegment({ id, keyNumber }: SegmentHeader): void {
+    const key = this.#deps.keys.find('wal', keyNumber);
     if (key === undefined)
       throw storageError('key_missing', `data key ${keyNumber} of ${segmentPath(id)} is missing`);
     this.#segment = id;
     this.#key = key;
-    this.#number = 0;
-    this.#offset = SEGMENT_HEAD_BYTES;
+    this.#frameNumber = 0;
+    this.#offset = SEGMENT_HEADER_BYTES;
     this.#bytes = new Uint8Array(0);
     this.#base = this.#offset;
   }
 
-  #take(frame: OpenedFrame): void {
+  #processFrame(frame: DecryptedFrame): void {
     const isFirst = frame.number === 0;
-    for (const record of recordsOf(frame))
-      if (isFirst) this.#carried(record, false);
-      else this.#record(record);
+    for (const record of getRecords(frame))
+      if (isFirst) this.#processCarried(record, false);
+      else this.#processRecord(record);
   }
 
   /**
    * Handles a record carried over from earlier segments. A mismatch means that the state was replaced by a transfer
    * from another store between the two segments.
    */
-  #carried({ shard, kind, term, index }: WalRecord, isStart: boolean): void {
+  #processCarried({ shard, kind, term, index }: WalRecord, isStart: boolean): void {
     const reading = this.#shards.get(shard);
     if (reading === undefined) return;
     if (kind === RECORD_KIND.hardState) reading.committed = Math.max(reading.committed, index);
@@ -211,17 +214,17 @@ export class DiskLog implements CommittedLog {
     if (isStart) {
       reading.previous = { term, index };
       reading.last = reading.previous;
-    } else if (reading.last.index !== index || reading.last.term !== term) this.#miss(shard);
+    } else if (reading.last.index !== index || reading.last.term !== term) this.#markMissing(shard);
   }
 
-  #record(record: WalRecord): void {
+  #processRecord(record: WalRecord): void {
     const { shard, kind, term, index } = record;
     const reading = this.#shards.get(shard);
     if (reading === undefined) return;
     switch (kind) {
       case RECORD_KIND.entry:
       case RECORD_KIND.config:
-        if (index !== reading.last.index + 1) return this.#miss(shard);
+        if (index !== reading.last.index + 1) return this.#markMissing(shard);
         reading.pending.push(record);
         reading.last = { term, index };
         return;
@@ -235,12 +238,12 @@ export class DiskLog implements CommittedLog {
         reading.committed = Math.max(reading.committed, index);
         return;
       default:
-        return this.#miss(shard);
+        return this.#markMissing(shard);
     }
   }
 
   /** Called between frames, because within a frame the commit index precedes the entries. */
-  #settle(runs: Map<number, { previous: Place; records: WalRecord[] }>): void {
+  #collectCommitted(runs: Map<number, { previous: LogPosition; records: WalRecord[] }>): void {
     for (const [shard, reading] of this.#shards) {
       const { pending, committed, after } = reading;
       let count = 0;
@@ -258,12 +261,12 @@ export class DiskLog implements CommittedLog {
     }
   }
 
-  #miss(shard: number): void {
+  #markMissing(shard: number): void {
     this.missing.add(shard);
     this.#shards.delete(shard);
   }
 
-  #corrupt(): Error {
+  #corruptionError(): Error {
     return corruptFile(
       segmentPath(this.#segment),
       this.#offset,
@@ -272,6 +275,6 @@ export class DiskLog implements CommittedLog {
   }
 }
 
-function recordsOf(frame: OpenedFrame): Iterable<WalRecord> {
+function getRecords(frame: DecryptedFrame): Iterable<WalRecord> {
   return frame.kind === FRAME_KIND.data ? readRecords(frame.body) : [];
 }

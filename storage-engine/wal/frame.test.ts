@@ -6,15 +6,31 @@ import { InvariantViolation } from '../../core/invariant.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { RECORD_KIND } from '../contract.ts';
 import { TEST_KEYS, testDataKey } from '../testing.ts';
-import { FRAME_CAPACITY_MIN, FrameWriter, frameBody, readRecords } from './frame.ts';
-import { FRAME_KIND, FrameSealer, isFrameAt, openFrame, findFrameAfter } from './sealed-frame.ts';
-import { decodeSegmentHead, encodeSegmentHead, segmentIds, segmentPath } from './segment.ts';
+import { FRAME_CAPACITY_MIN, FrameWriter, getFrameBody, readRecords } from './frame.ts';
+import {
+  FRAME_KIND,
+  FrameEncryptor,
+  isFrameAt,
+  decryptFrame,
+  findFrameAfter,
+} from './sealed-frame.ts';
+import {
+  decodeSegmentHeader,
+  encodeSegmentHeader,
+  parseSegmentIds,
+  segmentPath,
+} from './segment.ts';
 
 const counting = (count: number): Uint8Array => Uint8Array.from({ length: count }, (_, i) => i);
 
-function sealed(sealer: FrameSealer, number: number, offset: number, body: Uint8Array): Uint8Array {
+function sealed(
+  sealer: FrameEncryptor,
+  number: number,
+  offset: number,
+  body: Uint8Array,
+): Uint8Array {
   const place = { kind: FRAME_KIND.data, segment: 7, number, syncedOffset: offset };
-  return Uint8Array.from(Buffer.concat(sealer.seal(place, body)));
+  return Uint8Array.from(Buffer.concat(sealer.encrypt(place, body)));
 }
 
 describe('frame buffers', () => {
@@ -23,7 +39,7 @@ describe('frame buffers', () => {
     writer.add(RECORD_KIND.entry, 258, { term: 3, index: 2 ** 33 + 5 }, counting(3));
     writer.add(RECORD_KIND.hardState, 1, { term: 4, index: 6 }, counting(0));
     assert.equal(
-      hex(frameBody(writer.take())),
+      hex(getFrameBody(writer.take())),
       '4000000002000000' + // bytes used, records
         '0300000001010201' + // payload bytes, version, kind, shard
         '0500000002000000' + // index
@@ -52,7 +68,7 @@ describe('frame buffers', () => {
         for (const { kind, shard, index, term, payload } of records)
           writer.add(kind, shard, { term, index }, payload);
         assert.equal(writer.records, records.length);
-        const found = [...readRecords(frameBody(writer.take()))];
+        const found = [...readRecords(getFrameBody(writer.take()))];
         assert.ok(found.every(({ payload }) => payload.byteOffset % 8 === 0));
         assert.deepEqual(found, records);
       }),
@@ -63,7 +79,7 @@ describe('frame buffers', () => {
     const writer = new FrameWriter(64);
     const at = writer.reserve(RECORD_KIND.entry, 1, { term: 1, index: 1 }, 100);
     writer.view(at, 100).fill(7);
-    const [record] = readRecords(frameBody(writer.take()));
+    const [record] = readRecords(getFrameBody(writer.take()));
     assert.ok(record?.payload.length === 100 && record.payload.every((byte) => byte === 7));
   });
 
@@ -78,14 +94,14 @@ describe('frame buffers', () => {
     writer.add(RECORD_KIND.entry, 1, { term: 1, index: 1 }, counting(1));
     const again = writer.take();
     assert.equal(again, used);
-    assert.equal(hex(frameBody(again)).slice(-16), '0000000000000000');
+    assert.equal(hex(getFrameBody(again)).slice(-16), '0000000000000000');
   });
 
   it('fail an invariant on an empty frame, a truncated frame or an unknown kind', () => {
     assert.throws(() => new FrameWriter().take(), InvariantViolation);
     const writer = new FrameWriter(64);
     writer.add(RECORD_KIND.entry, 1, { term: 1, index: 1 }, counting(20));
-    const body = frameBody(writer.take()).slice();
+    const body = getFrameBody(writer.take()).slice();
     assert.throws(() => [...readRecords(body.subarray(0, body.length - 8))], InvariantViolation);
     for (const [at, value] of [
       [8, 60],
@@ -108,7 +124,7 @@ describe('encrypted frames', () => {
   it('match the golden bytes', () => {
     const fixed = { purpose: 'wal', number: 9, secret: counting(32) } as const;
     assert.equal(
-      hex(sealed(new FrameSealer(fixed), 3, 4096, body)),
+      hex(sealed(new FrameEncryptor(fixed), 3, 4096, body)),
       '5057463101010000' + // magic, version, kind
         '18000000' +
         '160e0128' + // crc32
@@ -122,23 +138,27 @@ describe('encrypted frames', () => {
   });
 
   it('decrypt only at their own position', () => {
-    const bytes = sealed(new FrameSealer(key), 3, 0, body);
-    const opened = openFrame(bytes, 0, { segment: 7, number: 3, key });
+    const bytes = sealed(new FrameEncryptor(key), 3, 0, body);
+    const opened = decryptFrame(bytes, 0, { segment: 7, number: 3, key });
     assert.deepEqual(Uint8Array.from(opened?.body ?? []), body);
     assert.equal(opened?.end, bytes.length);
-    assert.equal(openFrame(bytes, 0, { segment: 8, number: 3, key }), undefined);
-    assert.equal(openFrame(bytes, 0, { segment: 7, number: 4, key }), undefined);
+    assert.equal(decryptFrame(bytes, 0, { segment: 8, number: 3, key }), undefined);
+    assert.equal(decryptFrame(bytes, 0, { segment: 7, number: 4, key }), undefined);
     const other = TEST_KEYS.find('wal', 2) ?? key;
-    assert.equal(openFrame(bytes, 0, { segment: 7, number: 3, key: other }), undefined);
+    assert.equal(decryptFrame(bytes, 0, { segment: 7, number: 3, key: other }), undefined);
   });
 
   it('detect every flipped bit and every truncation', () => {
-    const bytes = sealed(new FrameSealer(key), 0, 0, body);
+    const bytes = sealed(new FrameEncryptor(key), 0, 0, body);
     for (let at = 0; at < bytes.length; at++) {
       for (let bit = 0; bit < 8; bit++) {
         const wrong = bytes.slice();
         wrong[at] = (wrong[at] ?? 0) ^ (1 << bit);
-        assert.equal(openFrame(wrong, 0, { segment: 7, number: 0, key }), undefined, `byte ${at}`);
+        assert.equal(
+          decryptFrame(wrong, 0, { segment: 7, number: 0, key }),
+          undefined,
+          `byte ${at}`,
+        );
       }
     }
     for (let end = 0; end < bytes.length; end++)
@@ -146,7 +166,7 @@ describe('encrypted frames', () => {
   });
 
   it('are found intact after arbitrary garbage', () => {
-    const sealer = new FrameSealer(key);
+    const sealer = new FrameEncryptor(key);
     const frame = sealed(sealer, 5, 0, body);
     const noise = seededRandom(2).bytes(800);
     const bytes = Uint8Array.from(Buffer.concat([noise, frame, noise]));
@@ -156,7 +176,7 @@ describe('encrypted frames', () => {
   });
 
   it('do not reuse nonces, so the same body gives different ciphertexts', () => {
-    const sealer = new FrameSealer(key);
+    const sealer = new FrameEncryptor(key);
     const a = sealed(sealer, 0, 0, body);
     const b = sealed(sealer, 0, 0, body);
     assert.notEqual(hex(a.subarray(40, 48)), hex(b.subarray(40, 48)));
@@ -174,7 +194,7 @@ describe('segment headers', () => {
   };
 
   it('match the golden bytes and round-trip', () => {
-    const bytes = encodeSegmentHead(head);
+    const bytes = encodeSegmentHeader(head);
     assert.equal(
       hex(bytes),
       '5057533101000000' + // magic, version
@@ -186,22 +206,22 @@ describe('segment headers', () => {
         '000000000000000000000000' +
         '5f13fab0',
     );
-    assert.deepEqual(decodeSegmentHead(bytes), head);
+    assert.deepEqual(decodeSegmentHeader(bytes), head);
   });
 
   it('detect every flipped bit', () => {
-    const bytes = encodeSegmentHead(head);
+    const bytes = encodeSegmentHeader(head);
     for (let at = 0; at < bytes.length; at++) {
       const wrong = bytes.slice();
       wrong[at] = (wrong[at] ?? 0) ^ 1;
-      assert.equal(decodeSegmentHead(wrong), undefined, `byte ${at}`);
+      assert.equal(decodeSegmentHeader(wrong), undefined, `byte ${at}`);
     }
-    assert.equal(decodeSegmentHead(bytes.subarray(1)), undefined);
+    assert.equal(decodeSegmentHeader(bytes.subarray(1)), undefined);
   });
 
   it('use file names that sort like ids, and ignore other files', () => {
     assert.equal(segmentPath(12), 'wal/000000000012.wal');
     const names = ['spare', '000000000010.wal', '000000000009.wal', 'x.wal', 'fresh.tmp'];
-    assert.deepEqual(segmentIds(names), [9, 10]);
+    assert.deepEqual(parseSegmentIds(names), [9, 10]);
   });
 });

@@ -12,8 +12,8 @@ import type { Index, ShardId, Term } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
 import { RECORD_KIND, type RecordKind, type WalRecord } from '../contract.ts';
 
-export const FRAME_HEAD_BYTES = 8;
-export const RECORD_HEAD_BYTES = 24;
+export const FRAME_HEADER_BYTES = 8;
+export const RECORD_HEADER_BYTES = 24;
 const RECORD_VERSION = 1;
 /** The initial capacity of a frame buffer. It doubles when a record does not fit. */
 export const FRAME_CAPACITY_MIN: number = 1 << 18;
@@ -30,7 +30,7 @@ export class FrameWriter {
   #buffer: ArrayBuffer;
   #bytes: Uint8Array;
   #u32: Uint32Array;
-  #used = FRAME_HEAD_BYTES;
+  #used = FRAME_HEADER_BYTES;
   #records = 0;
   #spare: ArrayBuffer | undefined;
 
@@ -51,8 +51,8 @@ export class FrameWriter {
   }
 
   /** Appends a record, copies its payload, and returns the payload's offset in the buffer. */
-  add(kind: RecordKind, shard: number, place: RecordPlace, payload: Uint8Array): number {
-    const at = this.reserve(kind, shard, place, payload.length);
+  add(kind: RecordKind, shard: number, position: RecordPosition, payload: Uint8Array): number {
+    const at = this.reserve(kind, shard, position, payload.length);
     this.#bytes.set(payload, at);
     return at;
   }
@@ -61,22 +61,22 @@ export class FrameWriter {
    * Appends a record whose payload the caller writes into `view(at, length)` before `take`, and returns the payload's
    * offset. The caller must write every byte, because the buffer still contains data from an earlier frame.
    */
-  reserve(kind: RecordKind, shard: number, place: RecordPlace, length: number): number {
+  reserve(kind: RecordKind, shard: number, position: RecordPosition, length: number): number {
     const at = this.#used;
-    const end = at + RECORD_HEAD_BYTES + padded(length);
+    const end = at + RECORD_HEADER_BYTES + alignTo8(length);
     if (end > this.#buffer.byteLength) this.#grow(end);
     const i = at >>> 2;
     this.#u32[i] = length;
     this.#u32[i + 1] = RECORD_VERSION | (kind << 8) | (shard << 16);
-    this.#u32[i + 2] = place.index >>> 0;
-    this.#u32[i + 3] = Math.floor(place.index / U32);
-    this.#u32[i + 4] = place.term >>> 0;
-    this.#u32[i + 5] = Math.floor(place.term / U32);
+    this.#u32[i + 2] = position.index >>> 0;
+    this.#u32[i + 3] = Math.floor(position.index / U32);
+    this.#u32[i + 4] = position.term >>> 0;
+    this.#u32[i + 5] = Math.floor(position.term / U32);
     // The padding is encrypted with the frame, so it must not contain an older frame's data.
-    for (let k = at + RECORD_HEAD_BYTES + length; k < end; k++) this.#bytes[k] = 0;
+    for (let k = at + RECORD_HEADER_BYTES + length; k < end; k++) this.#bytes[k] = 0;
     this.#used = end;
     this.#records++;
-    return at + RECORD_HEAD_BYTES;
+    return at + RECORD_HEADER_BYTES;
   }
 
   /** Returns a view of the buffer being filled. It is valid until the next call that may grow the buffer. */
@@ -90,7 +90,7 @@ export class FrameWriter {
     this.#u32[0] = this.#used;
     this.#u32[1] = this.#records;
     const full = this.#buffer;
-    this.#begin(this.#spare ?? new ArrayBuffer(FRAME_CAPACITY_MIN));
+    this.#reset(this.#spare ?? new ArrayBuffer(FRAME_CAPACITY_MIN));
     this.#spare = undefined;
     return full;
   }
@@ -105,11 +105,11 @@ export class FrameWriter {
     if (byteLength >= (this.#spare?.byteLength ?? 0)) this.#spare = buffer;
   }
 
-  #begin(buffer: ArrayBuffer): void {
+  #reset(buffer: ArrayBuffer): void {
     this.#buffer = buffer;
     this.#bytes = new Uint8Array(buffer);
     this.#u32 = new Uint32Array(buffer);
-    this.#used = FRAME_HEAD_BYTES;
+    this.#used = FRAME_HEADER_BYTES;
     this.#records = 0;
   }
 
@@ -120,7 +120,7 @@ export class FrameWriter {
     const old = this.#bytes.subarray(0, this.#used);
     const records = this.#records;
     const used = this.#used;
-    this.#begin(new ArrayBuffer(capacity));
+    this.#reset(new ArrayBuffer(capacity));
     this.#bytes.set(old);
     this.#used = used;
     this.#records = records;
@@ -128,19 +128,19 @@ export class FrameWriter {
 }
 
 /** A record's position in its shard's log. */
-interface RecordPlace {
+interface RecordPosition {
   readonly term: number;
   readonly index: number;
 }
 
 /** Returns the number of bytes used in a frame buffer, including its header. */
-export function frameBytes(frame: ArrayBuffer): number {
+export function getFrameSize(frame: ArrayBuffer): number {
   return new Uint32Array(frame, 0, 1)[0] ?? 0;
 }
 
 /** Returns the used part of the buffer, which is what gets written to disk. */
-export function frameBody(frame: ArrayBuffer): Uint8Array {
-  return new Uint8Array(frame, 0, frameBytes(frame));
+export function getFrameBody(frame: ArrayBuffer): Uint8Array {
+  return new Uint8Array(frame, 0, getFrameSize(frame));
 }
 
 /** Yields the records of a frame body in order, as views into it. The body must be 8-byte aligned. */
@@ -149,11 +149,11 @@ export function* readRecords(body: Uint8Array): Generator<WalRecord, void, undef
   const used = view.getUint32(0, true);
   const records = view.getUint32(4, true);
   invariant(used === body.byteLength, 'frame.length-matches', { used, have: body.byteLength });
-  let at = FRAME_HEAD_BYTES;
+  let at = FRAME_HEADER_BYTES;
   for (let i = 0; i < records; i++) {
-    invariant(at + RECORD_HEAD_BYTES <= used, 'frame.record-head-inside', { at, used });
+    invariant(at + RECORD_HEADER_BYTES <= used, 'frame.record-head-inside', { at, used });
     const length = view.getUint32(at, true);
-    const end = at + RECORD_HEAD_BYTES + padded(length);
+    const end = at + RECORD_HEADER_BYTES + alignTo8(length);
     invariant(end <= used, 'frame.record-inside', { at, length, used });
     yield readRecord(body, view, at, length);
     at = end;
@@ -162,7 +162,7 @@ export function* readRecords(body: Uint8Array): Generator<WalRecord, void, undef
 }
 
 /** Rounds up to a multiple of 8. */
-export function padded(bytes: number): number {
+export function alignTo8(bytes: number): number {
   return (bytes + 7) & ~7;
 }
 
@@ -177,7 +177,7 @@ export function readRecord(
   const kind = view.getUint8(at + 5);
   invariant(version === RECORD_VERSION, 'frame.record-version-known', { version });
   invariant(kind >= 1 && kind <= KIND_MAX, 'frame.record-kind-known', { kind });
-  const start = at + RECORD_HEAD_BYTES;
+  const start = at + RECORD_HEADER_BYTES;
   return {
     kind: kind as RecordKind,
     shard: view.getUint16(at + 6, true) as ShardId,

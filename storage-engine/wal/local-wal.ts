@@ -1,33 +1,33 @@
 /**
- * A Wal that runs in the caller's thread, for the simulator. `later` decides when a frame is synced, so a simulated
+ * A Wal that runs in the caller's thread, for the simulator. `defer` decides when a frame is synced, so a simulated
  * disk can be slow and a crash can occur between write and sync.
  */
 import type { Index, ShardId } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { Wal, WalListener } from '../contract.ts';
-import { frameBody } from './frame.ts';
+import { getFrameBody } from './frame.ts';
 import type { WalWriter } from './wal-writer.ts';
 
-interface LocalWalParts {
+interface LocalWalDependencies {
   readonly writer: WalWriter;
   readonly listener: WalListener;
   /** Runs the callback in a later event loop iteration. */
-  readonly later: (run: () => void) => void;
+  readonly defer: (run: () => void) => void;
 }
 
 export class LocalWal implements Wal {
   readonly #writer: WalWriter;
   readonly #listener: WalListener;
-  readonly #later: (run: () => void) => void;
+  readonly #defer: (run: () => void) => void;
   #isInFlight = false;
   #isDone = false;
   #failure: Error | undefined;
   #closing: Promise<void> | undefined;
 
-  constructor(parts: LocalWalParts) {
-    this.#writer = parts.writer;
-    this.#listener = parts.listener;
-    this.#later = parts.later;
+  constructor(deps: LocalWalDependencies) {
+    this.#writer = deps.writer;
+    this.#listener = deps.listener;
+    this.#defer = deps.defer;
   }
 
   submit(frame: ArrayBuffer): void {
@@ -36,8 +36,8 @@ export class LocalWal implements Wal {
     this.#isInFlight = true;
     // The failure is recorded immediately, but the listener is notified asynchronously.
     if (this.#failure !== undefined) return;
-    if (!this.#attempt(() => this.#writer.write(frameBody(frame)))) return;
-    this.#later(() => {
+    if (!this.#attempt(() => this.#writer.write(getFrameBody(frame)))) return;
+    this.#defer(() => {
       if (this.#isDone || !this.#attempt(() => this.#writer.sync())) return;
       this.#isInFlight = false;
       this.#listener.synced(frame);
@@ -52,9 +52,9 @@ export class LocalWal implements Wal {
   tick(): void {
     if (this.#isDone || this.#isInFlight) return;
     this.#attempt(() => {
-      this.#writer.pace(true);
+      this.#writer.preallocate(true);
       this.#writer.tick();
-      if (this.#writer.checkSpace()) this.#listener.spaceChanged(this.#writer.isLow);
+      if (this.#writer.checkSpace()) this.#listener.onSpaceChanged(this.#writer.isLow);
     });
   }
 
@@ -78,7 +78,7 @@ export class LocalWal implements Wal {
       const error = thrown instanceof Error ? thrown : new Error(String(thrown));
       this.#isDone = true;
       this.#failure = error;
-      this.#later(() => this.#listener.failed(error));
+      this.#defer(() => this.#listener.failed(error));
       return false;
     }
   }

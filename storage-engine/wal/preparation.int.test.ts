@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { DiskFault, MemoryDisk } from '../memory-disk.ts';
-import { Preparation } from './preparation.ts';
+import { Preallocator } from './preparation.ts';
 import { SegmentFiles } from './segment-files.ts';
 
 const KIB = 1 << 10;
@@ -41,15 +41,15 @@ function failing(): never {
 describe('a preallocated file', () => {
   it('is written only as far as allowed, in chunks large enough to justify a sync', async () => {
     const disk = newDisk();
-    const file = new Preparation(disk, 'wal/spare', unexpected);
+    const file = new Preallocator(disk, 'wal/spare', unexpected);
     file.begin(10 * MIB);
     await turns();
     assert.deepEqual(disk.pieces, []);
-    file.reach(MIB);
+    file.allowUpTo(MIB);
     await turns();
     assert.deepEqual(disk.pieces, [MIB]);
     for (const bytes of [MIB + 1000, MIB + 255 * KIB]) {
-      file.reach(bytes);
+      file.allowUpTo(bytes);
       await turns();
       assert.equal(disk.pieces.length, 1, 'a little waits for more');
     }
@@ -58,52 +58,52 @@ describe('a preallocated file', () => {
       await turns();
     }
     assert.deepEqual(disk.pieces, [MIB, 319 * KIB], 'what is granted adds up');
-    assert.equal(disk.sizeOf('wal/spare'), undefined);
-    file.reach(20 * MIB);
+    assert.equal(disk.getSize('wal/spare'), undefined);
+    file.allowUpTo(20 * MIB);
     await turns();
     assert.equal(disk.pieces.at(-1), 4 * MIB, 'never all at once');
     for (let i = 0; i < 3; i++) {
-      file.reach(20 * MIB);
+      file.allowUpTo(20 * MIB);
       await turns();
     }
     await file.settled;
-    assert.equal(disk.sizeOf('wal/spare'), 10 * MIB);
-    assert.equal(disk.sizeOf('wal/spare.tmp'), undefined);
+    assert.equal(disk.getSize('wal/spare'), 10 * MIB);
+    assert.equal(disk.getSize('wal/spare.tmp'), undefined);
     assert.equal(file.isRunning, false);
   });
 
   it('writes a smaller last chunk without waiting for a full one', async () => {
     const disk = newDisk();
-    const file = new Preparation(disk, 'wal/spare', unexpected);
+    const file = new Preallocator(disk, 'wal/spare', unexpected);
     file.begin(MIB + 10);
-    file.reach(MIB);
-    file.reach(MIB + 10);
+    file.allowUpTo(MIB);
+    file.allowUpTo(MIB + 10);
     await file.settled;
-    assert.equal(disk.sizeOf('wal/spare'), MIB + 10);
+    assert.equal(disk.getSize('wal/spare'), MIB + 10);
   });
 
   it('uses only the space that it has written, and frees it when abandoned', async () => {
     const disk = newDisk(10 * MIB);
-    const file = new Preparation(disk, 'wal/spare', unexpected);
+    const file = new Preallocator(disk, 'wal/spare', unexpected);
     file.begin(8 * MIB);
     file.grant(3 * MIB);
     await turns();
     assert.equal(file.leftBytes, 5 * MIB);
-    assert.equal(disk.space().freeBytes, 7 * MIB);
+    assert.equal(disk.getSpace().freeBytes, 7 * MIB);
     file.abandon();
     await file.settled;
     assert.equal(file.leftBytes, 0);
-    assert.equal(disk.space().freeBytes, 10 * MIB);
+    assert.equal(disk.getSpace().freeBytes, 10 * MIB);
     file.begin(MIB);
     file.grant(MIB);
     await file.settled;
-    assert.equal(disk.sizeOf('wal/spare'), MIB);
+    assert.equal(disk.getSize('wal/spare'), MIB);
   });
 
   it('tolerates a full disk and can restart, but fails on other errors', async () => {
     const disk = newDisk(2 * MIB);
     const failures: unknown[] = [];
-    const file = new Preparation(disk, 'wal/spare', (thrown) => failures.push(thrown));
+    const file = new Preallocator(disk, 'wal/spare', (thrown) => failures.push(thrown));
     file.begin(3 * MIB);
     file.grant(3 * MIB);
     await file.settled;
@@ -111,7 +111,7 @@ describe('a preallocated file', () => {
     file.begin(MIB);
     file.grant(MIB);
     await file.settled;
-    assert.equal(disk.sizeOf('wal/spare'), MIB);
+    assert.equal(disk.getSize('wal/spare'), MIB);
     assert.deepEqual(failures, []);
     disk.faults = { beforeWrite: failing };
     file.begin(MIB);
@@ -121,7 +121,7 @@ describe('a preallocated file', () => {
 
   it('is discarded by the next process if a killed process left it unfinished', async () => {
     const disk = newDisk();
-    const file = new Preparation(disk, 'wal/spare', unexpected);
+    const file = new Preallocator(disk, 'wal/spare', unexpected);
     file.begin(2 * MIB);
     file.grant(MIB);
     await turns();
@@ -147,8 +147,8 @@ describe('a log’s spare and reserve files', () => {
     const files = filesOn(disk, reserveBytes);
     files.start();
     files.take();
-    files.name('wal/000000000001.wal');
-    if (reserveBytes > 0) files.keepReserve();
+    files.renameTaken('wal/000000000001.wal');
+    if (reserveBytes > 0) files.ensureReserve();
     await turns();
     return { disk, files };
   };
@@ -159,11 +159,11 @@ describe('a log’s spare and reserve files', () => {
     isIdle: boolean,
   ): Promise<void> => {
     for (let tick = 0; tick < count; tick++) {
-      files.pace(filled, isIdle);
+      files.preallocate(filled, isIdle);
       await turns();
     }
   };
-  const sizeOf = (disk: CountingDisk, name: string): number => disk.sizeOf(`wal/${name}`) ?? 0;
+  const sizeOf = (disk: CountingDisk, name: string): number => disk.getSize(`wal/${name}`) ?? 0;
 
   it('keep the spare ahead of the active segment, so it is ready when that segment is half full', async () => {
     const { disk, files } = await begun();
@@ -228,6 +228,6 @@ describe('a log’s spare and reserve files', () => {
     disk.faults = { beforeRemove: failing };
     files.discard('wal/000000000001.wal');
     await files.settled;
-    assert.throws(() => files.pace(0, true), isEio);
+    assert.throws(() => files.preallocate(0, true), isEio);
   });
 });

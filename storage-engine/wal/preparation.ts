@@ -11,10 +11,10 @@ const PIECE_BYTES_MIN: number = 256 << 10;
 /** The maximum write size, which also limits how far the allowance can get ahead of the writes. */
 const PIECE_BYTES_MAX: number = 4 << 20;
 
-export class Preparation {
+export class Preallocator {
   readonly #disk: Disk;
   readonly #path: string;
-  readonly #failed: (thrown: unknown) => void;
+  readonly #onError: (thrown: unknown) => void;
   #isRunning = false;
   #isAbandoned = false;
   /** The file's size, the bytes allowed so far, and the bytes written or being written. */
@@ -22,14 +22,14 @@ export class Preparation {
   #allowedBytes = 0;
   #writtenBytes = 0;
   /** Set while a piece is waiting to be written. Call it to recheck whether the write is allowed. */
-  #look: (() => void) | undefined;
+  #wake: (() => void) | undefined;
   #settled: Promise<void> = Promise.resolve();
 
   /** `failed` is called if the disk fails. A full disk does not count as a failure. In that case, the file is simply not created. */
   constructor(disk: Disk, path: string, failed: (thrown: unknown) => void) {
     this.#disk = disk;
     this.#path = path;
-    this.#failed = failed;
+    this.#onError = failed;
   }
 
   get isRunning(): boolean {
@@ -46,7 +46,7 @@ export class Preparation {
     return this.#settled;
   }
 
-  /** Starts preparing the file, unless preparation is already in progress. Nothing is written until `reach` or `grant` allows it. */
+  /** Starts preparing the file, unless preparation is already in progress. Nothing is written until `allowUpTo` or `grant` allows it. */
   begin(bytes: number): void {
     if (this.#isRunning) return;
     this.#isRunning = true;
@@ -55,33 +55,33 @@ export class Preparation {
     this.#allowedBytes = 0;
     this.#writtenBytes = 0;
     this.#settled = this.#run(bytes)
-      .catch(this.#failed)
+      .catch(this.#onError)
       .then(() => {
         this.#isRunning = false;
       });
   }
 
   /** Allows writing up to this size, in steps. */
-  reach(bytes: number): void {
+  allowUpTo(bytes: number): void {
     const ahead = Math.min(Math.floor(bytes), this.#writtenBytes + PIECE_BYTES_MAX);
     this.#allowedBytes = Math.max(this.#allowedBytes, ahead);
-    this.#look?.();
+    this.#wake?.();
   }
 
   /** Allows this many more bytes. */
   grant(bytes: number): void {
-    this.reach(this.#allowedBytes + bytes);
+    this.allowUpTo(this.#allowedBytes + bytes);
   }
 
   /** Abandons the file and frees its space. */
   abandon(): void {
     this.#isAbandoned = true;
-    this.#look?.();
+    this.#wake?.();
   }
 
   async #run(bytes: number): Promise<void> {
     try {
-      await this.#disk.prepare(this.#path, bytes, (left) => this.#piece(left));
+      await this.#disk.prepare(this.#path, bytes, (left) => this.#nextChunk(left));
     } catch (thrown) {
       await this.#disk.discard(`${this.#path}.tmp`);
       // Without a spare, the next segment grows as it is written. Without a reserve, the disk runs low sooner. Neither
@@ -91,13 +91,13 @@ export class Preparation {
   }
 
   /** Resolves to the size of the next piece once it may be written. */
-  #piece(left: number): Promise<number> {
+  #nextChunk(left: number): Promise<number> {
     const least = Math.min(left, PIECE_BYTES_MIN);
     return new Promise((give, refuse) => {
-      this.#look = () => {
+      this.#wake = () => {
         const allowed = this.#allowedBytes - this.#writtenBytes;
         if (allowed < least && !this.#isAbandoned) return;
-        this.#look = undefined;
+        this.#wake = undefined;
         if (this.#isAbandoned)
           return refuse(
             storageError('disk_full', `stopped preallocating ${this.#path}: disk space is low`),
@@ -106,7 +106,7 @@ export class Preparation {
         this.#writtenBytes += bytes;
         give(bytes);
       };
-      this.#look();
+      this.#wake();
     });
   }
 }

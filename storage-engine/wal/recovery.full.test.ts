@@ -9,7 +9,7 @@ import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { RECORD_KIND, type WalRecovery } from '../contract.ts';
 import { DiskFault, MemoryDisk } from '../memory-disk.ts';
 import { TEST_KEYS, testDataKey } from '../testing.ts';
-import { FrameWriter, frameBody } from './frame.ts';
+import { FrameWriter, getFrameBody } from './frame.ts';
 import { recoverWal } from './recovery.ts';
 import { segmentPath } from './segment.ts';
 import { WalWriter } from './wal-writer.ts';
@@ -98,7 +98,7 @@ class History {
       log.push(text);
       added[shard] = (added[shard] ?? 0) + 1;
     }
-    this.#writer.append(frameBody(frame.take()));
+    this.#writer.append(getFrameBody(frame.take()));
     this.acknowledged = this.written.map((log) => log.length);
     const what = this.#random.unit();
     if (what < 0.1) this.#writer.tick();
@@ -199,7 +199,7 @@ describe('recovery with random histories', () => {
             if (at < candidate.bytes) break;
             at -= candidate.bytes;
           }
-          history.disk.damage(segmentPath(segment?.id ?? 1), (bytes) => {
+          history.disk.corrupt(segmentPath(segment?.id ?? 1), (bytes) => {
             bytes[at] = (bytes[at] ?? 0) ^ (1 << bit);
           });
           try {

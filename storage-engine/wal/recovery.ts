@@ -7,7 +7,7 @@ import { invariant } from '../../core/invariant.ts';
 import {
   RECORD_KIND,
   type Disk,
-  type ShardRemains,
+  type RecoveredShard,
   type WalRecord,
   type WalRecovery,
   type WalSegment,
@@ -17,9 +17,9 @@ import { FRAME_KIND } from './sealed-frame.ts';
 import { readRecords } from './frame.ts';
 import { WAL_DIRECTORY, segmentPath } from './segment.ts';
 import { ShardTracker } from './shard-tracker.ts';
-import { WalReader, corruptFile, type FoundSegment, type WalEnd } from './wal-reader.ts';
+import { WalReader, corruptFile, type VerifiedSegment, type WalEnd } from './wal-reader.ts';
 
-interface RecoveryParts {
+interface RecoveryOptions {
   readonly disk: Disk;
   readonly keys: DataKeys;
   /**
@@ -36,44 +36,44 @@ interface RecoveryParts {
  * Reads the WAL. Throws CORRUPT_ENTRY if synced data is damaged or missing, or if there is a gap between the WAL and
  * the state. The returned data is durable, because the last frame is rewritten and synced again.
  */
-export function recoverWal(parts: RecoveryParts): WalRecovery {
-  const reader = new WalReader(parts.disk, parts.keys);
+export function recoverWal(options: RecoveryOptions): WalRecovery {
+  const reader = new WalReader(options.disk, options.keys);
   const segments = reader.open();
-  const carried = segments.map((segment) => reader.carriedInto(segment));
-  const from = firstToRead(carried, parts.applied);
-  checkReachesDown(segments, carried, parts);
-  const remains = new RemainsBuilder(parts.applied);
+  const carried = segments.map((segment) => reader.readCarryOver(segment));
+  const from = findFirstSegment(carried, options.applied);
+  checkLogStart(segments, carried, options);
+  const remains = new ShardLogBuilder(options.applied);
   let lastFrameOffset = 0;
   let end: WalEnd = { endOffset: 0, frames: 0, isClosed: true, tornBytes: 0 };
   for (const [i, segment] of segments.entries()) {
     if (i < from) continue;
-    remains.begin(carried[i] ?? []);
+    remains.beginSegment(carried[i] ?? []);
     end = reader.readSegment(segment, (frame) => {
       lastFrameOffset = frame.at;
       if (frame.kind !== FRAME_KIND.data || frame.number === 0) return;
-      for (const record of readRecords(frame.body)) remains.take(record);
+      for (const record of readRecords(frame.body)) remains.applyRecord(record);
     });
   }
-  checkReachesUp(segments, remains, parts);
-  reader.settleLast(lastFrameOffset, end.endOffset);
-  const lasts = [...carried.slice(1).map(lastsOf), remains.tracker.lasts()];
+  checkLogEnd(segments, remains, options);
+  reader.syncLastSegment(lastFrameOffset, end.endOffset);
+  const lasts = [...carried.slice(1).map(getLastIndexes), remains.tracker.getLastIndexes()];
   return {
     shards: remains.finish(),
-    verdict: verdictOf(segments, end),
+    verdict: getVerdict(segments, end),
     tornBytes: end.tornBytes,
     keyNumbers: new Set(segments.map((segment) => segment.keyNumber)),
     tail: {
       segment: segments.at(-1)?.id ?? 0,
       endOffset: end.endOffset,
       frames: end.frames,
-      segments: segments.map((segment, i) => walSegment(segment, end, lasts[i])),
-      carried: remains.tracker.carried(),
+      segments: segments.map((segment, i) => toWalSegment(segment, end, lasts[i])),
+      carried: remains.tracker.getCarryOver(),
     },
   };
 }
 
 /** Builds each shard's remaining log from records in log order. */
-class RemainsBuilder {
+class ShardLogBuilder {
   readonly tracker = new ShardTracker();
   readonly #applied: ReadonlyMap<number, number> | undefined;
   readonly #logs = new Map<number, WalRecord[]>();
@@ -88,30 +88,30 @@ class RemainsBuilder {
    * read, and later segments merely repeat them. The exception is a shard whose state was replaced between two process
    * runs, because its log continues after a new snapshot.
    */
-  begin(carried: readonly WalRecord[]): void {
+  beginSegment(carried: readonly WalRecord[]): void {
     const replaced = new Set<number>();
     for (const record of carried) {
       const { shard, index, kind } = record;
       if (this.#hasBegun && kind === RECORD_KIND.carried && !replaced.has(shard)) {
-        const isSame = this.tracker.lastIndexOf(shard) === index;
+        const isSame = this.tracker.getLastIndex(shard) === index;
         invariant(isSame, 'wal.carried-matches', { shard, index });
         continue;
       }
       const isNewSnapshot =
-        kind === RECORD_KIND.snapshot && this.tracker.snapshotIndexOf(shard) !== index;
+        kind === RECORD_KIND.snapshot && this.tracker.getSnapshotIndex(shard) !== index;
       if (this.#hasBegun && isNewSnapshot) {
         replaced.add(shard);
         this.#logs.delete(shard);
       }
-      if (!this.#hasBegun || replaced.has(shard)) this.tracker.take(record);
+      if (!this.#hasBegun || replaced.has(shard)) this.tracker.applyRecord(record);
     }
     this.#hasBegun = true;
   }
 
-  take(record: WalRecord): void {
+  applyRecord(record: WalRecord): void {
     const { shard, index, kind } = record;
-    this.tracker.take(record);
-    const log = this.#logOf(shard);
+    this.tracker.applyRecord(record);
+    const log = this.#getLog(shard);
     if (kind === RECORD_KIND.entry || kind === RECORD_KIND.config) {
       if (index > (this.#applied?.get(shard) ?? 0)) log.push(record);
     } else if (kind === RECORD_KIND.truncate) {
@@ -122,14 +122,14 @@ class RemainsBuilder {
     }
   }
 
-  finish(): ReadonlyMap<ShardId, ShardRemains> {
-    const shards = new Map<ShardId, ShardRemains>();
-    for (const carried of this.tracker.carried()) {
+  finish(): ReadonlyMap<ShardId, RecoveredShard> {
+    const shards = new Map<ShardId, RecoveredShard>();
+    for (const carried of this.tracker.getCarryOver()) {
       const shard = carried.shard as ShardId;
       shards.set(shard, {
         shard,
-        hardState: markOf(RECORD_KIND.hardState, shard, carried.hardState),
-        snapshot: markOf(RECORD_KIND.snapshot, shard, carried.snapshot),
+        hardState: toMarkerRecord(RECORD_KIND.hardState, shard, carried.hardState),
+        snapshot: toMarkerRecord(RECORD_KIND.snapshot, shard, carried.snapshot),
         log: this.#logs.get(carried.shard) ?? [],
         lastTerm: carried.lastTerm as Term,
         lastIndex: carried.lastIndex as Index,
@@ -138,7 +138,7 @@ class RemainsBuilder {
     return shards;
   }
 
-  #logOf(shard: number): WalRecord[] {
+  #getLog(shard: number): WalRecord[] {
     let log = this.#logs.get(shard);
     if (log === undefined) {
       log = [];
@@ -149,27 +149,27 @@ class RemainsBuilder {
 }
 
 /** Returns the latest segment whose predecessors are all fully reflected in the state. */
-function firstToRead(
+function findFirstSegment(
   carried: readonly (readonly WalRecord[])[],
   applied: ReadonlyMap<number, number> | undefined,
 ): number {
   if (applied === undefined) return 0;
   for (let i = carried.length - 1; i > 0; i--) {
-    const lasts = lastsOf(carried[i] ?? []);
+    const lasts = getLastIndexes(carried[i] ?? []);
     if (lasts.every(([shard, index]) => (applied.get(shard) ?? 0) >= index)) return i;
   }
   return 0;
 }
 
 /** The contents of older segments must be in the state, because they were removed only after becoming durable there. */
-function checkReachesDown(
-  segments: readonly FoundSegment[],
+function checkLogStart(
+  segments: readonly VerifiedSegment[],
   carried: readonly (readonly WalRecord[])[],
-  { applied, replaced }: RecoveryParts,
+  { applied, replaced }: RecoveryOptions,
 ): void {
   const first = segments[0];
   if (first === undefined || applied === undefined) return;
-  for (const [shard, index] of lastsOf(carried[0] ?? [])) {
+  for (const [shard, index] of getLastIndexes(carried[0] ?? [])) {
     const have = applied.get(shard) ?? 0;
     if (have < index && replaced?.has(shard) !== true)
       throw corruptFile(
@@ -181,13 +181,13 @@ function checkReachesDown(
 }
 
 /** Everything in the state was written to the WAL first, and the last segment is never removed. */
-function checkReachesUp(
-  segments: readonly FoundSegment[],
-  remains: RemainsBuilder,
-  { applied, replaced }: RecoveryParts,
+function checkLogEnd(
+  segments: readonly VerifiedSegment[],
+  remains: ShardLogBuilder,
+  { applied, replaced }: RecoveryOptions,
 ): void {
   for (const [shard, have] of applied ?? []) {
-    const last = remains.tracker.lastIndexOf(shard);
+    const last = remains.tracker.getLastIndex(shard);
     if (last >= have || replaced?.has(shard) === true) continue;
     const file = segmentPath(segments.at(-1)?.id ?? 1);
     throw corruptFile(
@@ -198,20 +198,22 @@ function checkReachesUp(
   }
 }
 
-function verdictOf(segments: readonly FoundSegment[], end: WalEnd): WalRecovery['verdict'] {
+function getVerdict(segments: readonly VerifiedSegment[], end: WalEnd): WalRecovery['verdict'] {
   if (segments.length === 0) return 'new';
   return end.isClosed ? 'clean' : 'cut';
 }
 
-function lastsOf(carried: readonly WalRecord[]): (readonly [shard: number, index: number])[] {
+function getLastIndexes(
+  carried: readonly WalRecord[],
+): (readonly [shard: number, index: number])[] {
   const lasts: (readonly [shard: number, index: number])[] = [];
   for (const record of carried)
     if (record.kind === RECORD_KIND.carried) lasts.push([record.shard, record.index]);
   return lasts;
 }
 
-function walSegment(
-  segment: FoundSegment,
+function toWalSegment(
+  segment: VerifiedSegment,
   end: WalEnd,
   last: readonly (readonly [shard: number, index: number])[] | undefined,
 ): WalSegment {
@@ -219,7 +221,7 @@ function walSegment(
   return { id, createdMs, bytes: (segment.settledEnd ?? end).endOffset, last: last ?? [] };
 }
 
-function markOf(
+function toMarkerRecord(
   kind: WalRecord['kind'],
   shard: ShardId,
   mark: { readonly term: number; readonly index: number; readonly payload: Uint8Array } | undefined,

@@ -55,7 +55,7 @@ export class RemoteWal implements Wal {
     switch (reply.kind) {
       case 'started':
         this.#isStarted = true;
-        if (reply.isLow) this.#listener.spaceChanged(true);
+        if (reply.isLow) this.#listener.onSpaceChanged(true);
         this.#onStarted?.();
         return;
       case 'synced':
@@ -64,7 +64,7 @@ export class RemoteWal implements Wal {
         this.#listener.synced(reply.frame);
         return;
       case 'space':
-        this.#listener.spaceChanged(reply.isLow);
+        this.#listener.onSpaceChanged(reply.isLow);
         return;
       case 'failed': {
         const { reason, message, details } = reply.error;

@@ -11,12 +11,12 @@
  */
 import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { readU53, viewOf, writeU53 } from '../../core/bytes.ts';
+import { readU53, toDataView, writeU53 } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { DataKey } from '../key-ring.ts';
 import { FRAME_BYTES_MAX } from './frame.ts';
 
-export const SEALED_HEAD_BYTES = 64;
+export const ENCRYPTED_HEADER_BYTES = 64;
 const SEALED_VERSION = 1;
 
 /**
@@ -26,7 +26,7 @@ const SEALED_VERSION = 1;
 export const FRAME_KIND = { data: 1, mark: 2, closed: 3 } as const;
 export type FrameKind = (typeof FRAME_KIND)[keyof typeof FRAME_KIND];
 
-interface FramePlace {
+interface FrameHeader {
   readonly kind: FrameKind;
   readonly segment: number;
   readonly number: number;
@@ -34,7 +34,7 @@ interface FramePlace {
   readonly syncedOffset: number;
 }
 
-export interface OpenedFrame extends FramePlace {
+export interface DecryptedFrame extends FrameHeader {
   /** The plaintext body, 8-byte aligned, in its own buffer. */
   readonly body: Uint8Array;
   readonly at: number;
@@ -47,7 +47,7 @@ const NONCE_BYTES = 12;
 const CIPHER = 'aes-256-gcm';
 
 /** Encrypts frames with this process's data key. It is the sole owner of that key's counter. */
-export class FrameSealer {
+export class FrameEncryptor {
   readonly #key: KeyObject;
   readonly #nonce = Buffer.alloc(NONCE_BYTES);
   #counter = 0;
@@ -58,19 +58,19 @@ export class FrameSealer {
   }
 
   /** Returns the header and ciphertext, to be written consecutively. */
-  seal(place: FramePlace, body: Uint8Array): readonly [Uint8Array, Uint8Array] {
+  encrypt(header: FrameHeader, body: Uint8Array): readonly [Uint8Array, Uint8Array] {
     invariant(body.length % 8 === 0, 'sealed-frame.body-aligned', { bytes: body.length });
     invariant(body.length <= FRAME_BYTES_MAX, 'sealed-frame.bounded', { bytes: body.length });
     const counter = this.#counter++;
-    const head = new Uint8Array(SEALED_HEAD_BYTES);
-    const view = viewOf(head);
+    const head = new Uint8Array(ENCRYPTED_HEADER_BYTES);
+    const view = toDataView(head);
     view.setUint32(0, MAGIC, true);
     head[4] = SEALED_VERSION;
-    head[5] = place.kind;
+    head[5] = header.kind;
     view.setUint32(8, body.length, true);
-    writeU53(view, 16, place.segment);
-    writeU53(view, 24, place.number);
-    writeU53(view, 32, place.syncedOffset);
+    writeU53(view, 16, header.segment);
+    writeU53(view, 24, header.number);
+    writeU53(view, 32, header.syncedOffset);
     writeU53(view, 40, counter);
     this.#nonce.set(head.subarray(40, 48), 4);
     const cipher = createCipheriv(CIPHER, this.#key, this.#nonce);
@@ -78,35 +78,38 @@ export class FrameSealer {
     const sealed = cipher.update(body);
     cipher.final();
     head.set(cipher.getAuthTag(), 48);
-    view.setUint32(12, sumOf(head, sealed), true);
+    view.setUint32(12, computeChecksum(head, sealed), true);
     return [head, sealed];
   }
 }
 
 /** True if a complete frame of this segment starts at `at`, with valid magic, bounds and checksum. */
 export function isFrameAt(bytes: Uint8Array, at: number, segment: number): boolean {
-  if (at + SEALED_HEAD_BYTES > bytes.length) return false;
-  const view = new DataView(bytes.buffer, bytes.byteOffset + at, SEALED_HEAD_BYTES);
+  if (at + ENCRYPTED_HEADER_BYTES > bytes.length) return false;
+  const view = new DataView(bytes.buffer, bytes.byteOffset + at, ENCRYPTED_HEADER_BYTES);
   if (view.getUint32(0, true) !== MAGIC || view.getUint8(4) !== SEALED_VERSION) return false;
   if (readU53(view, 16) !== segment) return false;
-  const end = at + SEALED_HEAD_BYTES + view.getUint32(8, true);
+  const end = at + ENCRYPTED_HEADER_BYTES + view.getUint32(8, true);
   if (end > bytes.length) return false;
-  const head = bytes.slice(at, at + SEALED_HEAD_BYTES);
+  const head = bytes.slice(at, at + ENCRYPTED_HEADER_BYTES);
   head.fill(0, 12, 16);
-  return sumOf(head, bytes.subarray(at + SEALED_HEAD_BYTES, end)) === view.getUint32(12, true);
+  return (
+    computeChecksum(head, bytes.subarray(at + ENCRYPTED_HEADER_BYTES, end)) ===
+    view.getUint32(12, true)
+  );
 }
 
 /** Returns the size of the frame at `at` according to its header, or 0 if no frame starts there. */
-export function sealedBytesAt(bytes: Uint8Array, at: number): number {
-  if (at + SEALED_HEAD_BYTES > bytes.length) return 0;
-  const view = new DataView(bytes.buffer, bytes.byteOffset + at, SEALED_HEAD_BYTES);
+export function readFrameSize(bytes: Uint8Array, at: number): number {
+  if (at + ENCRYPTED_HEADER_BYTES > bytes.length) return 0;
+  const view = new DataView(bytes.buffer, bytes.byteOffset + at, ENCRYPTED_HEADER_BYTES);
   const body = view.getUint32(8, true);
   if (view.getUint32(0, true) !== MAGIC || body > FRAME_BYTES_MAX) return 0;
-  return SEALED_HEAD_BYTES + body;
+  return ENCRYPTED_HEADER_BYTES + body;
 }
 
 /** Decrypts the frame at `at`. Returns undefined if it differs in any way from what was encrypted for this position in this segment. */
-export function openFrame(
+export function decryptFrame(
   bytes: Uint8Array,
   at: number,
   expected: {
@@ -116,17 +119,17 @@ export function openFrame(
     /** The segment offset at which `bytes` starts. */
     readonly base?: number;
   },
-): OpenedFrame | undefined {
+): DecryptedFrame | undefined {
   if (!isFrameAt(bytes, at, expected.segment)) return undefined;
-  const head = bytes.subarray(at, at + SEALED_HEAD_BYTES);
-  const view = viewOf(head);
+  const head = bytes.subarray(at, at + ENCRYPTED_HEADER_BYTES);
+  const view = toDataView(head);
   const number = readU53(view, 24);
   const syncedOffset = readU53(view, 32);
-  const kind = kindOf(head[5] ?? 0);
+  const kind = toFrameKind(head[5] ?? 0);
   const offset = (expected.base ?? 0) + at;
   if (kind === undefined || number !== expected.number || syncedOffset > offset) return undefined;
-  const end = at + SEALED_HEAD_BYTES + view.getUint32(8, true);
-  const body = decrypt(head, bytes.subarray(at + SEALED_HEAD_BYTES, end), expected.key);
+  const end = at + ENCRYPTED_HEADER_BYTES + view.getUint32(8, true);
+  const body = decrypt(head, bytes.subarray(at + ENCRYPTED_HEADER_BYTES, end), expected.key);
   if (body === undefined) return undefined;
   return { kind, segment: expected.segment, number, syncedOffset, body, at, end };
 }
@@ -136,15 +139,15 @@ export function openFrame(
  * after the previous one has been synced, so a later frame proves that the earlier one was durable.
  */
 export function findFrameAfter(bytes: Uint8Array, from: number, segment: number): number {
-  const view = viewOf(bytes);
-  for (let at = from + 8; at + SEALED_HEAD_BYTES <= bytes.length; at += 8) {
+  const view = toDataView(bytes);
+  for (let at = from + 8; at + ENCRYPTED_HEADER_BYTES <= bytes.length; at += 8) {
     if (view.getUint32(at, true) === MAGIC && isFrameAt(bytes, at, segment)) return at;
   }
   return -1;
 }
 
 /** Computes the checksum of the header, with its checksum field zeroed, and the ciphertext. */
-function sumOf(head: Uint8Array, sealed: Uint8Array): number {
+function computeChecksum(head: Uint8Array, sealed: Uint8Array): number {
   // zlib treats an empty buffer as a reset, which would discard the header's checksum.
   return sealed.length === 0 ? crc32(head) : crc32(sealed, crc32(head));
 }
@@ -167,7 +170,7 @@ function decrypt(head: Uint8Array, sealed: Uint8Array, key: DataKey): Uint8Array
   return body.byteOffset % 8 === 0 ? body : Uint8Array.from(body);
 }
 
-function kindOf(code: number): FrameKind | undefined {
+function toFrameKind(code: number): FrameKind | undefined {
   for (const kind of Object.values(FRAME_KIND)) if (kind === code) return kind;
   return undefined;
 }

@@ -4,25 +4,25 @@
  * power failure at this moment.
  */
 import type { Disk } from '../contract.ts';
-import { isFrameAt, sealedBytesAt } from './sealed-frame.ts';
-import { SEGMENT_HEAD_BYTES, decodeSegmentHead, segmentPath } from './segment.ts';
+import { isFrameAt, readFrameSize } from './sealed-frame.ts';
+import { SEGMENT_HEADER_BYTES, decodeSegmentHeader, segmentPath } from './segment.ts';
 
 const READ_BYTES: number = 4 << 20;
 
 /** Returns the segment's length in bytes. The next segment records it, if there is one. For the last segment, its frames are scanned. */
-export async function segmentEnd(disk: Disk, id: number): Promise<number> {
-  if (disk.sizeOf(segmentPath(id + 1)) !== undefined) {
-    const head = decodeSegmentHead(await disk.load(segmentPath(id + 1), 0, SEGMENT_HEAD_BYTES));
+export async function findSegmentEnd(disk: Disk, id: number): Promise<number> {
+  if (disk.getSize(segmentPath(id + 1)) !== undefined) {
+    const head = decodeSegmentHeader(await disk.load(segmentPath(id + 1), 0, SEGMENT_HEADER_BYTES));
     if (head !== undefined) return head.previousEndOffset;
   }
-  let end = SEGMENT_HEAD_BYTES;
+  let end = SEGMENT_HEADER_BYTES;
   for (let wanted = READ_BYTES; ; ) {
     const bytes = await disk.load(segmentPath(id), end, wanted);
     let at = 0;
-    while (isFrameAt(bytes, at, id)) at += sealedBytesAt(bytes, at);
+    while (isFrameAt(bytes, at, id)) at += readFrameSize(bytes, at);
     end += at;
     // A frame may extend beyond the bytes read so far.
-    const next = sealedBytesAt(bytes, at);
+    const next = readFrameSize(bytes, at);
     const isCut = bytes.length === wanted && (next === 0 ? at > 0 : at + next > bytes.length);
     if (!isCut) return end;
     wanted = Math.max(READ_BYTES, next);

@@ -6,8 +6,8 @@
 import { invariant } from '../../core/invariant.ts';
 import type { Disk, DiskFile } from '../contract.ts';
 import { isDiskFull } from '../storage-error.ts';
-import { Preparation } from './preparation.ts';
-import { SEGMENT_HEAD_BYTES, WAL_DIRECTORY } from './segment.ts';
+import { Preallocator } from './preparation.ts';
+import { SEGMENT_HEADER_BYTES, WAL_DIRECTORY } from './segment.ts';
 
 /** A zero-filled file, durable under this name. */
 const SPARE = `${WAL_DIRECTORY}/spare`;
@@ -22,7 +22,7 @@ const IDLE_STEP_BYTES: number = 2 << 20;
 /** How much of the reserve to prepare per tick while the log is busy. */
 const BUSY_STEP_BYTES: number = 128 << 10;
 /** Free space counts as sufficient again at this multiple of the low-space threshold. */
-export const ENOUGH_ABOVE_LOW = 1.2;
+export const LOW_SPACE_HYSTERESIS = 1.2;
 /** If there is no spare at startup, the first segment is smaller, to keep startup fast. */
 const FIRST_SEGMENT_BYTES: number = 8 << 20;
 
@@ -42,8 +42,8 @@ export class SegmentFiles {
   #isStarting = true;
   #discarded: Promise<void> = Promise.resolve();
   #failure: Error | undefined;
-  readonly #spare: Preparation;
-  readonly #reserve: Preparation;
+  readonly #spare: Preallocator;
+  readonly #reserve: Preallocator;
 
   constructor(
     disk: Disk,
@@ -57,8 +57,8 @@ export class SegmentFiles {
     this.#segmentBytes = options.segmentBytes;
     this.#reserveBytes = options.reserveBytes;
     this.#freeShareMin = options.freeShareMin;
-    this.#spare = new Preparation(disk, SPARE, this.#failed);
-    this.#reserve = new Preparation(disk, RESERVE, this.#failed);
+    this.#spare = new Preallocator(disk, SPARE, this.#onError);
+    this.#reserve = new Preallocator(disk, RESERVE, this.#onError);
   }
 
   get isPreparing(): boolean {
@@ -78,7 +78,7 @@ export class SegmentFiles {
 
   /** Removes a segment that is no longer needed, in the background. */
   discard(path: string): void {
-    this.#discarded = this.#disk.discard(path).catch(this.#failed);
+    this.#discarded = this.#disk.discard(path).catch(this.#onError);
   }
 
   /**
@@ -86,9 +86,9 @@ export class SegmentFiles {
    * acknowledgment is waiting for the log. The spare is ready by the time the segment is half full, or earlier if there
    * is idle time. The reserve is never urgent. Throws any background errors since the last call.
    */
-  pace(filled: number, isIdle: boolean): void {
+  preallocate(filled: number, isIdle: boolean): void {
     if (this.#failure !== undefined) throw this.#failure;
-    this.#spare.reach(SPARE_LEAD * filled * this.#segmentBytes);
+    this.#spare.allowUpTo(SPARE_LEAD * filled * this.#segmentBytes);
     if (isIdle) this.#spare.grant(IDLE_STEP_BYTES);
     this.#reserve.grant(isIdle ? IDLE_STEP_BYTES : BUSY_STEP_BYTES);
   }
@@ -110,19 +110,19 @@ export class SegmentFiles {
   /** Returns an open file for the next segment: the spare if it is ready, otherwise a new file. */
   take(): SegmentFile {
     invariant(this.#taken === undefined, 'segment-files.named-before-next');
-    const isReady = this.#disk.sizeOf(SPARE) === this.#segmentBytes;
+    const isReady = this.#disk.getSize(SPARE) === this.#segmentBytes;
     this.#taken = isReady ? SPARE : FRESH;
     const isFirst = this.#isStarting;
     this.#isStarting = false;
     if (isReady) return { file: this.#disk.open(SPARE), capacityBytes: this.#segmentBytes };
     const capacityBytes = Math.min(this.#segmentBytes, FIRST_SEGMENT_BYTES);
-    if (!isFirst || !this.#hasRoomFor(capacityBytes))
-      return { file: this.#fresh(SEGMENT_HEAD_BYTES), capacityBytes: this.#segmentBytes };
-    return { file: this.#fresh(capacityBytes), capacityBytes };
+    if (!isFirst || !this.#hasSpaceFor(capacityBytes))
+      return { file: this.#createFresh(SEGMENT_HEADER_BYTES), capacityBytes: this.#segmentBytes };
+    return { file: this.#createFresh(capacityBytes), capacityBytes };
   }
 
   /** Durably renames the taken file and starts preparing the next spare. */
-  name(path: string): void {
+  renameTaken(path: string): void {
     invariant(this.#taken !== undefined, 'segment-files.taken-before-named');
     this.#disk.rename(this.#taken, path);
     this.#disk.syncDirectory(WAL_DIRECTORY);
@@ -138,15 +138,15 @@ export class SegmentFiles {
     try {
       return run();
     } catch (thrown) {
-      if (!isDiskFull(thrown) || this.#disk.sizeOf(RESERVE) === undefined) throw thrown;
+      if (!isDiskFull(thrown) || this.#disk.getSize(RESERVE) === undefined) throw thrown;
       this.#disk.remove(RESERVE);
       return run();
     }
   }
 
   /** Creates the reserve if it does not exist. Called while there is enough free space. */
-  keepReserve(): void {
-    if (this.#reserveBytes === 0 || this.#disk.sizeOf(RESERVE) === this.#reserveBytes) return;
+  ensureReserve(): void {
+    if (this.#reserveBytes === 0 || this.#disk.getSize(RESERVE) === this.#reserveBytes) return;
     this.#prepare(this.#reserve, this.#reserveBytes);
   }
 
@@ -154,7 +154,7 @@ export class SegmentFiles {
    * A process's first segment is zero-filled, because no acknowledgments are pending yet. A later segment without a
    * spare, or any segment on a disk that is short of space, grows as it is written.
    */
-  #fresh(bytes: number): DiskFile {
+  #createFresh(bytes: number): DiskFile {
     return this.withReserve(() => {
       this.#disk.remove(FRESH);
       return this.#create(bytes);
@@ -171,9 +171,9 @@ export class SegmentFiles {
   }
 
   #isSpareUsable(): boolean {
-    if (this.#disk.sizeOf(SPARE) !== this.#segmentBytes) return false;
+    if (this.#disk.getSize(SPARE) !== this.#segmentBytes) return false;
     const file = this.#disk.open(SPARE);
-    const head = new Uint8Array(SEGMENT_HEAD_BYTES);
+    const head = new Uint8Array(SEGMENT_HEADER_BYTES);
     file.read(0, head);
     file.close();
     // The spare has a header if a process died between writing the header and renaming the file.
@@ -184,19 +184,19 @@ export class SegmentFiles {
    * Preallocated files must not cause the disk to run low on space, because the state store and PostgreSQL also write
    * to it. This check includes the space still needed by other files that are being prepared.
    */
-  #hasRoomFor(bytes: number): boolean {
-    const { freeBytes, totalBytes } = this.#disk.space();
+  #hasSpaceFor(bytes: number): boolean {
+    const { freeBytes, totalBytes } = this.#disk.getSpace();
     const left = freeBytes - this.#spare.leftBytes - this.#reserve.leftBytes - bytes;
-    return left >= totalBytes * this.#freeShareMin * ENOUGH_ABOVE_LOW;
+    return left >= totalBytes * this.#freeShareMin * LOW_SPACE_HYSTERESIS;
   }
 
-  #prepare(file: Preparation, bytes: number): void {
-    if (file.isRunning || !this.#hasRoomFor(bytes)) return;
+  #prepare(file: Preallocator, bytes: number): void {
+    if (file.isRunning || !this.#hasSpaceFor(bytes)) return;
     file.begin(bytes);
     file.grant(IDLE_STEP_BYTES);
   }
 
-  readonly #failed = (thrown: unknown): void => {
+  readonly #onError = (thrown: unknown): void => {
     this.#failure ??= thrown instanceof Error ? thrown : new Error(String(thrown));
   };
 }

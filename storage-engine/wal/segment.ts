@@ -10,13 +10,13 @@
  * records), so that older segments can be removed.
  */
 import { crc32 } from 'node:zlib';
-import { readU53, viewOf, writeU53 } from '../../core/bytes.ts';
+import { readU53, toDataView, writeU53 } from '../../core/bytes.ts';
 
-export const SEGMENT_HEAD_BYTES = 64;
+export const SEGMENT_HEADER_BYTES = 64;
 const SEGMENT_VERSION = 1;
 export const WAL_DIRECTORY = 'wal';
 
-export interface SegmentHead {
+export interface SegmentHeader {
   readonly id: number;
   readonly keyNumber: number;
   readonly createdMs: number;
@@ -33,7 +33,7 @@ export function segmentPath(id: number): string {
 }
 
 /** Returns the segment IDs in a directory listing, in ascending order. */
-export function segmentIds(names: readonly string[]): number[] {
+export function parseSegmentIds(names: readonly string[]): number[] {
   const ids: number[] = [];
   for (const name of names) {
     const match = NAME.exec(name);
@@ -42,9 +42,9 @@ export function segmentIds(names: readonly string[]): number[] {
   return ids.sort((a, b) => a - b);
 }
 
-export function encodeSegmentHead(head: SegmentHead): Uint8Array {
-  const bytes = new Uint8Array(SEGMENT_HEAD_BYTES);
-  const view = viewOf(bytes);
+export function encodeSegmentHeader(head: SegmentHeader): Uint8Array {
+  const bytes = new Uint8Array(SEGMENT_HEADER_BYTES);
+  const view = toDataView(bytes);
   view.setUint32(0, MAGIC, true);
   bytes[4] = SEGMENT_VERSION;
   writeU53(view, 8, head.id);
@@ -57,9 +57,9 @@ export function encodeSegmentHead(head: SegmentHead): Uint8Array {
 }
 
 /** Returns the header, or undefined if it is incomplete or damaged. */
-export function decodeSegmentHead(bytes: Uint8Array): SegmentHead | undefined {
-  if (bytes.length < SEGMENT_HEAD_BYTES) return undefined;
-  const view = viewOf(bytes);
+export function decodeSegmentHeader(bytes: Uint8Array): SegmentHeader | undefined {
+  if (bytes.length < SEGMENT_HEADER_BYTES) return undefined;
+  const view = toDataView(bytes);
   const isWhole = view.getUint32(60, true) === crc32(bytes.subarray(0, 60));
   if (!isWhole || view.getUint32(0, true) !== MAGIC || bytes[4] !== SEGMENT_VERSION)
     return undefined;

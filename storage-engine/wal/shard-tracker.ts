@@ -2,37 +2,37 @@
  * Tracks where each shard's log ends and what a new segment must carry over for it. The writer and recovery both use
  * this class, so they follow the same rules and cannot diverge.
  */
-import { EMPTY, viewOf } from '../../core/bytes.ts';
+import { EMPTY, toDataView } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
-import { RECORD_KIND, type WalCarried, type WalRecord } from '../contract.ts';
+import { RECORD_KIND, type WalCarryover, type WalRecord } from '../contract.ts';
 import {
-  FRAME_HEAD_BYTES,
+  FRAME_HEADER_BYTES,
   FrameWriter,
-  RECORD_HEAD_BYTES,
-  frameBody,
-  padded,
+  RECORD_HEADER_BYTES,
+  getFrameBody,
+  alignTo8,
   readRecord,
 } from './frame.ts';
 
-interface Marked {
+interface MarkerRecord {
   readonly term: number;
   readonly index: number;
   readonly payload: Uint8Array;
 }
 
-interface Tracked {
+interface TrackedShard {
   lastTerm: number;
   lastIndex: number;
-  hardState: Marked | undefined;
-  snapshot: Marked | undefined;
+  hardState: MarkerRecord | undefined;
+  snapshot: MarkerRecord | undefined;
 }
 
 const U32 = 2 ** 32;
 
 export class ShardTracker {
-  readonly #shards = new Map<number, Tracked>();
+  readonly #shards = new Map<number, TrackedShard>();
 
-  constructor(carried: readonly WalCarried[] = []) {
+  constructor(carried: readonly WalCarryover[] = []) {
     for (const { shard, lastTerm, lastIndex, hardState, snapshot } of carried)
       this.#shards.set(shard, { lastTerm, lastIndex, hardState, snapshot });
   }
@@ -41,22 +41,22 @@ export class ShardTracker {
    * Processes all records of a frame body (8-byte aligned). Nearly all records are entries, which are processed without
    * allocating objects.
    */
-  takeFrame(body: Uint8Array): void {
+  applyFrame(body: Uint8Array): void {
     const u32 = new Uint32Array(body.buffer, body.byteOffset, body.length >>> 2);
     invariant(u32[0] === body.length, 'wal.frame-length-matches', { have: body.length });
-    let at = FRAME_HEAD_BYTES;
+    let at = FRAME_HEADER_BYTES;
     for (let left = u32[1] ?? 0; left > 0; left--) {
       const i = at >>> 2;
       const length = u32[i] ?? 0;
       const word = u32[i + 1] ?? 0;
-      const end = at + RECORD_HEAD_BYTES + padded(length);
+      const end = at + RECORD_HEADER_BYTES + alignTo8(length);
       invariant(end <= body.length, 'wal.record-inside-frame', () => ({ at, length }));
       const kind = (word >>> 8) & 255;
       if (kind === RECORD_KIND.entry || kind === RECORD_KIND.config) {
         const index = (u32[i + 2] ?? 0) + (u32[i + 3] ?? 0) * U32;
-        this.#takeEntry(word >>> 16, (u32[i + 4] ?? 0) + (u32[i + 5] ?? 0) * U32, index);
+        this.#applyEntry(word >>> 16, (u32[i + 4] ?? 0) + (u32[i + 5] ?? 0) * U32, index);
       } else {
-        this.take(readRecord(body, viewOf(body), at, length));
+        this.applyRecord(readRecord(body, toDataView(body), at, length));
       }
       at = end;
     }
@@ -67,15 +67,15 @@ export class ShardTracker {
    * Processes one record in log order. An entry must directly follow the shard's last entry, because the log has no
    * gaps and no overwrites without a preceding `truncate`.
    */
-  take(record: WalRecord): void {
-    const shard = this.#of(record.shard);
+  applyRecord(record: WalRecord): void {
+    const shard = this.#getShard(record.shard);
     switch (record.kind) {
       case RECORD_KIND.entry:
       case RECORD_KIND.config:
-        this.#takeEntry(record.shard, record.term, record.index);
+        this.#applyEntry(record.shard, record.term, record.index);
         return;
       case RECORD_KIND.hardState:
-        shard.hardState = copied(record);
+        shard.hardState = copyMarker(record);
         return;
       case RECORD_KIND.truncate:
         invariant(record.index <= shard.lastIndex, 'wal.truncate-inside', () => ({
@@ -87,7 +87,7 @@ export class ShardTracker {
         shard.lastTerm = record.term;
         return;
       case RECORD_KIND.snapshot:
-        shard.snapshot = copied(record);
+        shard.snapshot = copyMarker(record);
         if (record.index > shard.lastIndex) {
           shard.lastIndex = record.index;
           shard.lastTerm = record.term;
@@ -100,28 +100,28 @@ export class ShardTracker {
     }
   }
 
-  lastIndexOf(shard: number): number {
+  getLastIndex(shard: number): number {
     return this.#shards.get(shard)?.lastIndex ?? 0;
   }
 
   /** Returns 0 if the shard's log has never started after a snapshot. */
-  snapshotIndexOf(shard: number): number {
+  getSnapshotIndex(shard: number): number {
     return this.#shards.get(shard)?.snapshot?.index ?? 0;
   }
 
   /** Returns [shard, last index] for all shards. */
-  lasts(): (readonly [shard: number, index: number])[] {
+  getLastIndexes(): (readonly [shard: number, index: number])[] {
     return [...this.#shards].map(([shard, { lastIndex }]) => [shard, lastIndex] as const);
   }
 
-  carried(): WalCarried[] {
+  getCarryOver(): WalCarryover[] {
     return [...this.#shards]
       .map(([shard, tracked]) => ({ shard, ...tracked }))
       .sort((a, b) => a.shard - b.shard);
   }
 
-  #takeEntry(number: number, term: number, index: number): void {
-    const shard = this.#of(number);
+  #applyEntry(number: number, term: number, index: number): void {
+    const shard = this.#getShard(number);
     const last = shard.lastIndex;
     invariant(index === last + 1, 'wal.index-dense', () => ({ shard: number, index, last }));
     invariant(term >= shard.lastTerm, 'wal.term-never-falls', () => ({ shard: number, term }));
@@ -129,7 +129,7 @@ export class ShardTracker {
     shard.lastTerm = term;
   }
 
-  #of(shard: number): Tracked {
+  #getShard(shard: number): TrackedShard {
     let tracked = this.#shards.get(shard);
     if (tracked === undefined) {
       tracked = { lastTerm: 0, lastIndex: 0, hardState: undefined, snapshot: undefined };
@@ -140,7 +140,7 @@ export class ShardTracker {
 }
 
 /** Returns the body of a segment's first frame, or undefined if there are no shards yet. */
-export function carryBody(carried: readonly WalCarried[]): Uint8Array | undefined {
+export function encodeCarryOver(carried: readonly WalCarryover[]): Uint8Array | undefined {
   if (carried.length === 0) return undefined;
   const writer = new FrameWriter();
   for (const { shard, lastTerm, lastIndex, hardState, snapshot } of carried) {
@@ -150,9 +150,9 @@ export function carryBody(carried: readonly WalCarried[]): Uint8Array | undefine
     if (hardState !== undefined)
       writer.add(RECORD_KIND.hardState, shard, hardState, hardState.payload);
   }
-  return frameBody(writer.take());
+  return getFrameBody(writer.take());
 }
 
-function copied(record: WalRecord): Marked {
+function copyMarker(record: WalRecord): MarkerRecord {
   return { term: record.term, index: record.index, payload: record.payload.slice() };
 }

@@ -10,11 +10,11 @@ import { InvariantViolation } from '../../core/invariant.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { RECORD_KIND, type Disk, type Wal, type WalListener } from '../contract.ts';
-import { piecesOf } from '../disk-contract.ts';
+import { limitChunkSize } from '../disk-contract.ts';
 import { DiskFault, MemoryDisk } from '../memory-disk.ts';
 import { NodeDisk } from '../node-disk.ts';
 import { TEST_KEYS, testDataKey } from '../testing.ts';
-import { FrameWriter, readRecords, frameBody } from './frame.ts';
+import { FrameWriter, readRecords, getFrameBody } from './frame.ts';
 import { LocalWal } from './local-wal.ts';
 import { recoverWal } from './recovery.ts';
 import { RemoteWal } from './remote-wal.ts';
@@ -60,7 +60,7 @@ class Listener implements WalListener {
     this.#reject?.(error);
   }
 
-  spaceChanged(isLow: boolean): void {
+  onSpaceChanged(isLow: boolean): void {
     this.space.push(isLow);
   }
 }
@@ -121,7 +121,7 @@ function local(
   const listener = new Listener();
   const writer = writerOver(disk, clock, segmentBytes);
   writer.start();
-  const wal = new LocalWal({ writer, listener, later: (run) => void setImmediate(run) });
+  const wal = new LocalWal({ writer, listener, defer: (run) => void setImmediate(run) });
   const tick = (times = 1): void => {
     for (let i = 0; i < times; i++) wal.tick();
   };
@@ -136,7 +136,7 @@ for (const [name, make] of Object.entries({ remote, local })) {
       for (let i = 0; i < 5; i++) {
         const synced = listener.next();
         wal.submit(frameOf(1 + 3 * i, 3));
-        const records = [...readRecords(frameBody(await synced))];
+        const records = [...readRecords(getFrameBody(await synced))];
         assert.deepEqual(
           records.map(({ index }) => index),
           [1 + 3 * i, 2 + 3 * i, 3 + 3 * i],
@@ -222,17 +222,17 @@ for (const [name, make] of Object.entries({ remote, local })) {
       wal.trim(new Map([[1 as never, 1 as never]]));
       await new Promise((resolve) => setImmediate(resolve));
       tick(20);
-      assert.equal(disk.sizeOf('wal/000000000001.wal') === undefined, false);
+      assert.equal(disk.getSize('wal/000000000001.wal') === undefined, false);
       clock.skip(OPTIONS.rollMs + 1);
       tick(20);
-      assert.equal(disk.sizeOf('wal/000000000001.wal'), undefined);
+      assert.equal(disk.getSize('wal/000000000001.wal'), undefined);
       await wal.close();
     });
 
     it('prepares the next segment incrementally on each tick', async () => {
       const disk = new MemoryDisk({ random: seededRandom(1) });
       const { wal, tick } = await make(disk, new VirtualTime(), 16 << 20);
-      const size = (): number => disk.sizeOf('wal/spare.tmp') ?? 0;
+      const size = (): number => disk.getSize('wal/spare.tmp') ?? 0;
       await new Promise((resolve) => setImmediate(resolve));
       const before = size();
       assert.ok(before > 0 && before < 4 << 20);
@@ -243,7 +243,7 @@ for (const [name, make] of Object.entries({ remote, local })) {
         tick();
         await new Promise((resolve) => setImmediate(resolve));
       }
-      assert.equal(disk.sizeOf('wal/spare'), 16 << 20);
+      assert.equal(disk.getSize('wal/spare'), 16 << 20);
       await wal.close();
     });
 
@@ -303,7 +303,7 @@ for (const [name, make] of Object.entries({ remote, local })) {
       await synced;
       const { endOffset } = recoverWal({ disk, keys: TEST_KEYS }).tail;
       tick(2);
-      disk.damage('wal/000000000001.wal', (bytes) => {
+      disk.corrupt('wal/000000000001.wal', (bytes) => {
         bytes[endOffset - 1] = (bytes[endOffset - 1] ?? 0) ^ 1;
       });
       assert.throws(() => recoverWal({ disk, keys: TEST_KEYS }), /offset/);
@@ -313,7 +313,7 @@ for (const [name, make] of Object.entries({ remote, local })) {
     it('reports when the disk runs low and when it recovers', async () => {
       const disk = new MemoryDisk({ random: seededRandom(1), capacityBytes: 10 * 65_536 });
       const { wal, listener, tick } = await make(disk);
-      await disk.prepare('other/ballast', 8 * 65_536 - 20_000, piecesOf(65_536));
+      await disk.prepare('other/ballast', 8 * 65_536 - 20_000, limitChunkSize(65_536));
       tick(20);
       await new Promise((resolve) => setImmediate(resolve));
       disk.remove('other/ballast');
@@ -343,7 +343,7 @@ describe('wal on real files', () => {
         });
         writer.start();
         await writer.settled;
-        for (let i = 0; i < 100; i++) writer.append(frameBody(frameOf(start * 100 + i + 1, 1)));
+        for (let i = 0; i < 100; i++) writer.append(getFrameBody(frameOf(start * 100 + i + 1, 1)));
         writer.checkSpace();
         await writer.settled;
         if (start === 0) writer.close();
@@ -355,9 +355,9 @@ describe('wal on real files', () => {
         'reserve',
         'spare',
       ]);
-      assert.equal(disk.sizeOf('wal/spare'), OPTIONS.segmentBytes);
+      assert.equal(disk.getSize('wal/spare'), OPTIONS.segmentBytes);
       const { tail } = recoverWal({ disk, keys: TEST_KEYS });
-      assert.equal(disk.sizeOf('wal/000000000001.wal'), tail.segments[0]?.bytes);
+      assert.equal(disk.getSize('wal/000000000001.wal'), tail.segments[0]?.bytes);
     } finally {
       fs.rmSync(root, { recursive: true, force: true });
     }

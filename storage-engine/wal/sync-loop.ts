@@ -4,7 +4,7 @@
  * passes them in. Any failure is reported and then terminates the process. Operations are never retried.
  */
 import type { Timer, Timers } from '../../core/clock.ts';
-import { frameBody } from './frame.ts';
+import { getFrameBody } from './frame.ts';
 import type { WalWriter } from './wal-writer.ts';
 
 /** Store loop → sync thread. */
@@ -35,7 +35,7 @@ export interface SyncPort<Out, In> {
   close(): void;
 }
 
-interface SyncLoopParts {
+interface SyncLoopDependencies {
   readonly port: SyncPort<SyncReply, SyncRequest>;
   readonly writer: WalWriter;
   readonly timers: Timers;
@@ -60,14 +60,14 @@ export class SyncLoop {
   #isDone = false;
   #ticks = 0;
   #idleTicks = 0;
-  #isResting = false;
+  #isDormant = false;
   #flushed: ReadonlyMap<number, number> | undefined;
 
-  constructor(parts: SyncLoopParts) {
-    this.#port = parts.port;
-    this.#writer = parts.writer;
-    this.#timers = parts.timers;
-    this.#exit = parts.exit;
+  constructor(deps: SyncLoopDependencies) {
+    this.#port = deps.port;
+    this.#writer = deps.writer;
+    this.#timers = deps.timers;
+    this.#exit = deps.exit;
   }
 
   /** Starts the first segment, sends `started` and begins serving requests. */
@@ -84,14 +84,14 @@ export class SyncLoop {
     if (this.#isDone) return;
     switch (message.kind) {
       case 'frame':
-        this.#writer.append(frameBody(message.frame));
+        this.#writer.append(getFrameBody(message.frame));
         this.#isIdle = false;
         this.#port.post({ kind: 'synced', frame: message.frame }, [message.frame]);
-        return this.#worked();
+        return this.#markActive();
       case 'trim':
         // Finding removable segments takes time, so defer it to a tick between frames.
         this.#flushed = message.flushed;
-        return this.#worked();
+        return this.#markActive();
       case 'close':
         // Close before `#stop`, so that a disk failure at this point is still reported.
         this.#writer.close();
@@ -107,33 +107,33 @@ export class SyncLoop {
 
   #tick(): void {
     if (this.#isDone) return;
-    this.#writer.pace(this.#isIdle);
+    this.#writer.preallocate(this.#isIdle);
     if (this.#isIdle) this.#writer.tick();
     this.#isIdle = true;
     if (this.#flushed !== undefined) {
       this.#writer.trim(this.#flushed);
       this.#flushed = undefined;
     }
-    const isSpaceDue = ++this.#ticks % SPACE_TICKS === 0 || this.#isResting;
+    const isSpaceDue = ++this.#ticks % SPACE_TICKS === 0 || this.#isDormant;
     if (isSpaceDue && this.#writer.checkSpace())
       this.#port.post({ kind: 'space', isLow: this.#writer.isLow }, []);
     // Files are prepared incrementally on each tick.
-    if (this.#writer.isPreparing) this.#worked();
+    if (this.#writer.isPreparing) this.#markActive();
     else if (++this.#idleTicks === REST_AFTER_TICKS) {
-      this.#isResting = true;
+      this.#isDormant = true;
       this.#setTimer();
     }
   }
 
-  #worked(): void {
+  #markActive(): void {
     this.#idleTicks = 0;
-    if (!this.#isResting) return;
-    this.#isResting = false;
+    if (!this.#isDormant) return;
+    this.#isDormant = false;
     this.#setTimer();
   }
 
   #setTimer(): void {
-    const periodMs = this.#isResting ? SPACE_TICKS * IDLE_MARK_MS : IDLE_MARK_MS;
+    const periodMs = this.#isDormant ? SPACE_TICKS * IDLE_MARK_MS : IDLE_MARK_MS;
     this.#timer?.cancel();
     this.#timer = this.#timers.every(periodMs, () => this.#guard(() => this.#tick()));
   }
@@ -149,7 +149,7 @@ export class SyncLoop {
   #fail(thrown: unknown): void {
     if (this.#isDone) return;
     this.#stop();
-    this.#port.post({ kind: 'failed', error: failureOf(thrown) }, []);
+    this.#port.post({ kind: 'failed', error: toSyncFailure(thrown) }, []);
     this.#exit(thrown);
   }
 
@@ -160,7 +160,7 @@ export class SyncLoop {
   }
 }
 
-function failureOf(thrown: unknown): SyncFailure {
+function toSyncFailure(thrown: unknown): SyncFailure {
   const message = thrown instanceof Error ? thrown.message : 'unknown failure';
   const isOurs = thrown instanceof Error && 'reason' in thrown && 'details' in thrown;
   if (!isOurs) return { reason: 'INVARIANT', message, details: {} };

@@ -10,14 +10,14 @@ import type { Disk, WalRecord } from '../contract.ts';
 import type { DataKey, DataKeys } from '../key-ring.ts';
 import { storageError } from '../storage-error.ts';
 import { readRecords } from './frame.ts';
-import { FRAME_KIND, findFrameAfter, openFrame, type OpenedFrame } from './sealed-frame.ts';
+import { FRAME_KIND, findFrameAfter, decryptFrame, type DecryptedFrame } from './sealed-frame.ts';
 import {
-  SEGMENT_HEAD_BYTES,
+  SEGMENT_HEADER_BYTES,
   WAL_DIRECTORY,
-  decodeSegmentHead,
-  segmentIds,
+  decodeSegmentHeader,
+  parseSegmentIds,
   segmentPath,
-  type SegmentHead,
+  type SegmentHeader,
 } from './segment.ts';
 
 /** How the last segment ended. */
@@ -29,7 +29,7 @@ export interface WalEnd {
 }
 
 /** A segment whose header is intact and consistent with its neighbors. */
-export interface FoundSegment extends SegmentHead {
+export interface VerifiedSegment extends SegmentHeader {
   readonly bytes: number;
   /** The end of the segment's frames, if a later segment records it. */
   readonly settledEnd: WalEnd | undefined;
@@ -41,7 +41,7 @@ const WHAT_TO_DO =
 export class WalReader {
   readonly #disk: Disk;
   readonly #keys: DataKeys;
-  #segments: readonly FoundSegment[] = [];
+  #segments: readonly VerifiedSegment[] = [];
 
   constructor(disk: Disk, keys: DataKeys) {
     this.#disk = disk;
@@ -49,9 +49,9 @@ export class WalReader {
   }
 
   /** Finds the segments, oldest first, and checks that they form one chain. */
-  open(): readonly FoundSegment[] {
-    const ids = segmentIds(this.#disk.list(WAL_DIRECTORY));
-    const heads = ids.map((id) => this.#readHead(id));
+  open(): readonly VerifiedSegment[] {
+    const ids = parseSegmentIds(this.#disk.list(WAL_DIRECTORY));
+    const heads = ids.map((id) => this.#readHeader(id));
     for (const [i, head] of heads.entries()) {
       const before = heads[i - 1];
       if (before !== undefined && head.id !== before.id + 1)
@@ -61,33 +61,33 @@ export class WalReader {
       const next = heads[i + 1];
       return {
         ...head,
-        bytes: this.#disk.sizeOf(segmentPath(head.id)) ?? 0,
-        settledEnd: next === undefined ? undefined : settledBy(next),
+        bytes: this.#disk.getSize(segmentPath(head.id)) ?? 0,
+        settledEnd: next === undefined ? undefined : getPreviousEnd(next),
       };
     });
     return this.#segments;
   }
 
   /** Returns the records that a segment's first frame carries over from earlier segments. */
-  carriedInto(segment: FoundSegment): WalRecord[] {
-    const bytes = this.#readBytes(segment, firstFrameBytes(segment.bytes));
+  readCarryOver(segment: VerifiedSegment): WalRecord[] {
+    const bytes = this.#readBytes(segment, getInitialReadSize(segment.bytes));
     const whole =
-      this.#firstFrame(segment, bytes) ??
-      this.#firstFrame(segment, this.#readBytes(segment, segment.bytes));
-    if (whole === undefined) throw corruptFrame(segment.id, SEGMENT_HEAD_BYTES);
+      this.#decryptFirstFrame(segment, bytes) ??
+      this.#decryptFirstFrame(segment, this.#readBytes(segment, segment.bytes));
+    if (whole === undefined) throw corruptFrame(segment.id, SEGMENT_HEADER_BYTES);
     return whole.kind === FRAME_KIND.data ? [...readRecords(whole.body)] : [];
   }
 
   /** Calls `each` with every frame of a segment in order, and returns where and how the segment ended. */
-  readSegment(segment: FoundSegment, each: (frame: OpenedFrame) => void): WalEnd {
+  readSegment(segment: VerifiedSegment, each: (frame: DecryptedFrame) => void): WalEnd {
     const { id, settledEnd } = segment;
-    const key = this.#keyOf(segment);
+    const key = this.#requireKey(segment);
     const bytes = this.#readBytes(segment, settledEnd?.endOffset ?? segment.bytes);
-    let at = SEGMENT_HEAD_BYTES;
+    let at = SEGMENT_HEADER_BYTES;
     let number = 0;
     let isClosed = false;
     while (settledEnd === undefined || number < settledEnd.frames) {
-      const frame = openFrame(bytes, at, { segment: id, number, key });
+      const frame = decryptFrame(bytes, at, { segment: id, number, key });
       if (frame === undefined) break;
       each(frame);
       isClosed = frame.kind === FRAME_KIND.closed;
@@ -98,7 +98,12 @@ export class WalReader {
       if (number !== settledEnd.frames || at !== settledEnd.endOffset) throw corruptFrame(id, at);
       return settledEnd;
     }
-    return { endOffset: at, frames: number, isClosed, tornBytes: tornAt(bytes, at, number, id) };
+    return {
+      endOffset: at,
+      frames: number,
+      isClosed,
+      tornBytes: measureTornTail(bytes, at, number, id),
+    };
   }
 
   /**
@@ -106,7 +111,7 @@ export class WalReader {
    * frame is rewritten, because after a failed sync the kernel marks its pages clean and a second sync would not write
    * anything. Earlier frames were synced before the last frame was written.
    */
-  settleLast(lastFrameOffset: number, endOffset: number): void {
+  syncLastSegment(lastFrameOffset: number, endOffset: number): void {
     const last = this.#segments.at(-1);
     if (last === undefined) return;
     const file = this.#disk.open(segmentPath(last.id));
@@ -119,12 +124,12 @@ export class WalReader {
     this.#disk.syncDirectory(WAL_DIRECTORY);
   }
 
-  #readHead(id: number): SegmentHead {
+  #readHeader(id: number): SegmentHeader {
     const file = this.#disk.open(segmentPath(id));
-    const bytes = new Uint8Array(SEGMENT_HEAD_BYTES);
+    const bytes = new Uint8Array(SEGMENT_HEADER_BYTES);
     const count = file.read(0, bytes);
     file.close();
-    const head = decodeSegmentHead(bytes.subarray(0, count));
+    const head = decodeSegmentHeader(bytes.subarray(0, count));
     // A segment receives its final name only after its header is durable, so this cannot be a partially created
     // segment.
     if (head === undefined || head.id !== id)
@@ -132,12 +137,12 @@ export class WalReader {
     return head;
   }
 
-  #firstFrame(segment: FoundSegment, bytes: Uint8Array): OpenedFrame | undefined {
-    const key = this.#keyOf(segment);
-    return openFrame(bytes, SEGMENT_HEAD_BYTES, { segment: segment.id, number: 0, key });
+  #decryptFirstFrame(segment: VerifiedSegment, bytes: Uint8Array): DecryptedFrame | undefined {
+    const key = this.#requireKey(segment);
+    return decryptFrame(bytes, SEGMENT_HEADER_BYTES, { segment: segment.id, number: 0, key });
   }
 
-  #keyOf(segment: FoundSegment): DataKey {
+  #requireKey(segment: VerifiedSegment): DataKey {
     const key = this.#keys.find('wal', segment.keyNumber);
     if (key !== undefined) return key;
     throw storageError(
@@ -147,7 +152,7 @@ export class WalReader {
     );
   }
 
-  #readBytes(segment: FoundSegment, bytes: number): Uint8Array {
+  #readBytes(segment: VerifiedSegment, bytes: number): Uint8Array {
     const file = this.#disk.open(segmentPath(segment.id));
     const content = new Uint8Array(bytes);
     const count = file.read(0, content);
@@ -168,23 +173,23 @@ function corruptFrame(id: number, offset: number): ParleyError {
   return corruptFile(segmentPath(id), offset, 'a synced frame cannot be decrypted');
 }
 
-function settledBy(next: SegmentHead): WalEnd {
+function getPreviousEnd(next: SegmentHeader): WalEnd {
   const { previousEndOffset, previousFrames } = next;
-  invariant(previousEndOffset >= SEGMENT_HEAD_BYTES, 'wal-reader.settled-end-sane');
+  invariant(previousEndOffset >= SEGMENT_HEADER_BYTES, 'wal-reader.settled-end-sane');
   return { endOffset: previousEndOffset, frames: previousFrames, isClosed: true, tornBytes: 0 };
 }
 
 /** First frames hold a few hundred bytes per shard, so reading this much is usually enough. */
-function firstFrameBytes(segmentBytes: number): number {
+function getInitialReadSize(segmentBytes: number): number {
   return Math.min(segmentBytes, 1 << 16);
 }
 
 /**
  * Returns the size of a torn tail after the last complete frame, or 0 if only zeros follow. A complete frame later in
  * the segment proves that the bad frame had been synced. This function is never called for the first frame.
- * `carriedInto` rejects a bad first frame, because a segment receives its final name only after that frame is durable.
+ * `readCarryOver` rejects a bad first frame, because a segment receives its final name only after that frame is durable.
  */
-function tornAt(bytes: Uint8Array, at: number, number: number, segment: number): number {
+function measureTornTail(bytes: Uint8Array, at: number, number: number, segment: number): number {
   const rest = bytes.subarray(at);
   invariant(number > 0, 'wal-reader.first-frame-checked');
   if (findFrameAfter(bytes, at - 8, segment) >= 0) throw corruptFrame(segment, at);

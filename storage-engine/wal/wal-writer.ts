@@ -8,10 +8,15 @@ import type { Clock } from '../../core/clock.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { Disk, DiskFile, WalSegment, WalTail } from '../contract.ts';
 import type { DataKey } from '../key-ring.ts';
-import { FRAME_KIND, FrameSealer, SEALED_HEAD_BYTES, type FrameKind } from './sealed-frame.ts';
-import { SEGMENT_HEAD_BYTES, encodeSegmentHead, segmentPath } from './segment.ts';
-import { ENOUGH_ABOVE_LOW, SegmentFiles } from './segment-files.ts';
-import { ShardTracker, carryBody } from './shard-tracker.ts';
+import {
+  FRAME_KIND,
+  FrameEncryptor,
+  ENCRYPTED_HEADER_BYTES,
+  type FrameKind,
+} from './sealed-frame.ts';
+import { SEGMENT_HEADER_BYTES, encodeSegmentHeader, segmentPath } from './segment.ts';
+import { LOW_SPACE_HYSTERESIS, SegmentFiles } from './segment-files.ts';
+import { ShardTracker, encodeCarryOver } from './shard-tracker.ts';
 
 export interface WalOptions {
   readonly segmentBytes: number;
@@ -38,7 +43,7 @@ export const WAL_OPTIONS: WalOptions = {
   freeShareMin: 0.05,
 };
 
-interface WalWriterParts {
+interface WalWriterOptions {
   readonly disk: Disk;
   /** A key created for this process run and used only by this writer, because the nonces count from 0. */
   readonly key: DataKey;
@@ -55,7 +60,7 @@ export class WalWriter {
   readonly #clock: Clock;
   readonly #options: WalOptions;
   readonly #files: SegmentFiles;
-  readonly #sealer: FrameSealer;
+  readonly #encryptor: FrameEncryptor;
   readonly #keyNumber: number;
   readonly #tracker: ShardTracker;
   /** Closed segments, oldest first. */
@@ -67,28 +72,28 @@ export class WalWriter {
   #startedMs = 0;
   /** The offset of the next frame. Everything before it is synced, except between a write and its sync. */
   #offset: number;
-  #number: number;
+  #frameNumber: number;
   #capacityBytes = 0;
   #hasUnsynced = false;
   /** True if frames were written since the last mark, in which case there is no proof on disk yet that the latest frame was synced. */
   #isUnmarked = false;
   #hasData = false;
-  #isLow = false;
+  #isLowOnSpace = false;
   /** The argument of the last `trim` call. */
   #flushed: ReadonlyMap<number, number> | undefined;
 
-  constructor(parts: WalWriterParts) {
-    this.#disk = parts.disk;
-    this.#clock = parts.clock;
-    this.#options = parts.options;
-    this.#sealer = new FrameSealer(parts.key);
-    this.#keyNumber = parts.key.number;
-    this.#tracker = new ShardTracker(parts.tail.carried);
-    this.#segments = [...parts.tail.segments];
-    this.#id = parts.tail.segment;
-    this.#offset = parts.tail.endOffset;
-    this.#number = parts.tail.frames;
-    this.#files = new SegmentFiles(parts.disk, parts.options);
+  constructor(options: WalWriterOptions) {
+    this.#disk = options.disk;
+    this.#clock = options.clock;
+    this.#options = options.options;
+    this.#encryptor = new FrameEncryptor(options.key);
+    this.#keyNumber = options.key.number;
+    this.#tracker = new ShardTracker(options.tail.carried);
+    this.#segments = [...options.tail.segments];
+    this.#id = options.tail.segment;
+    this.#offset = options.tail.endOffset;
+    this.#frameNumber = options.tail.frames;
+    this.#files = new SegmentFiles(options.disk, options.options);
   }
 
   /** Starts this process's first segment, which is durable when this returns. */
@@ -97,17 +102,17 @@ export class WalWriter {
     this.#state = 'open';
     this.#guard(() => {
       this.#files.start();
-      this.#begin();
+      this.#beginSegment();
     });
     this.checkSpace();
   }
 
   /** True while the disk's free space is low (see `freeShareMin`). */
   get isLow(): boolean {
-    return this.#isLow;
+    return this.#isLowOnSpace;
   }
 
-  /** True if a file is being preallocated and needs further calls to `pace`. */
+  /** True if a file is being preallocated and needs further calls to `preallocate`. */
   get isPreparing(): boolean {
     return this.#files.isPreparing;
   }
@@ -130,13 +135,13 @@ export class WalWriter {
 
   /** Writes one frame (see frame.ts) without making it durable. Call `sync` before writing the next frame. */
   write(body: Uint8Array): void {
-    this.#mustBeOpen();
+    this.#assertOpen();
     this.#guard(() => {
-      const end = this.#offset + SEALED_HEAD_BYTES + body.length;
+      const end = this.#offset + ENCRYPTED_HEADER_BYTES + body.length;
       // Roll before the records are counted, because the next segment must only carry over state from earlier segments.
       if (end > this.#capacityBytes && this.#hasData) this.#roll();
       // Validate before writing, because an invalid record must never reach the disk.
-      this.#tracker.takeFrame(body);
+      this.#tracker.applyFrame(body);
       this.#writeFrame(FRAME_KIND.data, body);
     });
     this.#hasData = true;
@@ -144,7 +149,7 @@ export class WalWriter {
   }
 
   sync(): void {
-    this.#mustBeOpen();
+    this.#assertOpen();
     this.#guard(() => this.#syncFrame());
   }
 
@@ -152,17 +157,17 @@ export class WalWriter {
    * Called about every 50 ms to prepare files ahead of time. Preparation is faster if `isIdle` is true. Throws any
    * background error that occurred since the last call.
    */
-  pace(isIdle: boolean): void {
-    this.#mustBeOpen();
+  preallocate(isIdle: boolean): void {
+    this.#assertOpen();
     const filled = this.#offset / Math.max(this.#capacityBytes, this.#offset);
-    this.#guard(() => this.#files.pace(filled, isIdle));
+    this.#guard(() => this.#files.preallocate(filled, isIdle));
   }
 
   /** Called about every 50 ms while idle. Marks the last frame as synced and rolls the segment by age. */
   tick(): void {
-    this.#mustBeOpen();
+    this.#assertOpen();
     this.#guard(() => {
-      if (this.#isUnmarked) this.#mark(FRAME_KIND.mark);
+      if (this.#isUnmarked) this.#writeMarker(FRAME_KIND.mark);
       const isOld = this.#clock.monotonicMs() - this.#startedMs >= this.#options.rollMs;
       if (isOld && this.#hasData) this.#roll();
     });
@@ -170,9 +175,9 @@ export class WalWriter {
 
   /** Removes segments that are past retention and no longer needed by any shard. Returns the number of segments removed. */
   trim(flushed: ReadonlyMap<number, number>): number {
-    this.#mustBeOpen();
+    this.#assertOpen();
     this.#flushed = flushed;
-    const retentionBytes = this.#isLow ? 0 : this.#options.retentionBytes;
+    const retentionBytes = this.#isLowOnSpace ? 0 : this.#options.retentionBytes;
     const oldest = this.#clock.nowMs() - this.#options.retentionMs;
     const flushedCount = this.#segments.findIndex(
       ({ last }) => !last.every(([shard, index]) => (flushed.get(shard) ?? 0) >= index),
@@ -195,15 +200,15 @@ export class WalWriter {
 
   /** Checks the disk's free space and trims again. Returns whether `isLow` changed. */
   checkSpace(): boolean {
-    this.#mustBeOpen();
-    const { freeBytes, totalBytes } = this.#guard(() => this.#disk.space());
+    this.#assertOpen();
+    const { freeBytes, totalBytes } = this.#guard(() => this.#disk.getSpace());
     const share = totalBytes === 0 ? 1 : freeBytes / totalBytes;
     const low = this.#options.freeShareMin;
-    const isLow = share < (this.#isLow ? low * ENOUGH_ABOVE_LOW : low);
+    const isLow = share < (this.#isLowOnSpace ? low * LOW_SPACE_HYSTERESIS : low);
     if (isLow) this.#files.abandon();
-    else this.#files.keepReserve();
-    const changed = isLow !== this.#isLow;
-    this.#isLow = isLow;
+    else this.#files.ensureReserve();
+    const changed = isLow !== this.#isLowOnSpace;
+    this.#isLowOnSpace = isLow;
     // If disk space is low, segments retained for a rebuild are removed immediately. Old segments are always trimmed
     // here, because without sends (for example while they are being rejected) there are no flushes to trigger a trim.
     if (this.#flushed !== undefined) this.trim(this.#flushed);
@@ -215,7 +220,7 @@ export class WalWriter {
     if (this.#state !== 'open') return;
     this.#guard(() => {
       if (this.#hasUnsynced) this.#syncFrame();
-      this.#mark(FRAME_KIND.closed);
+      this.#writeMarker(FRAME_KIND.closed);
       this.#file?.truncate(this.#offset);
       this.#file?.close();
     });
@@ -223,7 +228,7 @@ export class WalWriter {
     this.#state = 'closed';
   }
 
-  #mark(kind: FrameKind): void {
+  #writeMarker(kind: FrameKind): void {
     this.#writeFrame(kind, EMPTY);
     this.#syncFrame();
     this.#isUnmarked = false;
@@ -236,15 +241,15 @@ export class WalWriter {
     const place = {
       kind,
       segment: this.#id,
-      number: this.#number,
+      number: this.#frameNumber,
       syncedOffset: this.#offset,
     };
-    const parts = this.#sealer.seal(place, body);
+    const parts = this.#encryptor.encrypt(place, body);
     // A retry writes the same bytes at the same offset. They were encrypted only once, so the nonce is not reused.
     this.#files.withReserve(() => file.write(this.#offset, parts));
     this.#hasUnsynced = true;
-    this.#offset += SEALED_HEAD_BYTES + body.length;
-    this.#number++;
+    this.#offset += ENCRYPTED_HEADER_BYTES + body.length;
+    this.#frameNumber++;
   }
 
   #syncFrame(): void {
@@ -260,24 +265,24 @@ export class WalWriter {
       id: this.#id,
       bytes: this.#offset,
       createdMs: this.#createdMs,
-      last: this.#tracker.lasts(),
+      last: this.#tracker.getLastIndexes(),
     });
-    this.#begin();
+    this.#beginSegment();
   }
 
   /**
    * Starts the next segment, whose header records where the previous segment ended. The file is given its final name
    * only once the header and first frame are durable, so a partially created segment is never visible.
    */
-  #begin(): void {
-    const previous = { id: this.#id, endOffset: this.#offset, frames: this.#number };
+  #beginSegment(): void {
+    const previous = { id: this.#id, endOffset: this.#offset, frames: this.#frameNumber };
     this.#id++;
     this.#createdMs = this.#clock.nowMs();
     this.#startedMs = this.#clock.monotonicMs();
     const { file, capacityBytes } = this.#files.take();
     this.#file = file;
     this.#capacityBytes = capacityBytes;
-    const head = encodeSegmentHead({
+    const head = encodeSegmentHeader({
       id: this.#id,
       keyNumber: this.#keyNumber,
       createdMs: this.#createdMs,
@@ -285,22 +290,22 @@ export class WalWriter {
       previousFrames: previous.frames,
     });
     file.write(0, [head]);
-    this.#offset = SEGMENT_HEAD_BYTES;
-    this.#number = 0;
-    const body = carryBody(this.#tracker.carried());
+    this.#offset = SEGMENT_HEADER_BYTES;
+    this.#frameNumber = 0;
+    const body = encodeCarryOver(this.#tracker.getCarryOver());
     if (body === undefined) this.#writeFrame(FRAME_KIND.mark, EMPTY);
     else this.#writeFrame(FRAME_KIND.data, body);
     this.#syncFrame();
-    this.#files.name(segmentPath(this.#id));
+    this.#files.renameTaken(segmentPath(this.#id));
     this.#hasData = false;
     this.#isUnmarked = false;
-    if (previous.id > 0) this.#shorten(previous.id, previous.endOffset);
+    if (previous.id > 0) this.#truncateSegment(previous.id, previous.endOffset);
   }
 
   /** Truncates the zeros or torn bytes after the end of the segment. The end offset is recorded in the next segment's header. */
-  #shorten(id: number, endOffset: number): void {
+  #truncateSegment(id: number, endOffset: number): void {
     const path = segmentPath(id);
-    if ((this.#disk.sizeOf(path) ?? 0) <= endOffset) return;
+    if ((this.#disk.getSize(path) ?? 0) <= endOffset) return;
     const file = this.#disk.open(path);
     file.truncate(endOffset);
     file.close();
@@ -315,7 +320,7 @@ export class WalWriter {
     }
   }
 
-  #mustBeOpen(): void {
+  #assertOpen(): void {
     invariant(this.#state !== 'failed', 'wal-writer.never-after-an-error');
     invariant(this.#state === 'open', 'wal-writer.open');
   }

@@ -7,9 +7,9 @@ import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { RECORD_KIND, type WalRecovery } from '../contract.ts';
 import { DiskFault, MemoryDisk } from '../memory-disk.ts';
 import { TEST_KEYS, testDataKey } from '../testing.ts';
-import { FrameWriter, frameBody } from './frame.ts';
+import { FrameWriter, getFrameBody } from './frame.ts';
 import { recoverWal } from './recovery.ts';
-import { segmentIds, segmentPath } from './segment.ts';
+import { parseSegmentIds, segmentPath } from './segment.ts';
 import { WalWriter, type WalOptions } from './wal-writer.ts';
 
 const OPTIONS: WalOptions = {
@@ -62,7 +62,7 @@ class Bench {
       const payload = bytesOf(`${shard}:${index}`.padEnd(bytes, '.'));
       frame.add(RECORD_KIND.entry, shard, { term: 1, index }, payload);
     }
-    this.writer.append(frameBody(frame.take()));
+    this.writer.append(getFrameBody(frame.take()));
   }
 }
 
@@ -100,7 +100,7 @@ describe('wal: recovering synced data', () => {
     frame.add(RECORD_KIND.entry, 3, { term: 4, index: 1 }, bytesOf('one'));
     frame.add(RECORD_KIND.entry, 9, { term: 1, index: 1 }, bytesOf('other'));
     frame.add(RECORD_KIND.config, 3, { term: 4, index: 2 }, bytesOf('two'));
-    bench.writer.append(frameBody(frame.take()));
+    bench.writer.append(getFrameBody(frame.take()));
     bench.disk.kill();
     const recovery = bench.recover();
     const three = recovery.shards.get(3 as never);
@@ -137,7 +137,7 @@ describe('wal: recovering synced data', () => {
     frame.add(RECORD_KIND.snapshot, 1, { term: 1, index: 3 }, bytesOf('mark'));
     frame.add(RECORD_KIND.snapshot, 2, { term: 7, index: 90 }, bytesOf('far'));
     frame.add(RECORD_KIND.entry, 2, { term: 7, index: 91 }, bytesOf('behind it'));
-    bench.writer.append(frameBody(frame.take()));
+    bench.writer.append(getFrameBody(frame.take()));
     const recovery = bench.recover();
     assert.deepEqual(logOf(recovery, 1), ['1:4', 'new five']);
     assert.equal(recovery.shards.get(1 as never)?.lastTerm, 2);
@@ -149,7 +149,7 @@ describe('wal: recovering synced data', () => {
     const bench = new Bench();
     bench.start();
     for (let index = 1; index <= 60; index++) bench.entries(1, index, index, 1000);
-    const segments = (): number => segmentIds(bench.disk.list('wal')).length;
+    const segments = (): number => parseSegmentIds(bench.disk.list('wal')).length;
     const before = segments();
     assert.ok(before >= 4, `${before} segments`);
     bench.clock.skip(OPTIONS.rollMs + 1);
@@ -179,7 +179,7 @@ describe('wal: trimming', () => {
     frame.add(RECORD_KIND.hardState, 2, { term: 3, index: 7 }, bytesOf('quiet'));
     frame.add(RECORD_KIND.entry, 2, { term: 3, index: 1 }, bytesOf('lonely'));
     frame.add(RECORD_KIND.snapshot, 2, { term: 3, index: 1 }, bytesOf('mark'));
-    bench.writer.append(frameBody(frame.take()));
+    bench.writer.append(getFrameBody(frame.take()));
     for (let index = 1; index <= 60; index++) bench.entries(1, index, index, 1000);
     return bench;
   };
@@ -286,7 +286,7 @@ describe('wal: torn tails and corruption', () => {
     const bench = new Bench();
     bench.start();
     await bench.writer.settled;
-    bench.disk.damage('wal/spare', (bytes) => bytes.fill(1));
+    bench.disk.corrupt('wal/spare', (bytes) => bytes.fill(1));
     bench.disk.kill();
     bench.start();
     bench.entries(1, 1, 1);
@@ -296,19 +296,19 @@ describe('wal: torn tails and corruption', () => {
 
   it('drops a partial frame at the end, and keeps it dropped after the next start', () => {
     const { bench, ends } = written();
-    bench.disk.damage(segmentPath(1), (bytes) => bytes.fill(0, (ends[1] ?? 0) + 80));
+    bench.disk.corrupt(segmentPath(1), (bytes) => bytes.fill(0, (ends[1] ?? 0) + 80));
     const recovery = bench.start();
     assert.equal(recovery.verdict, 'cut');
     assert.ok(recovery.tornBytes > 0 && recovery.tornBytes <= 80);
     assert.deepEqual(logOf(recovery, 1), ['1:1', '1:2']);
     bench.entries(1, 3, 3);
     assert.deepEqual(logOf(bench.recover(), 1), ['1:1', '1:2', '1:3']);
-    assert.equal(bench.disk.sizeOf(segmentPath(1)), ends[1]);
+    assert.equal(bench.disk.getSize(segmentPath(1)), ends[1]);
   });
 
   it('reports the file and offset of a flipped bit in a frame that is followed by another', () => {
     const { bench, ends } = written();
-    bench.disk.damage(segmentPath(1), flip((ends[0] ?? 0) + 70));
+    bench.disk.corrupt(segmentPath(1), flip((ends[0] ?? 0) + 70));
     assert.throws(
       () => bench.recover(),
       isCorrupt('wal/000000000001.wal', `offset ${ends[0]}`, 'restore a backup'),
@@ -318,19 +318,19 @@ describe('wal: torn tails and corruption', () => {
   it('treats damage to the last frame as an error instead of a torn tail after an idle mark', () => {
     const { bench, ends } = written();
     bench.writer.tick();
-    bench.disk.damage(segmentPath(1), flip((ends[1] ?? 0) + 70));
+    bench.disk.corrupt(segmentPath(1), flip((ends[1] ?? 0) + 70));
     assert.throws(() => bench.recover(), isCorrupt(`offset ${ends[1]}`));
   });
 
   it('treats a zeroed page in the middle as corruption, not as the end', () => {
     const { bench, ends } = written();
-    bench.disk.damage(segmentPath(1), (bytes) => bytes.fill(0, ends[0], ends[1]));
+    bench.disk.corrupt(segmentPath(1), (bytes) => bytes.fill(0, ends[0], ends[1]));
     assert.throws(() => bench.recover(), isCorrupt(`offset ${ends[0]}`));
   });
 
   it('fails to decrypt a frame copied to another position', () => {
     const { bench, ends } = written();
-    bench.disk.damage(segmentPath(1), (bytes) =>
+    bench.disk.corrupt(segmentPath(1), (bytes) =>
       bytes.copyWithin(ends[1] ?? 0, ends[0] ?? 0, ends[1]),
     );
     assert.throws(() => bench.recover(), isCorrupt(`offset ${ends[1]}`));
@@ -349,7 +349,7 @@ describe('wal: torn tails and corruption', () => {
     assert.throws(() => recoverWal({ disk: bench.disk, keys: wrong }), isCorrupt('wal/'));
     const none = { find: () => undefined };
     assert.throws(() => recoverWal({ disk: bench.disk, keys: none }), /keys\//);
-    bench.disk.damage(segmentPath(2), flip(9));
+    bench.disk.corrupt(segmentPath(2), flip(9));
     assert.throws(() => bench.recover(), isCorrupt('000000000002.wal', 'head'));
     bench.disk.remove(segmentPath(2));
     assert.throws(() => bench.recover(), isCorrupt('000000000002.wal', 'missing'));
@@ -406,11 +406,11 @@ describe('wal: a failing disk', () => {
     await bench.writer.settled;
     bench.writer.checkSpace();
     await bench.writer.settled;
-    assert.equal(bench.disk.sizeOf('wal/reserve'), 40_000);
+    assert.equal(bench.disk.getSize('wal/reserve'), 40_000);
     for (let index = 1; index <= 50; index++) bench.entries(1, index, index, 1000);
-    assert.equal(bench.disk.sizeOf('wal/reserve'), undefined);
+    assert.equal(bench.disk.getSize('wal/reserve'), undefined);
     bench.writer.checkSpace();
-    assert.ok(bench.writer.isLow || bench.disk.space().freeBytes > 0);
+    assert.ok(bench.writer.isLow || bench.disk.getSpace().freeBytes > 0);
     assert.equal(logOf(bench.recover(), 1).length, 50);
   });
 
@@ -422,7 +422,7 @@ describe('wal: a failing disk', () => {
     for (let turn = 0; turn < 3; turn++) {
       bench.writer.checkSpace();
       await bench.writer.settled;
-      assert.ok(bench.disk.space().freeBytes >= 30_000, 'what others need is left alone');
+      assert.ok(bench.disk.getSpace().freeBytes >= 30_000, 'what others need is left alone');
     }
     assert.deepEqual(
       bench.disk.list('wal').filter((name) => !name.endsWith('.wal')),
@@ -434,7 +434,10 @@ describe('wal: a failing disk', () => {
     assert.deepEqual(small.disk.list('wal'), ['000000000001.wal']);
     const tiny = new Bench(1, options, 12_000);
     tiny.start();
-    assert.ok(tiny.disk.space().freeBytes > 11_000, 'not even the first segment is zeroed there');
+    assert.ok(
+      tiny.disk.getSpace().freeBytes > 11_000,
+      'not even the first segment is zeroed there',
+    );
   });
 
   it('abandons a file being prepared when the disk runs low', async () => {
@@ -443,7 +446,7 @@ describe('wal: a failing disk', () => {
     await new Promise((resolve) => setImmediate(resolve));
     bench.writer.checkSpace();
     assert.ok(bench.disk.list('wal').includes('spare.tmp'));
-    const { freeBytes } = bench.disk.space();
+    const { freeBytes } = bench.disk.getSpace();
     const other = bench.disk.open('other', { create: true });
     other.write(0, [new Uint8Array(freeBytes - (4 << 20))]);
     bench.writer.checkSpace();
@@ -468,7 +471,7 @@ describe('wal: a failing disk', () => {
     bench.start();
     for (let index = 1; index <= 60; index++) bench.entries(1, index, index, 1000);
     assert.equal(bench.writer.trim(new Map([[1, 60]])), 0, 'all of it is kept');
-    const { freeBytes } = bench.disk.space();
+    const { freeBytes } = bench.disk.getSpace();
     bench.disk.open('filler', { create: true }).write(0, [new Uint8Array(freeBytes - 4096)]);
     assert.equal(bench.writer.checkSpace(), true);
     assert.equal(bench.writer.isLow, true);

@@ -10,9 +10,9 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { call } from '../../bench/accounts.ts';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { person } from '../system/conformance/accounts.ts';
+import { createUser } from '../system/conformance/accounts.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 
 interface Text {
@@ -26,7 +26,7 @@ describe('an incoming webhook', () => {
 
   before(async () => {
     await server.start({}, 240_000);
-    token = (await person(server.url, 'ana')).accessToken;
+    token = (await createUser(server.url, 'ana')).accessToken;
   });
   after(() => server.remove());
 
@@ -55,7 +55,7 @@ describe('an incoming webhook', () => {
   it('shows the name of an Alertmanager alert unchanged, with its link', async () => {
     const { url, lastText } = await createWebhook();
     const folder = mkdtempSync(join(tmpdir(), 'parley-alertmanager-'));
-    const address = `127.0.0.1:${await freePort()}`;
+    const address = `127.0.0.1:${await findFreePort()}`;
     const config = {
       route: { receiver: 'parley', group_by: ['alertname'], group_wait: '0s' },
       receivers: [{ name: 'parley', slack_configs: [{ api_url: url }] }],

@@ -4,28 +4,28 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
-import { Company } from './company.ts';
-import { inspect } from './inspect.ts';
+import { BrowserFixture } from './company.ts';
+import { checkAccessibility } from './inspect.ts';
 import {
   areSettled,
-  comeOnline,
-  composer,
+  goOnline,
+  getComposer,
   find,
-  newName,
-  openListed,
+  uniqueUsername,
+  openFromList,
   openSignUp,
-  openWith,
+  openDirect,
   PASSWORD,
-  ready,
+  waitForReady,
   send,
   signUp,
-  pageFaults,
-  until,
+  pageErrors,
+  waitForRows,
 } from './person.ts';
 
 describe('accessibility in a browser', () => {
-  const company = new Company();
-  const boName = newName('bo');
+  const company = new BrowserFixture();
+  const boName = uniqueUsername('bo');
   let boPage: Page;
 
   before(async () => {
@@ -40,69 +40,69 @@ describe('accessibility in a browser', () => {
     const gate = await ana.context.newPage();
     await gate.goto('/');
     await gate.getByRole('heading').first().waitFor();
-    await inspect(gate, 'sign-in');
+    await checkAccessibility(gate, 'sign-in');
     await openSignUp(gate);
     await gate.getByLabel('Password').press('Enter');
-    await inspect(gate, 'sign-up with errors');
+    await checkAccessibility(gate, 'sign-up with errors');
     await gate.close();
-    const page = await signUp(ana, newName('ana'), 'Ana Ruiz');
-    await inspect(page, 'nothing yet');
-    await openWith(page, boName);
-    await inspect(page, 'an empty 1:1');
+    const page = await signUp(ana, uniqueUsername('ana'), 'Ana Ruiz');
+    await checkAccessibility(page, 'nothing yet');
+    await openDirect(page, boName);
+    await checkAccessibility(page, 'an empty 1:1');
     await send(page, `hello ${company.server.url}/x`);
     await send(page, '🙂');
-    await until(page, (rows) => rows.length === 2 && areSettled(rows));
-    await inspect(page, '1:1');
+    await waitForRows(page, (rows) => rows.length === 2 && areSettled(rows));
+    await checkAccessibility(page, '1:1');
     await page.locator('.row.mine').last().click({ button: 'right' });
-    await inspect(page, 'menu of a row');
+    await checkAccessibility(page, 'menu of a row');
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Details' }).click();
-    await inspect(page, 'details');
+    await checkAccessibility(page, 'details');
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'New conversation' }).first().click();
     await page.getByRole('searchbox', { name: 'People', exact: true }).fill(boName);
     await page.locator('.person.pick').first().click();
     await page.getByLabel(/^Group name/).fill('Crew');
-    await inspect(page, 'new conversation');
+    await checkAccessibility(page, 'new conversation');
     await page.getByRole('button', { name: /^Create group \(/ }).click();
     await page.getByRole('button', { name: 'Members and details' }).click();
     await page.locator('[data-member]').nth(1).waitFor();
-    await inspect(page, 'group');
+    await checkAccessibility(page, 'group');
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Settings' }).click();
-    await inspect(page, 'settings');
+    await checkAccessibility(page, 'settings');
     await page.getByRole('button', { name: 'Privacy' }).click();
-    await inspect(page, 'privacy');
+    await checkAccessibility(page, 'privacy');
     await page.getByRole('button', { name: 'Back', exact: true }).click();
     await page.getByRole('button', { name: 'Change password' }).click();
-    await inspect(page, 'password');
+    await checkAccessibility(page, 'password');
     await page.getByRole('button', { name: 'Back', exact: true }).click();
     await page.getByRole('button', { name: 'Signed-in devices' }).click();
     await page.locator('[data-session]').first().waitFor();
-    await inspect(page, 'devices');
+    await checkAccessibility(page, 'devices');
     await page.getByRole('button', { name: 'Back', exact: true }).click();
     await page.getByRole('button', { name: 'Keyboard' }).click();
-    await inspect(page, 'keys');
+    await checkAccessibility(page, 'keys');
     await page.keyboard.press('Escape');
     await page.keyboard.press('Escape');
     await find(page, 'bo');
     await page.locator('.list-title').first().waitFor();
-    await inspect(page, 'find');
+    await checkAccessibility(page, 'find');
     await page.getByRole('button', { name: 'Exit search' }).click();
-    ana.proxy.cut();
+    ana.proxy.disconnect();
     await send(page, 'waiting for the network');
     await page.locator('[data-status="offline"]').waitFor();
-    await inspect(page, 'offline');
-    await comeOnline(ana);
+    await checkAccessibility(page, 'offline');
+    await goOnline(ana);
     await page.locator('[data-status="offline"]').waitFor({ state: 'detached' });
     const second = await ana.context.newPage();
     await second.goto('/');
     await page.locator('[data-status="passive"]').waitFor();
-    await inspect(page, 'taken over');
+    await checkAccessibility(page, 'taken over');
     await second.close();
     await page.locator('[data-status="passive"]').waitFor({ state: 'detached' });
     await page.setViewportSize({ width: 390, height: 844 });
-    await inspect(page, 'phone');
+    await checkAccessibility(page, 'phone');
   });
 
   it('has 44 px touch targets at 390 px, except for those inline in text', async () => {
@@ -112,12 +112,12 @@ describe('accessibility in a browser', () => {
     await gate.goto('/');
     assert.deepEqual(await smallTargets(gate), [], 'sign-in');
     await gate.close();
-    const page = await signUp(made, newName('tia'), 'Tia Touch');
+    const page = await signUp(made, uniqueUsername('tia'), 'Tia Touch');
     assert.deepEqual(await smallTargets(page), [], 'nothing yet');
-    await openWith(page, boName);
-    await composer(page).fill('by touch');
+    await openDirect(page, boName);
+    await getComposer(page).fill('by touch');
     await page.getByRole('button', { name: 'Send' }).click();
-    await until(page, (rows) => rows.length === 1 && areSettled(rows));
+    await waitForRows(page, (rows) => rows.length === 1 && areSettled(rows));
     assert.deepEqual(await smallTargets(page), [], '1:1');
     await page.getByRole('button', { name: 'Back to conversations' }).click();
     assert.deepEqual(await smallTargets(page), [], 'list');
@@ -145,7 +145,7 @@ describe('accessibility in a browser', () => {
   it('supports the whole journey by keyboard, with focus always visible and never on the body (case 53)', async () => {
     const ana = await company.newDevice();
     const page = await ana.context.newPage();
-    const name = newName('ana');
+    const name = uniqueUsername('ana');
     const { press, type, tabTo } = keyboardOf(page);
     await page.goto('/');
     await page.getByRole('heading', { name: 'Sign in to Parley' }).waitFor();
@@ -157,25 +157,28 @@ describe('accessibility in a browser', () => {
     await press('Tab');
     await type(PASSWORD);
     await press('Enter');
-    await ready(page);
+    await waitForReady(page);
 
     await press('Control+k');
     await type(boName);
     await page.locator('.list-row').first().waitFor();
     await press('ArrowDown');
     await press('Enter');
-    await composer(page).waitFor();
+    await getComposer(page).waitFor();
     await type('first words');
     await press('Enter');
-    await until(page, (rows) => rows.length === 1 && areSettled(rows));
+    await waitForRows(page, (rows) => rows.length === 1 && areSettled(rows));
     await press('ArrowUp');
-    assert.equal(await composer(page).inputValue(), 'first words');
+    assert.equal(await getComposer(page).inputValue(), 'first words');
     await type(', edited');
     await press('Enter');
-    await until(page, (rows) => rows.at(-1)?.text === 'first words, edited' && areSettled(rows));
+    await waitForRows(
+      page,
+      (rows) => rows.at(-1)?.text === 'first words, edited' && areSettled(rows),
+    );
     await type('second words');
     await press('Enter');
-    await until(page, (rows) => rows.length === 2 && areSettled(rows));
+    await waitForRows(page, (rows) => rows.length === 2 && areSettled(rows));
 
     await press('Shift+Tab');
     await tabTo(/second words/, 'Shift+Tab');
@@ -184,9 +187,12 @@ describe('accessibility in a browser', () => {
     await press('Delete');
     await page.getByRole('heading', { name: 'Delete this message?' }).waitFor();
     await press('Enter');
-    await until(page, (rows) => rows.at(-1)?.text === 'Message deleted');
+    await waitForRows(page, (rows) => rows.at(-1)?.text === 'Message deleted');
     await press('Escape');
-    assert.equal(await composer(page).evaluate((field) => field === document.activeElement), true);
+    assert.equal(
+      await getComposer(page).evaluate((field) => field === document.activeElement),
+      true,
+    );
 
     await press('Escape');
     await tabTo(/^New conversation$/, 'Shift+Tab');
@@ -200,18 +206,18 @@ describe('accessibility in a browser', () => {
     await press('Enter');
     await type('a group by keyboard');
     await press('Enter');
-    await until(page, (rows) => rows.length === 1 && areSettled(rows));
-    await openListed(boPage, 'Keys');
-    await until(boPage, (rows) => rows.at(-1)?.text === 'a group by keyboard');
+    await waitForRows(page, (rows) => rows.length === 1 && areSettled(rows));
+    await openFromList(boPage, 'Keys');
+    await waitForRows(boPage, (rows) => rows.at(-1)?.text === 'a group by keyboard');
 
     await page.keyboard.press('Control+F6');
     await press('Control+/');
     await page.getByRole('heading', { name: 'Keyboard' }).waitFor();
     await press('Escape');
     await press('Alt+ArrowDown');
-    await until(page, (rows) => rows.some((row) => row.text === 'first words, edited'));
+    await waitForRows(page, (rows) => rows.some((row) => row.text === 'first words, edited'));
     await press('Alt+ArrowUp');
-    await until(page, (rows) => rows.at(-1)?.text === 'a group by keyboard');
+    await waitForRows(page, (rows) => rows.at(-1)?.text === 'a group by keyboard');
     await tabTo(/^Members and details$/, 'Shift+Tab');
     await press('Enter');
     await page.locator('[data-member]').nth(1).waitFor();
@@ -239,7 +245,7 @@ describe('accessibility in a browser', () => {
   });
 
   it('makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });
 

@@ -4,20 +4,20 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createAuth } from '@parley/sdk/auth';
 import { after, before, describe, it } from 'mocha';
 import type { Browser, Page } from 'playwright-core';
-import { makeUsers, type Account } from '../../bench/accounts.ts';
+import { createUsers, type Account } from '../../bench/accounts.ts';
 import { runLoads } from '../../bench/fleet.ts';
 import { startServer, type ServerUnderLoad } from '../../bench/server-process.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { openBenchmarkBrowser } from './browser.ts';
 import {
   type Device,
-  newName,
+  uniqueUsername,
   openDevice,
-  openWith,
+  openDirect,
   PASSWORD,
   send,
   signUp,
-  until,
+  waitForRows,
 } from './person.ts';
 
 const SENDS_A_SECOND = 1_000;
@@ -40,7 +40,7 @@ describe('latency under a load of 1,000 messages per second', function () {
 
   before(async () => {
     server = await startServer({});
-    const users = await makeUsers(server.url, 'load', 2 * PAIRS);
+    const users = await createUsers(server.url, 'load', 2 * PAIRS);
     browser = await openBenchmarkBrowser();
     for (let i = 0; i < 2; i++) devices.push(await openDevice(browser, () => server.url));
     load = runLoads(
@@ -79,51 +79,53 @@ describe('latency under a load of 1,000 messages per second', function () {
   it('measures the time from a key press to its paint in the other browser (goal: P99 below 500 ms)', async () => {
     const [ana, bo] = devices;
     assert.ok(ana !== undefined && bo !== undefined);
-    const [anaName, boName] = [newName('ana'), newName('bo')];
+    const [anaName, boName] = [uniqueUsername('ana'), uniqueUsername('bo')];
     const writer = await signUp(ana, anaName);
     const reader = await signUp(bo, boName);
-    await openWith(writer, boName);
+    await openDirect(writer, boName);
     await send(writer, 'first');
-    await openWith(reader, anaName);
-    await until(reader, (rows) => rows.length > 0);
+    await openDirect(reader, anaName);
+    await waitForRows(reader, (rows) => rows.length > 0);
     for (const page of [writer, reader]) await page.evaluate(noteTimes);
     for (let i = 0; i < MESSAGES; i++) {
       await send(writer, `message ${i}`);
       await sleep(PAUSE_MS);
     }
-    await until(reader, (rows) => rows.at(-1)?.text === `message ${MESSAGES - 1}`);
+    await waitForRows(reader, (rows) => rows.at(-1)?.text === `message ${MESSAGES - 1}`);
     const { pressed } = await notesOf(writer);
     const { painted } = await notesOf(reader);
     const took = Object.entries(pressed).map(([text, at]) => (painted[text] ?? Infinity) - at);
     assert.equal(took.length, MESSAGES);
-    told('painted', took);
+    printPercentiles('painted', took);
   });
 
   it('measures the time for a receipt to reach the other device (goal: P99 below 100 ms)', async () => {
     const [ana, bo] = await Promise.all([socketOf('cas'), socketOf('dot')]);
     const took: number[] = [];
     for (let i = 0; i < MESSAGES; i++) {
-      const { commit } = await ana.client.say(`direct:${bo.account.userId}`, `message ${i}`);
+      const { commit } = await ana.client.sendText(`direct:${bo.account.userId}`, `message ${i}`);
       assert.ok(commit !== undefined);
       const { conversationId, sequence } = commit;
       const { epoch } = bo;
-      await bo.client.row(conversationId, sequence);
+      await bo.client.waitForRow(conversationId, sequence);
       const at = performance.now();
-      bo.client.tell({ receipt: { delivered: [{ conversationId, epoch, sequence }] } });
-      await ana.client.until((frame) => (frame.receipts?.peer?.deliveredThrough ?? 0) >= sequence);
+      bo.client.sendFrame({ receipt: { delivered: [{ conversationId, epoch, sequence }] } });
+      await ana.client.waitFor(
+        (frame) => (frame.receipts?.peer?.deliveredThrough ?? 0) >= sequence,
+      );
       took.push(performance.now() - at);
       // Receipts for a conversation are coalesced for 200 ms, and users are rarely faster than that.
       await sleep(PAUSE_MS);
     }
     for (const { client } of [ana, bo]) client.close();
-    told('receipt', took);
+    printPercentiles('receipt', took);
   });
 
   async function socketOf(
     stem: string,
   ): Promise<{ client: TestClient; account: Account; epoch: number }> {
     const auth = createAuth({ url: server.url });
-    const { userId } = await auth.signUp({ username: newName(stem), password: PASSWORD });
+    const { userId } = await auth.signUp({ username: uniqueUsername(stem), password: PASSWORD });
     const { token } = await auth.credential('start');
     const client = new TestClient({ url: server.webSocketUrls[0] ?? '', format: 'proto' });
     const { ready } = await client.hello(token);
@@ -135,7 +137,7 @@ describe('latency under a load of 1,000 messages per second', function () {
   }
 });
 
-function told(what: string, took: readonly number[]): void {
+function printPercentiles(what: string, took: readonly number[]): void {
   const sorted = took.toSorted((a, b) => a - b);
   const at = (share: number): number => sorted[Math.floor(share * (sorted.length - 1))] ?? NaN;
   const [p50, p99] = [at(0.5), at(0.99)];

@@ -7,24 +7,24 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { call, logIn } from './api.ts';
-import { Company, type Person } from './company.ts';
-import { inspect } from './inspect.ts';
-import { composer, openWith, pageFaults, until } from './person.ts';
-import { makeGroup } from './walking.ts';
+import { BrowserFixture, type TestUser } from './company.ts';
+import { checkAccessibility } from './inspect.ts';
+import { getComposer, openDirect, pageErrors, waitForRows } from './person.ts';
+import { createGroup } from './walking.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 
 type Json = Record<string, unknown>;
 
 describe('bots in a browser', () => {
-  const company = new Company();
-  let ana: Person;
+  const company = new BrowserFixture();
+  let ana: TestUser;
   let token = '';
   let botId = '';
 
   before(async () => {
     await company.start();
-    ana = await company.join('ana', 'Ana Ruiz');
+    ana = await company.createUser('ana', 'Ana Ruiz');
     await ana.page.setViewportSize({ width: 1400, height: 860 });
     await parley('add', 'coin', '--name', 'Coin');
     token = await parley('token', 'coin');
@@ -64,32 +64,32 @@ describe('bots in a browser', () => {
 
   it('offer their commands, and do not post commands meant only for the bot as messages', async () => {
     const { page } = ana;
-    await openWith(page, 'coin');
-    await composer(page).pressSequentially('/');
+    await openDirect(page, 'coin');
+    await getComposer(page).pressSequentially('/');
     const offered = page.getByRole('listbox', { name: 'Commands' });
     await offered.getByText('Flips a coin').waitFor();
-    await inspect(page, 'commands');
-    await composer(page).pressSequentially('fl');
-    await composer(page).press('Enter');
-    assert.equal(await composer(page).inputValue(), '/flip ');
-    await composer(page).press('Enter');
-    await until(page, (rows) => rows.at(-1)?.text.trim() === '/flip');
+    await checkAccessibility(page, 'commands');
+    await getComposer(page).pressSequentially('fl');
+    await getComposer(page).press('Enter');
+    assert.equal(await getComposer(page).inputValue(), '/flip ');
+    await getComposer(page).press('Enter');
+    await waitForRows(page, (rows) => rows.at(-1)?.text.trim() === '/flip');
     assert.equal(String((await heard())['content']).trim(), '/flip');
-    await composer(page).fill('/bet heads');
-    await composer(page).press('Enter');
+    await getComposer(page).fill('/bet heads');
+    await getComposer(page).press('Enter');
     const { content, event } = await heard();
     assert.deepEqual([content, (event as Json)['kind']], ['/bet heads', 'command']);
-    await until(page, (rows) => rows.at(-1)?.text.trim() === '/flip');
-    assert.equal(await composer(page).inputValue(), '');
+    await waitForRows(page, (rows) => rows.at(-1)?.text.trim() === '/flip');
+    assert.equal(await getComposer(page).inputValue(), '');
   });
 
   it('offer a command that arrives after the user has started typing it', async () => {
     const { page } = ana;
-    await composer(page).pressSequentially('/ro');
+    await getComposer(page).pressSequentially('/ro');
     const commands = [{ name: 'roll', description: 'Rolls a die' }];
     await asBot('PUT /v1/bots/me/commands', { commands });
     await page.getByRole('listbox', { name: 'Commands' }).getByText('Rolls a die').waitFor();
-    await composer(page).fill('');
+    await getComposer(page).fill('');
   });
 
   it('update their message when a button is pressed', async () => {
@@ -104,16 +104,16 @@ describe('bots in a browser', () => {
     await page.getByRole('button', { name: 'Tails', exact: true }).click();
     const { event } = await heard();
     assert.equal((event as Json)['button_id'], 'Tails');
-    await inspect(page, 'buttons');
+    await checkAccessibility(page, 'buttons');
     const answer = { message: { text: { body: 'Tails: you win' } } };
     await asBot(`PATCH /v1/conversations/${id}/messages/${String(sent['sequence'])}`, answer);
-    await until(page, (rows) => rows.at(-1)?.text === 'Tails: you win');
+    await waitForRows(page, (rows) => rows.at(-1)?.text === 'Tails: you win');
     assert.equal(await page.getByRole('button', { name: 'Tails', exact: true }).count(), 0);
   });
 
   it('can be created as a webhook in the group details, and their posts are labeled', async () => {
     const { page } = ana;
-    await makeGroup(page, 'Harbour crew', []);
+    await createGroup(page, 'Harbour crew', []);
     await page.getByRole('button', { name: 'Members and details' }).click();
     await page.getByRole('button', { name: 'Webhooks' }).click();
     const sheet = page.getByRole('dialog');
@@ -127,7 +127,7 @@ describe('bots in a browser', () => {
     });
     await sheet.getByRole('button', { name: 'Create webhook' }).click();
     await made;
-    await inspect(page, 'webhooks');
+    await checkAccessibility(page, 'webhooks');
     const url = await page.evaluate(() => (window as unknown as { copied: string }).copied);
     await page.keyboard.press('Escape');
     const posted = await fetch(`${company.server.url}${new URL(url).pathname}`, {
@@ -135,7 +135,7 @@ describe('bots in a browser', () => {
       body: JSON.stringify({ text: '*High water* at noon' }),
     });
     assert.equal(await posted.text(), 'ok');
-    await until(page, (rows) => rows.at(-1)?.text === 'High water at noon');
+    await waitForRows(page, (rows) => rows.at(-1)?.text === 'High water at noon');
     await page.locator('.speaker .bot-mark').waitFor();
   });
 
@@ -152,10 +152,10 @@ describe('bots in a browser', () => {
     await call(`DELETE ${url}/v1/conversations/${group}/members/${hookId}`, {}, anas);
     await open.click();
     await hook.getByText('Stopped: it was removed from the group.').waitFor();
-    await inspect(page, 'a stopped webhook');
+    await checkAccessibility(page, 'a stopped webhook');
   });
 
   it('cause no third-party requests from any page', () => {
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });

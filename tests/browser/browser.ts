@@ -1,6 +1,6 @@
 /** Launches Chromium for tests. */
 import { type Browser, chromium } from 'playwright-core';
-import { chromiumPath } from './chromium.ts';
+import { findChromium } from './chromium.ts';
 
 /** Chromium only honors the last `--disable-features` flag, so ours must repeat Playwright's list. */
 const PLAYWRIGHT_OFF = [
@@ -47,7 +47,7 @@ export function openBenchmarkBrowser(): Promise<Browser> {
 }
 
 async function launch(disabled: readonly string[], flags: readonly string[]): Promise<Browser> {
-  const path = chromiumPath();
+  const path = findChromium();
   if (path === undefined)
     throw new Error('Chromium is not installed. Run: apt-get install chromium');
   const features = [...PLAYWRIGHT_OFF, ...POPUPS, ...disabled].join(',');

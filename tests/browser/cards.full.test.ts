@@ -8,13 +8,13 @@ import type { AddressInfo } from 'node:net';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
-import { Company, type Person } from './company.ts';
-import { areShown, photo } from './files-kit.ts';
-import { composer, openListed, openWith, pageFaults, send, until } from './person.ts';
-import { makeGroup } from './walking.ts';
+import { BrowserFixture, type TestUser } from './company.ts';
+import { waitForImages, createPhoto } from './files-kit.ts';
+import { getComposer, openFromList, openDirect, pageErrors, send, waitForRows } from './person.ts';
+import { createGroup } from './walking.ts';
 
 describe('link previews and images (R060, R122)', () => {
-  const company = new Company();
+  const company = new BrowserFixture();
   const asked: string[] = [];
   let tide: Buffer = Buffer.alloc(0);
   const site = createServer(({ url = '' }, response) => {
@@ -29,20 +29,20 @@ describe('link previews and images (R060, R122)', () => {
     );
   });
   let home = '';
-  let ana: Person;
-  let bo: Person;
+  let ana: TestUser;
+  let bo: TestUser;
 
   before(async () => {
     site.listen(0, '127.0.0.1');
     await once(site, 'listening');
     home = `http://127.0.0.1:${(site.address() as AddressInfo).port}`;
     await company.start();
-    ana = await company.join('ana', 'Ana Ruiz');
-    bo = await company.join('bo', 'Bo Lind');
-    tide = (await photo(ana.page, 'tide', 1200, 630)).buffer;
-    await openWith(ana.page, bo.username);
+    ana = await company.createUser('ana', 'Ana Ruiz');
+    bo = await company.createUser('bo', 'Bo Lind');
+    tide = (await createPhoto(ana.page, 'tide', 1200, 630)).buffer;
+    await openDirect(ana.page, bo.username);
     await send(ana.page, 'hello');
-    await openListed(bo.page, 'Ana Ruiz');
+    await openFromList(bo.page, 'Ana Ruiz');
   });
   after(async () => {
     site.close();
@@ -53,9 +53,9 @@ describe('link previews and images (R060, R122)', () => {
   const card = (page: Page): ReturnType<Page['locator']> => page.locator('.row .card-of-link');
 
   it('shows a link preview before sending, and recipients make no requests to the site', async () => {
-    await composer(ana.page).fill(`${home}/today`);
+    await getComposer(ana.page).fill(`${home}/today`);
     await staged(ana.page).getByText('Tides of today').waitFor();
-    await composer(ana.page).press('Enter');
+    await getComposer(ana.page).press('Enter');
     await staged(ana.page).waitFor({ state: 'detached' });
     await card(bo.page).getByText('High water at noon').waitFor();
     assert.equal(await card(bo.page).getAttribute('href'), `${home}/today`);
@@ -67,11 +67,11 @@ describe('link previews and images (R060, R122)', () => {
   });
 
   it('sends the link without a preview after the preview is dismissed', async () => {
-    await composer(ana.page).fill(`see ${home}/tomorrow`);
+    await getComposer(ana.page).fill(`see ${home}/tomorrow`);
     await staged(ana.page).getByRole('button').click();
     await staged(ana.page).waitFor({ state: 'detached' });
-    await composer(ana.page).press('Enter');
-    await until(bo.page, (rows) => rows.at(-1)?.text === `see ${home}/tomorrow`);
+    await getComposer(ana.page).press('Enter');
+    await waitForRows(bo.page, (rows) => rows.at(-1)?.text === `see ${home}/tomorrow`);
     assert.equal(await card(bo.page).count(), 1);
   });
 
@@ -79,9 +79,9 @@ describe('link previews and images (R060, R122)', () => {
     const edit = async (text: string): Promise<void> => {
       await ana.page.locator('.row:has(.card-of-link)').focus();
       await ana.page.keyboard.press('e');
-      await composer(ana.page).fill(text);
-      await composer(ana.page).press('Enter');
-      await until(bo.page, (rows) => rows.some((row) => row.text === text));
+      await getComposer(ana.page).fill(text);
+      await getComposer(ana.page).press('Enter');
+      await waitForRows(bo.page, (rows) => rows.some((row) => row.text === text));
     };
     await edit(`${home}/today, at last`);
     assert.equal(await card(bo.page).count(), 1);
@@ -93,10 +93,10 @@ describe('link previews and images (R060, R122)', () => {
     const before_ = asked.length;
     const { page } = ana;
     await page.evaluate(() => localStorage.setItem('parley.cards', 'off'));
-    await composer(page).fill(`${home}/never`);
+    await getComposer(page).fill(`${home}/never`);
     await deliberatePause(1_000, 'the user lingers for longer than the preview debounce');
-    await composer(page).press('Enter');
-    await until(bo.page, (rows) => rows.at(-1)?.text === `${home}/never`);
+    await getComposer(page).press('Enter');
+    await waitForRows(bo.page, (rows) => rows.at(-1)?.text === `${home}/never`);
     assert.equal(asked.length, before_);
   });
 
@@ -105,23 +105,23 @@ describe('link previews and images (R060, R122)', () => {
     await page.getByRole('button', { name: 'Take a photo' }).click();
     await page.locator('.sheet-foot .primary:enabled').click();
     await page.locator('.staged img[data-ready=true]').waitFor();
-    await composer(page).fill('the quay');
-    await composer(page).press('Enter');
-    await areShown(bo.page, 1);
+    await getComposer(page).fill('the quay');
+    await getComposer(page).press('Enter');
+    await waitForImages(bo.page, 1);
     await page.locator('.row:has(.picture)').focus();
     await page.keyboard.press('e');
-    await composer(page).fill('the old quay');
-    await composer(page).press('Enter');
-    await until(bo.page, (rows) => rows.at(-1)?.text === 'the old quay');
-    await areShown(bo.page, 1);
+    await getComposer(page).fill('the old quay');
+    await getComposer(page).press('Enter');
+    await waitForRows(bo.page, (rows) => rows.at(-1)?.text === 'the old quay');
+    await waitForImages(bo.page, 1);
   });
 
   it('shows a group’s image in its members’ lists', async () => {
     const { page } = ana;
-    await makeGroup(page, 'Harbour watch', [bo.username]);
+    await createGroup(page, 'Harbour watch', [bo.username]);
     await send(page, 'who has the watch?');
     await page.getByRole('button', { name: 'Members and details' }).click();
-    const chosen = await photo(page, 'harbour.jpg');
+    const chosen = await createPhoto(page, 'harbour.jpg');
     await page.locator('.picture-choice input').setInputFiles([chosen]);
     await page.getByRole('button', { name: 'Remove photo' }).waitFor();
     const listed = bo.page.locator('.list-row', { hasText: 'Harbour watch' });
@@ -133,6 +133,6 @@ describe('link previews and images (R060, R122)', () => {
   });
 
   it('makes no third-party requests and violates no page policy', () => {
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });

@@ -1,19 +1,19 @@
 /** A short version of the walkthrough for users whose network blocks WebSockets. */
 import assert from 'node:assert/strict';
-import type { RequestCarrier } from '../system/faulty-proxy.ts';
-import type { Person } from './company.ts';
+import type { RequestTransport } from '../system/faulty-proxy.ts';
+import type { TestUser } from './company.ts';
 import {
-  comeOnline,
+  goOnline,
   type Device,
-  newName,
-  openListed,
-  openWith,
-  ready,
+  uniqueUsername,
+  openFromList,
+  openDirect,
+  waitForReady,
   send,
   signUp,
-  until,
+  waitForRows,
 } from './person.ts';
-import { agree, makeGroup, watchedStates, watchStates } from './walking.ts';
+import { assertSameRows, createGroup, getWatchedStates, watchStates } from './walking.ts';
 
 const PATHS = {
   'long-poll': '/v1/session:poll',
@@ -21,64 +21,68 @@ const PATHS = {
 } as const;
 
 interface Walk {
-  readonly carrier: RequestCarrier;
+  readonly carrier: RequestTransport;
   readonly newDevice: () => Promise<Device>;
   /** Runs while both users are sending messages. */
-  readonly meanwhile?: () => Promise<void>;
+  readonly whileSending?: () => Promise<void>;
 }
 
 /** Two users meet, chat, lose their network and reconnect. Each message must appear once, in the same order for both. */
-export async function walkBy({ carrier, newDevice, meanwhile }: Walk): Promise<void> {
-  const join = async (stem: string, name: string): Promise<Person> => {
+export async function runTransportWalkthrough({
+  carrier: transport,
+  newDevice,
+  whileSending,
+}: Walk): Promise<void> {
+  const join = async (stem: string, name: string): Promise<TestUser> => {
     const device = await newDevice();
-    device.proxy.letThrough([carrier]);
-    const username = newName(stem);
+    device.proxy.allowTransports([transport]);
+    const username = uniqueUsername(stem);
     return { device, name, username, page: await signUp(device, username, name) };
   };
-  const ana = await join('ana', `Ana ${carrier}`);
-  const bo = await join('bo', `Bo ${carrier}`);
-  await openWith(ana.page, bo.username);
+  const ana = await join('ana', `Ana ${transport}`);
+  const bo = await join('bo', `Bo ${transport}`);
+  await openDirect(ana.page, bo.username);
   await watchStates(ana.page);
   await send(ana.page, 'ana asks');
-  await until(ana.page, ([row]) => row?.state === 'DELIVERED', { what: 'not delivered' });
-  await openListed(bo.page, ana.name);
-  await until(ana.page, ([row]) => row?.state === 'READ', { what: 'not read' });
-  assert.deepEqual(await watchedStates(ana.page), ['SENDING', 'SENT', 'DELIVERED', 'READ']);
+  await waitForRows(ana.page, ([row]) => row?.state === 'DELIVERED', { what: 'not delivered' });
+  await openFromList(bo.page, ana.name);
+  await waitForRows(ana.page, ([row]) => row?.state === 'READ', { what: 'not read' });
+  assert.deepEqual(await getWatchedStates(ana.page), ['SENDING', 'SENT', 'DELIVERED', 'READ']);
 
-  await makeGroup(ana.page, `Crew ${carrier}`, [bo.username]);
-  await openListed(bo.page, `Crew ${carrier}`);
+  await createGroup(ana.page, `Crew ${transport}`, [bo.username]);
+  await openFromList(bo.page, `Crew ${transport}`);
   const said: string[] = [];
-  const say = async (person: Person, text: string): Promise<void> => {
-    await send(person.page, text);
+  const say = async (user: TestUser, text: string): Promise<void> => {
+    await send(user.page, text);
     said.push(text);
   };
   await say(ana, 'ana first');
-  await until(bo.page, (rows) => rows.some((row) => row.text === 'ana first'));
-  const happening = meanwhile?.();
-  bo.device.proxy.cut();
+  await waitForRows(bo.page, (rows) => rows.some((row) => row.text === 'ana first'));
+  const happening = whileSending?.();
+  bo.device.proxy.disconnect();
   for (let i = 0; i < 3; i++) {
     await say(bo, `bo alone ${i}`);
     await say(ana, `ana meanwhile ${i}`);
   }
-  await comeOnline(bo.device);
-  await agree([ana, bo], said);
+  await goOnline(bo.device);
+  await assertSameRows([ana, bo], said);
   await happening;
 
   // After a reload, the client starts with the transport that worked and does not try any others.
   const { proxy } = bo.device;
-  const before = proxy.calls(PATHS[carrier]);
-  const others = otherCalls(proxy, carrier);
+  const before = proxy.countRequests(PATHS[transport]);
+  const others = otherCalls(proxy, transport);
   await bo.page.reload();
-  await ready(bo.page);
+  await waitForReady(bo.page);
   await say(ana, 'ana last');
-  await agree([ana, bo], said);
-  assert.ok(proxy.calls(PATHS[carrier]) > before);
-  assert.equal(otherCalls(proxy, carrier), others);
+  await assertSameRows([ana, bo], said);
+  assert.ok(proxy.countRequests(PATHS[transport]) > before);
+  assert.equal(otherCalls(proxy, transport), others);
   assert.equal(proxy.liveConnections, 0);
 }
 
-function otherCalls(proxy: Device['proxy'], carrier: RequestCarrier): number {
-  return carrier === 'connect'
-    ? proxy.calls('/v1/session:open')
-    : proxy.calls('/parley.client.v1.SessionService/Stream');
+function otherCalls(proxy: Device['proxy'], transport: RequestTransport): number {
+  return transport === 'connect'
+    ? proxy.countRequests('/v1/session:open')
+    : proxy.countRequests('/parley.client.v1.SessionService/Stream');
 }

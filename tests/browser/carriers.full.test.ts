@@ -7,20 +7,20 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { walkBy } from './carrier-walk.ts';
-import { Company } from './company.ts';
-import { pageFaults } from './person.ts';
+import { runTransportWalkthrough } from './carrier-walk.ts';
+import { BrowserFixture } from './company.ts';
+import { pageErrors } from './person.ts';
 
 describe('the walkthrough without WebSockets', () => {
-  const company = new Company();
+  const company = new BrowserFixture();
   before(() => company.start());
   after(() => company.stop());
 
-  for (const carrier of ['long-poll', 'connect'] as const)
-    it(`delivers, reads and reconnects over ${carrier} only, with each message once and in one order`, () =>
-      walkBy({ carrier, newDevice: () => company.newDevice() }));
+  for (const transport of ['long-poll', 'connect'] as const)
+    it(`delivers, reads and reconnects over ${transport} only, with each message once and in one order`, () =>
+      runTransportWalkthrough({ carrier: transport, newDevice: () => company.newDevice() }));
 
   it('makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });

@@ -3,6 +3,6 @@ import { existsSync } from 'node:fs';
 
 const PLACES = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
 
-export function chromiumPath(): string | undefined {
+export function findChromium(): string | undefined {
   return PLACES.find((path) => existsSync(path));
 }

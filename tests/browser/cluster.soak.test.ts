@@ -5,7 +5,7 @@ import type { Browser } from 'playwright-core';
 import { after, before, describe, it } from 'mocha';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { openBrowser } from './browser.ts';
-import { walkBy } from './carrier-walk.ts';
+import { runTransportWalkthrough } from './carrier-walk.ts';
 import { closeDevice, type Device, openDevice } from './person.ts';
 
 describe('the web client against three nodes, without WebSockets', () => {
@@ -21,22 +21,22 @@ describe('the web client against three nodes, without WebSockets', () => {
     await cluster?.remove();
   });
 
-  for (const [i, carrier] of (['long-poll', 'connect'] as const).entries())
-    it(`keeps working over ${carrier} only while a node is killed`, async () => {
+  for (const [i, transport] of (['long-poll', 'connect'] as const).entries())
+    it(`keeps working over ${transport} only while a node is killed`, async () => {
       if (cluster === undefined || browser === undefined) throw new Error('nothing has started');
       const [{ url, nodes }, window] = [cluster, browser];
       const node = nodes[i];
       if (node === undefined) throw new Error('a node is missing');
-      await walkBy({
-        carrier,
+      await runTransportWalkthrough({
+        carrier: transport,
         newDevice: async () => {
           const device = await openDevice(window, () => url);
           devices.push(device);
           return device;
         },
-        meanwhile: async () => {
+        whileSending: async () => {
           process.kill(node.pid, 'SIGKILL');
-          await cluster?.servesAgain(node);
+          await cluster?.waitForRestart(node);
         },
       });
     });

@@ -4,10 +4,17 @@
  */
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { openBrowser } from './browser.ts';
-import { closeDevice, type Device, LIGHT_DEVICE, newName, openDevice, signUp } from './person.ts';
+import {
+  closeDevice,
+  type Device,
+  LIGHT_DEVICE,
+  uniqueUsername,
+  openDevice,
+  signUp,
+} from './person.ts';
 import { RunningServer } from './running-server.ts';
 
-export interface Person {
+export interface TestUser {
   readonly device: Device;
   readonly name: string;
   readonly username: string;
@@ -30,7 +37,7 @@ const shared = {
 };
 
 /** Create this inside `describe`. */
-export class Company {
+export class BrowserFixture {
   readonly server: RunningServer = (shared.server ??= new RunningServer(SETTINGS));
   readonly #devices: Device[] = [];
   readonly #options: BrowserContextOptions;
@@ -46,9 +53,9 @@ export class Company {
   }
 
   /** Signs up a new user, whose page shows an empty conversation list. */
-  async join(stem: string, name: string): Promise<Person> {
+  async createUser(stem: string, name: string): Promise<TestUser> {
     const device = await this.newDevice();
-    const username = newName(stem);
+    const username = uniqueUsername(stem);
     return { device, name, username, page: await signUp(device, username, name) };
   }
 

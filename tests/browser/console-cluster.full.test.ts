@@ -7,8 +7,8 @@ import type { Browser, Locator, Page } from 'playwright-core';
 import { after, before, describe, it } from 'mocha';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { openBrowser } from './browser.ts';
-import { inspect } from './inspect.ts';
-import { closeDevice, type Device, newName, openDevice, signUp } from './person.ts';
+import { checkAccessibility } from './inspect.ts';
+import { closeDevice, type Device, uniqueUsername, openDevice, signUp } from './person.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 /** Allows time for nodes to start and elect leaders. */
@@ -24,7 +24,7 @@ describe('the console on a three-node cluster', () => {
     cluster = await ClusterProcess.start();
     browser = await openBrowser();
     device = await openDevice(browser, () => cluster.nodes[2]?.url ?? '');
-    const username = newName('ana');
+    const username = uniqueUsername('ana');
     page = await signUp(device, username);
     assert.equal(parley('user', 'role', username, 'admin').status, 0);
   });
@@ -65,7 +65,7 @@ describe('the console on a three-node cluster', () => {
       await row(1).getByText('unreachable', { exact: true }).waitFor();
       await row(3).getByText('not ready').waitFor();
       assert.equal(await page.getByRole('button', { name: 'Drain' }).count(), 0);
-      await inspect(page, 'nodes that are away');
+      await checkAccessibility(page, 'nodes that are away');
       const { status, stdout } = parley('status');
       assert.equal(status, 1);
       assert.match(stdout, /\nready +no: no shard has a leader/);

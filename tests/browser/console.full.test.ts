@@ -12,33 +12,36 @@ import { promisify } from 'node:util';
 import type { Locator, Page } from 'playwright-core';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { WebPushStandIn } from '../../services/push/testing/web-push-stand-in.ts';
-import { Somebody } from '../system/push-people.ts';
-import { Company, type Person } from './company.ts';
-import { inspect } from './inspect.ts';
-import { newName, openWith, pageFaults, send } from './person.ts';
+import { FakeWebPush } from '../../services/push/testing/web-push-stand-in.ts';
+import { RestUser } from '../system/push-people.ts';
+import { BrowserFixture, type TestUser } from './company.ts';
+import { checkAccessibility } from './inspect.ts';
+import { uniqueUsername, openDirect, pageErrors, send } from './person.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 
 describe('the operator console', () => {
-  const company = new Company();
-  let ana: Person;
-  let bo: Person;
+  const company = new BrowserFixture();
+  let ana: TestUser;
+  let bo: TestUser;
   let page: Page;
   /** Users who connect through the REST API. */
-  let cy: Somebody;
-  let dan: Somebody;
-  const pushService = new WebPushStandIn();
+  let cy: RestUser;
+  let dan: RestUser;
+  const pushService = new FakeWebPush();
   const receiver = createServer((_request, response) => response.end());
 
   before(async () => {
     await company.start();
-    [ana, bo] = await Promise.all([company.join('ana', 'Ana Ruiz'), company.join('bo', 'Bo Lind')]);
-    await openWith(ana.page, bo.username);
+    [ana, bo] = await Promise.all([
+      company.createUser('ana', 'Ana Ruiz'),
+      company.createUser('bo', 'Bo Lind'),
+    ]);
+    await openDirect(ana.page, bo.username);
     await send(ana.page, 'hello');
     page = ana.page;
-    cy = await new Somebody(company.server.url, newName('cyd')).signUp();
-    dan = await new Somebody(company.server.url, newName('dan')).signUp();
+    cy = await new RestUser(company.server.url, uniqueUsername('cyd')).signUp();
+    dan = await new RestUser(company.server.url, uniqueUsername('dan')).signUp();
     await Promise.all([pushService.start(), once(receiver.listen(0, '127.0.0.1'), 'listening')]);
   });
 
@@ -95,7 +98,7 @@ describe('the operator console', () => {
       await heading(name);
       await page.waitForFunction(() => document.querySelector('[aria-busy="true"]') === null);
       assert.equal(await page.getByRole('alert').filter({ hasText: /./ }).count(), 0, name);
-      await inspect(page, name);
+      await checkAccessibility(page, name);
     }
   });
 
@@ -114,29 +117,29 @@ describe('the operator console', () => {
   });
 
   it('creates an account with a working password, and signs it out again', async () => {
-    const username = newName('eva');
+    const username = uniqueUsername('eva');
     await go('People');
     await press('New account');
     await page.getByLabel('Username', { exact: true }).fill(username);
     await page.getByLabel('Display name').fill('Eva Müller');
     await press('Create account');
-    const eva = new Somebody(company.server.url, username);
+    const eva = new RestUser(company.server.url, username);
     const logIn = { username, password: await shownOnce(), device: { name: 'Her phone' } };
-    await inspect(page, 'a new account');
-    const { tokens } = await eva.ask('POST', '/v1/auth/login', logIn);
+    await checkAccessibility(page, 'a new account');
+    const { tokens } = await eva.request('POST', '/v1/auth/login', logIn);
     eva.token = (tokens as { accessToken: string }).accessToken;
     await page.getByLabel('Name or username').fill('Mueller');
     await page.getByRole('link', { name: cy.name }).waitFor({ state: 'detached' });
     await page.getByRole('link', { name: username }).click();
     await press('Sign out Her phone');
     const isOut = async (): Promise<boolean> =>
-      (await eva.ask('GET', '/v1/users/me'))['reason'] === 'SESSION_REVOKED';
+      (await eva.request('GET', '/v1/users/me'))['reason'] === 'SESSION_REVOKED';
     await waitFor(isOut, 'her session to end');
   });
 
   it('shows a user’s storage usage and changes the quota', async () => {
     const upload = async (): Promise<unknown> =>
-      (await cy.ask('POST', '/v1/media', { mimeType: 'image/png', sizeBytes: 3e6 }))['reason'];
+      (await cy.request('POST', '/v1/media', { mimeType: 'image/png', sizeBytes: 3e6 }))['reason'];
     assert.equal(await upload(), undefined);
     await page.goto(`/#/admin/people/${cy.userId}`);
     await page.getByText('3 MB of 21 GB used (default quota)').waitFor();
@@ -146,7 +149,7 @@ describe('the operator console', () => {
     await page.getByLabel('Custom quota').fill('5 mb');
     await press('Save');
     await page.getByText('3 MB of 5 MB used (custom quota)').waitFor();
-    await inspect(page, 'a person with a quota');
+    await checkAccessibility(page, 'a person with a quota');
     assert.equal(await upload(), 'QUOTA_EXCEEDED');
     await press('Reset');
     await page.getByText('default quota').waitFor();
@@ -155,10 +158,10 @@ describe('the operator console', () => {
 
   it('shows a group with its members, and closes a report about one of its messages', async () => {
     const group = { requestId: randomUUID(), name: 'Console crew', members: [dan.userId] };
-    const id = String((await cy.ask('POST', '/v1/conversations', group))['conversationId']);
-    const { sequence } = await dan.write(id, 'you cannot row');
+    const id = String((await cy.request('POST', '/v1/conversations', group))['conversationId']);
+    const { sequence } = await dan.sendText(id, 'you cannot row');
     const report = { text: 'He mocks my rowing.', conversationId: id, sequences: [sequence] };
-    await cy.ask('POST', '/v1/reports', { requestId: randomUUID(), ...report });
+    await cy.request('POST', '/v1/reports', { requestId: randomUUID(), ...report });
     await go('Groups');
     await page.getByRole('link', { name: 'Console crew' }).click();
     for (const { name } of [cy, dan]) await page.getByRole('link', { name }).waitFor();
@@ -171,8 +174,8 @@ describe('the operator console', () => {
   });
 
   it('shows which device was notified of a message, and the push service’s response', async () => {
-    await dan.register(pushService.subscribe());
-    const { messageId } = await cy.write(`direct:${dan.userId}`, 'are you there?');
+    await dan.registerPush(pushService.subscribe());
+    const { messageId } = await cy.sendText(`direct:${dan.userId}`, 'are you there?');
     await waitFor(() => pushService.taken.length > 0, 'a notification');
     await go('Trace a message');
     await page.getByLabel('Message ID', { exact: true }).fill(String(messageId));
@@ -187,12 +190,12 @@ describe('the operator console', () => {
   });
 
   it('adds a bot with a working token, adds and tests a webhook, and removes both', async () => {
-    const name = newName('echo');
+    const name = uniqueUsername('echo');
     await go('Bots and webhooks');
     await page.getByLabel('Bot username').fill(name);
     await press('Add a bot');
     await press('New token', row(name));
-    const me = await cy.ask('GET', '/v1/users/me', undefined, await shownOnce());
+    const me = await cy.request('GET', '/v1/users/me', undefined, await shownOnce());
     assert.deepEqual([me['username'], me['kind']], [name, 'bot']);
     const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/events`;
     await page.getByLabel('Endpoint URL').fill(url);
@@ -209,7 +212,7 @@ describe('the operator console', () => {
   it('applies a setting without a restart, and rejects an invalid value', async () => {
     const setting = row('PARLEY_MEDIA_FILE_BYTES_MAX');
     const upload = async (): Promise<unknown> =>
-      (await dan.ask('POST', '/v1/media', { mimeType: 'image/png', sizeBytes: 3e7 }))['reason'];
+      (await dan.request('POST', '/v1/media', { mimeType: 'image/png', sizeBytes: 3e7 }))['reason'];
     await go('Settings');
     await setting.getByRole('textbox').fill('much');
     await press('Save', setting);
@@ -231,6 +234,6 @@ describe('the operator console', () => {
     await page.getByLabel('Action', { exact: true }).fill('admin.disable-user');
     await page.getByText('admin.create-invite').first().waitFor({ state: 'detached' });
     await page.getByRole('link', { name: bo.username }).first().waitFor();
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });

@@ -1,11 +1,11 @@
 /** Sends a message and observes its row inside the page. */
 import type { Page } from 'playwright-core';
-import { composer } from './person.ts';
+import { getComposer } from './person.ts';
 
 /** Measures, inside the page, the time from the key press until the row appears. Saves the row for later. */
-export async function timeOfEcho(page: Page, text: string): Promise<number> {
-  await composer(page).fill(text);
-  await composer(page).focus();
+export async function measureEcho(page: Page, text: string): Promise<number> {
+  await getComposer(page).fill(text);
+  await getComposer(page).focus();
   await page.evaluate((wanted) => {
     const notes = window as unknown as {
       noted?: { row: HTMLElement; height: number }[];

@@ -6,9 +6,9 @@ import {
   closeDevice,
   type Device,
   find,
-  newName,
+  uniqueUsername,
   openDevice,
-  openWith,
+  openDirect,
   send,
   signUp,
 } from './person.ts';
@@ -45,10 +45,10 @@ describe('search in an encrypted conversation', () => {
   });
 
   it(`finds words among ${MESSAGES} messages (goal: 100 ms)`, async () => {
-    const bo = newName('bo');
-    const [page] = [await arrive(newName('ana')), await arrive(bo)];
+    const bo = uniqueUsername('bo');
+    const [page] = [await arrive(uniqueUsername('ana')), await arrive(bo)];
     await page.waitForTimeout(KEYS_MS);
-    await openWith(page, bo);
+    await openDirect(page, bo);
     await send(page, 'the first one');
     await page.locator('.head .lock-mark').waitFor();
     await page.locator('.row[data-state=DELIVERED]').waitFor();

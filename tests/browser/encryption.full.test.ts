@@ -14,24 +14,24 @@ import { createAuth } from '@parley/sdk/auth';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { Company } from './company.ts';
-import { areShown, choose, film, photo, sendStaged } from './files-kit.ts';
-import { inspect } from './inspect.ts';
+import { BrowserFixture } from './company.ts';
+import { waitForImages, chooseFiles, createVideo, createPhoto, sendStaged } from './files-kit.ts';
+import { checkAccessibility } from './inspect.ts';
 import {
-  composer,
+  getComposer,
   find,
-  newName,
-  openListed,
-  openWith,
-  pageFaults,
+  uniqueUsername,
+  openFromList,
+  openDirect,
+  pageErrors,
   PASSWORD,
   send,
   signIn,
   signUp,
-  until,
+  waitForRows,
 } from './person.ts';
 import { RunningServer } from './running-server.ts';
-import { makeGroup } from './walking.ts';
+import { createGroup } from './walking.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const SECRET = 'Hello from the lighthouse';
@@ -42,14 +42,18 @@ const PLAN = { name: 'night-watches.txt', text: 'Who keeps the light on Tuesday'
 const SECRETS = [SECRET, GROUP, PLAN.name, PLAN.text, 'under the lantern', 'lamp-room'];
 
 describe('encrypted conversations in browsers', () => {
-  const company = new Company();
+  const company = new BrowserFixture();
   // With projections enabled, unencrypted messages are readable on disk.
   const server = new RunningServer({
     PARLEY_ENCRYPTION: 'on',
     PARLEY_PROJECTIONS: 'on',
     PARLEY_LOG_LEVEL: 'debug',
   });
-  const names = { alice: newName('alice'), bob: newName('bob'), cara: newName('cara') };
+  const names = {
+    alice: uniqueUsername('alice'),
+    bob: uniqueUsername('bob'),
+    cara: uniqueUsername('cara'),
+  };
   let alice: Page;
   let bob: Page;
   let cara: Page;
@@ -57,7 +61,7 @@ describe('encrypted conversations in browsers', () => {
   /** Everything that the pages have sent. */
   const sent: Buffer[] = [];
 
-  const newDevice = async (): ReturnType<Company['newDevice']> => {
+  const newDevice = async (): ReturnType<BrowserFixture['newDevice']> => {
     const device = await company.newDevice({ acceptDownloads: true }, server);
     device.context.on('request', (request) => {
       sent.push(Buffer.from(request.url()), request.postDataBuffer() ?? Buffer.alloc(0));
@@ -96,16 +100,16 @@ describe('encrypted conversations in browsers', () => {
   });
 
   it('deliver Alice’s "Hello" to Bob and show her the receipt (R230)', async () => {
-    await openWith(alice, names.bob);
+    await openDirect(alice, names.bob);
     await send(alice, SECRET);
-    await openListed(bob, 'Alice Ray');
-    await until(bob, (rows) => rows.at(-1)?.text === SECRET);
-    await until(alice, (rows) => ['DELIVERED', 'READ'].includes(rows.at(-1)?.state ?? ''));
+    await openFromList(bob, 'Alice Ray');
+    await waitForRows(bob, (rows) => rows.at(-1)?.text === SECRET);
+    await waitForRows(alice, (rows) => ['DELIVERED', 'READ'].includes(rows.at(-1)?.state ?? ''));
     for (const page of [alice, bob]) {
       await page.locator('.head .lock-mark').waitFor();
       await page.locator('.service', { hasText: 'end-to-end encrypted' }).waitFor();
     }
-    await inspect(alice, 'encrypted 1:1');
+    await checkAccessibility(alice, 'encrypted 1:1');
   });
 
   it('show both users the same safety number and remember that they verified it', async () => {
@@ -118,7 +122,7 @@ describe('encrypted conversations in browsers', () => {
     assert.equal(numbers[0], numbers[1]);
     await alice.getByRole('button', { name: 'Mark as verified' }).click();
     await alice.getByText('Marked as verified.').waitFor();
-    await inspect(alice, 'details of an encrypted 1:1');
+    await checkAccessibility(alice, 'details of an encrypted 1:1');
     await alice.reload();
     await alice.getByRole('button', { name: 'Details', exact: true }).click();
     await alice.getByText('Marked as verified.').waitFor();
@@ -126,9 +130,14 @@ describe('encrypted conversations in browsers', () => {
 
   it('deliver a photo and a document to Bob that only their devices can read', async () => {
     const plan = { name: PLAN.name, mimeType: 'text/plain', buffer: Buffer.from(PLAN.text) };
-    await choose(alice, await photo(alice, 'lamp-room.jpg'), await film(alice), plan);
+    await chooseFiles(
+      alice,
+      await createPhoto(alice, 'lamp-room.jpg'),
+      await createVideo(alice),
+      plan,
+    );
     await sendStaged(alice);
-    await areShown(bob, 1);
+    await waitForImages(bob, 1);
     await bob.locator('.play').click();
     await bob.waitForFunction(() => (document.querySelector('video')?.currentTime ?? 0) > 0.1);
     const saved = bob.waitForEvent('download');
@@ -139,9 +148,9 @@ describe('encrypted conversations in browsers', () => {
   it('link Bob’s second device by a loosely typed code and let it read everything', async () => {
     const second = await onNewDevice(names.bob);
     const code = await codeIn(second);
-    await inspect(second, 'a locked device');
+    await checkAccessibility(second, 'a locked device');
     await openEncryption(bob);
-    await inspect(bob, 'settings of encryption');
+    await checkAccessibility(bob, 'settings of encryption');
     await bob.getByRole('button', { name: 'Link a device' }).click();
     const field = bob.getByLabel('Or enter the code from the new device');
     await field.fill('0000 0000 0000 0000');
@@ -152,12 +161,12 @@ describe('encrypted conversations in browsers', () => {
     await bob.getByText('Device linked.').waitFor();
     await bob.keyboard.press('Escape');
     await second.getByText('You can now read your encrypted messages on this device.').waitFor();
-    await openListed(second, 'Alice Ray');
-    await until(second, (rows) => rows[0]?.text === SECRET);
-    await areShown(second, 1);
+    await openFromList(second, 'Alice Ray');
+    await waitForRows(second, (rows) => rows[0]?.text === SECRET);
+    await waitForImages(second, 1);
     await send(second, 'from my second device');
     for (const page of [alice, bob])
-      await until(page, (rows) => rows.at(-1)?.text === 'from my second device');
+      await waitForRows(page, (rows) => rows.at(-1)?.text === 'from my second device');
   });
 
   it('prompt Alice to create a recovery code, and restore her access with only that code', async () => {
@@ -165,7 +174,7 @@ describe('encrypted conversations in browsers', () => {
     const sheet = alice.getByRole('dialog');
     recoveryCode = await codeIn(alice);
     assert.equal(recoveryCode.replaceAll(' ', '').length, 24);
-    await inspect(alice, 'a recovery code');
+    await checkAccessibility(alice, 'a recovery code');
     const saved = alice.waitForEvent('download');
     await sheet.getByRole('button', { name: 'Save' }).click();
     const file = readFileSync(await (await saved).path(), 'utf8');
@@ -176,12 +185,12 @@ describe('encrypted conversations in browsers', () => {
     await found.getByLabel('Recovery code').fill(recoveryCode.toLowerCase());
     await found.keyboard.press('Enter');
     await found.getByText('You can now read your encrypted messages on this device.').waitFor();
-    await openListed(found, 'Bob Lind');
-    await until(found, (rows) => rows.some((row) => row.text === SECRET));
+    await openFromList(found, 'Bob Lind');
+    await waitForRows(found, (rows) => rows.some((row) => row.text === SECRET));
   });
 
   it('encrypt a group at its creator’s request, with the users who have keys', async () => {
-    const dora = newName('dora');
+    const dora = uniqueUsername('dora');
     const account = { username: dora, password: PASSWORD, displayName: 'Dora Pike' };
     await createAuth({ url: server.url }).signUp(account);
     await alice.getByRole('button', { name: 'New conversation' }).first().click();
@@ -195,13 +204,13 @@ describe('encrypted conversations in browsers', () => {
     await alice
       .getByText('Dora Pike needs to open Parley before they can read encrypted messages.')
       .waitFor();
-    await inspect(alice, 'making an encrypted group');
+    await checkAccessibility(alice, 'making an encrypted group');
     await alice.getByRole('button', { name: 'Remove Dora Pike' }).click();
     await alice.getByRole('button', { name: /^Create group \(/ }).click();
-    await composer(alice).waitFor();
+    await getComposer(alice).waitFor();
     await send(alice, 'under the lantern');
-    await openListed(bob, GROUP);
-    await until(bob, (rows) => rows.at(-1)?.text === 'under the lantern');
+    await openFromList(bob, GROUP);
+    await waitForRows(bob, (rows) => rows.at(-1)?.text === 'under the lantern');
     for (const page of [alice, bob]) await page.locator('.head .lock-mark').waitFor();
   });
 
@@ -216,42 +225,45 @@ describe('encrypted conversations in browsers', () => {
     await cara.getByRole('button', { name: 'Join', exact: true }).click();
     await cara.locator('.head .name', { hasText: GROUP }).waitFor();
     await send(bob, 'welcome aboard');
-    const rows = await until(cara, (all) => all.at(-1)?.text === 'welcome aboard');
+    const rows = await waitForRows(cara, (all) => all.at(-1)?.text === 'welcome aboard');
     assert.ok(rows.every(({ text }) => text !== 'under the lantern'));
     await openDetails(cara);
-    await inspect(cara, 'details of an encrypted group');
+    await checkAccessibility(cara, 'details of an encrypted group');
     await cara.getByRole('button', { name: 'Leave group' }).click();
     await cara.getByRole('button', { name: 'Leave', exact: true }).click();
     await bob.getByText('Cara Moss left').waitFor();
     await send(bob, 'only we two');
-    await until(alice, (all) => all.at(-1)?.text === 'only we two');
+    await waitForRows(alice, (all) => all.at(-1)?.text === 'only we two');
     await find(alice, 'lantern');
     await alice.locator('[data-found]', { hasText: 'under the lantern' }).waitFor();
     await alice.getByRole('button', { name: 'Exit search' }).click();
   });
 
   it('ask Bob to confirm before forwarding to an unencrypted conversation', async () => {
-    await openListed(bob, 'Alice Ray');
+    await openFromList(bob, 'Alice Ray');
     await send(bob, 'not a secret');
-    await until(bob, (rows) => rows.at(-1)?.state === 'READ' || rows.at(-1)?.state === 'DELIVERED');
-    await makeGroup(bob, 'Harbour crew', []);
+    await waitForRows(
+      bob,
+      (rows) => rows.at(-1)?.state === 'READ' || rows.at(-1)?.state === 'DELIVERED',
+    );
+    await createGroup(bob, 'Harbour crew', []);
     await send(bob, OPEN);
-    await openListed(bob, 'Alice Ray');
+    await openFromList(bob, 'Alice Ray');
     await act(bob, 'not a secret', 'forward');
     const sheet = bob.getByRole('dialog');
     await sheet.getByRole('searchbox').fill('Harbour');
     await sheet.locator('.list-row', { hasText: 'Harbour crew' }).click();
     await sheet.getByText('Forward to an unencrypted chat?').waitFor();
     await sheet.getByRole('button', { name: 'Forward' }).click();
-    await openListed(bob, 'Harbour crew');
-    await until(
+    await openFromList(bob, 'Harbour crew');
+    await waitForRows(
       bob,
       (rows) => rows.at(-1)?.text === 'not a secret' && rows.at(-1)?.state !== 'FAILED',
     );
   });
 
   it('show the operator a message that Alice reports, with proof that Bob sent it', async () => {
-    await openListed(alice, 'Bob Lind');
+    await openFromList(alice, 'Bob Lind');
     await act(alice, 'not a secret', 'report');
     await alice.getByLabel('Reason for reporting').fill('He keeps saying so.');
     await alice.getByRole('dialog').getByRole('button', { name: 'Report' }).click();
@@ -276,30 +288,30 @@ describe('encrypted conversations in browsers', () => {
     await alice.getByText('Your encryption keys have changed').waitFor();
     await alice.getByText('Your recovery code no longer works').waitFor();
     await alice.keyboard.press('Escape');
-    await openListed(bob, 'Alice Ray');
+    await openFromList(bob, 'Alice Ray');
     await send(alice, 'after that');
-    await until(bob, (rows) => rows.at(-1)?.text === 'after that');
+    await waitForRows(bob, (rows) => rows.at(-1)?.text === 'after that');
   });
 
   it('hide earlier messages from a user who resets their keys, and notify the others', async () => {
     const number = (): Promise<string> => bob.locator('.region-info .grouped').innerText();
     const former = await number();
-    const anew = await onNewDevice(names.alice);
-    await anew.getByRole('button', { name: 'Later' }).click();
-    await openListed(anew, 'Bob Lind');
-    await anew.getByText('This device can’t read these messages yet.').waitFor();
-    await until(anew, (rows) => rows.at(-1)?.text === 'Waiting for this message');
-    await inspect(anew, 'a conversation on a locked device');
-    await anew.getByRole('button', { name: 'Link this device' }).click();
-    await anew.getByRole('button', { name: 'Reset encryption' }).click();
-    const sure = anew.getByRole('group', { name: 'Reset encryption?' });
+    const again = await onNewDevice(names.alice);
+    await again.getByRole('button', { name: 'Later' }).click();
+    await openFromList(again, 'Bob Lind');
+    await again.getByText('This device can’t read these messages yet.').waitFor();
+    await waitForRows(again, (rows) => rows.at(-1)?.text === 'Waiting for this message');
+    await checkAccessibility(again, 'a conversation on a locked device');
+    await again.getByRole('button', { name: 'Link this device' }).click();
+    await again.getByRole('button', { name: 'Reset encryption' }).click();
+    const sure = again.getByRole('group', { name: 'Reset encryption?' });
     await sure.getByRole('button', { name: 'Reset encryption' }).click();
-    await anew.getByText('You can now read your encrypted messages on this device.').waitFor();
-    await send(anew, 'it is me, anew');
-    await until(bob, (rows) => rows.at(-1)?.text === 'it is me, anew');
+    await again.getByText('You can now read your encrypted messages on this device.').waitFor();
+    await send(again, 'it is me, anew');
+    await waitForRows(bob, (rows) => rows.at(-1)?.text === 'it is me, anew');
     await bob.getByText('Alice Ray’s safety number changed').waitFor();
     await waitFor(async () => (await number()) !== former);
-    await inspect(bob, 'a changed safety number');
+    await checkAccessibility(bob, 'a changed safety number');
     await bob.locator('.noticed').getByRole('button', { name: 'Compare' }).click();
     await bob.getByRole('dialog').getByRole('button', { name: 'Mark as verified' }).waitFor();
     await bob.keyboard.press('Escape');
@@ -315,7 +327,7 @@ describe('encrypted conversations in browsers', () => {
       assert.equal(isOnDisk(server.dataDir, secret), false, secret);
       assert.equal(way.includes(secret) || server.log.includes(secret), false, secret);
     }
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });
 

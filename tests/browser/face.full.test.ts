@@ -7,40 +7,40 @@ import type { Page } from 'playwright-core';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { logIn, sendMessage, sendTexts } from './api.ts';
-import { Company, type Person } from './company.ts';
+import { BrowserFixture, type TestUser } from './company.ts';
 import {
   FULL_DEVICE,
   areSettled,
-  composer,
-  openListed,
-  openWith,
-  pageFaults,
+  getComposer,
+  openFromList,
+  openDirect,
+  pageErrors,
   PASSWORD,
-  ready,
+  waitForReady,
   send,
   signIn,
-  until,
+  waitForRows,
 } from './person.ts';
-import { makeGroup } from './walking.ts';
+import { createGroup } from './walking.ts';
 
 describe('the web client UI', () => {
-  const company = new Company(FULL_DEVICE);
+  const company = new BrowserFixture(FULL_DEVICE);
   const { server } = company;
-  let ana: Person;
-  let bo: Person;
+  let ana: TestUser;
+  let bo: TestUser;
 
   before(async () => {
     await company.start();
-    ana = await company.join('ana', 'Ana Ruiz');
-    bo = await company.join('bo', 'Bo Lind');
-    await makeGroup(ana.page, 'Crew', [bo.username]);
-    await openListed(bo.page, 'Crew');
+    ana = await company.createUser('ana', 'Ana Ruiz');
+    bo = await company.createUser('bo', 'Bo Lind');
+    await createGroup(ana.page, 'Crew', [bo.username]);
+    await openFromList(bo.page, 'Crew');
   });
 
   after(() => company.stop());
 
   it('suggests next steps on an empty server, and starts a chat when a name is clicked', async () => {
-    const cy = await company.join('cy', 'Cy Marsh');
+    const cy = await company.createUser('cy', 'Cy Marsh');
     await cy.page.getByRole('heading', { name: 'No chats yet' }).waitFor();
     await cy.page.getByRole('button', { name: 'Copy invite link' }).click();
     await cy.page.getByText('Copied.').waitFor();
@@ -48,24 +48,24 @@ describe('the web client UI', () => {
       .getByRole('button', { name: /^Message / })
       .first()
       .click();
-    await composer(cy.page).waitFor();
+    await getComposer(cy.page).waitFor();
   });
 
   it('quotes the original in a reply and jumps back to it, however far up it is', async () => {
     await send(ana.page, 'Where do we moor?');
-    const [first] = await until(ana.page, (rows) => rows.length === 1 && areSettled(rows));
+    const [first] = await waitForRows(ana.page, (rows) => rows.length === 1 && areSettled(rows));
     const script = await logIn(server.url, ana.username);
     const id = await openId(ana.page);
     const between = Array.from({ length: 130 }, (_, i) => `between ${i}`);
     await sendTexts(script, id, between);
-    await until(bo.page, (rows) => rows.at(-1)?.text === 'between 129');
+    await waitForRows(bo.page, (rows) => rows.at(-1)?.text === 'between 129');
     await sendMessage(await logIn(server.url, bo.username), id, {
       text: { body: 'Berth 14.' },
       replyTo: first?.sequence,
     });
     const device = await company.newDevice();
     const page = await signIn(device, bo.username);
-    await openListed(page, 'Crew');
+    await openFromList(page, 'Crew');
     await page
       .locator('.jump')
       .click({ timeout: 2_000 })
@@ -103,7 +103,7 @@ describe('the web client UI', () => {
       .waitFor();
     await ana.page.locator('.row.mine').last().press('e');
     assert.equal(
-      await composer(ana.page).inputValue(),
+      await getComposer(ana.page).inputValue(),
       `**Good**, @${bo.username} ! \`tide 4\`\n- rope`,
     );
     await ana.page.keyboard.press('Escape');
@@ -153,7 +153,7 @@ describe('the web client UI', () => {
       isMobile: true,
     });
     const page = await signIn(device, bo.username);
-    await openListed(page, 'Crew');
+    await openFromList(page, 'Crew');
     const box = await page.locator('.row .bubble').last().boundingBox();
     const touch = await device.context.newCDPSession(page);
     const at = { x: (box?.x ?? 0) + 20, y: (box?.y ?? 0) + 20 };
@@ -173,7 +173,7 @@ describe('the web client UI', () => {
       await row.click({ button: 'right' });
       await page.getByRole('menuitem', { name, exact: true }).click();
     };
-    await openWith(page, ana.username);
+    await openDirect(page, ana.username);
     await choose('Pin');
     await row.getByText('Pinned').waitFor();
     await choose('Mute');
@@ -184,7 +184,7 @@ describe('the web client UI', () => {
     await row.press('Shift+F10');
     await page.getByRole('menuitem', { name: 'Archive' }).press('Enter');
     await row.waitFor({ state: 'detached' });
-    await openListed(ana.page, 'Crew');
+    await openFromList(ana.page, 'Crew');
     await send(ana.page, 'Anybody down there?');
     const archive = page.getByRole('button', { name: /^Archive/ });
     await archive.locator('.badge', { hasText: '1' }).waitFor();
@@ -195,8 +195,8 @@ describe('the web client UI', () => {
   });
 
   it('finds an emoji by name and inserts it at the caret', async () => {
-    await composer(ana.page).fill('tea ?');
-    await composer(ana.page).press('ArrowLeft');
+    await getComposer(ana.page).fill('tea ?');
+    await getComposer(ana.page).press('ArrowLeft');
     await ana.page.getByRole('button', { name: 'Emoji' }).click();
     await ana.page.getByRole('searchbox', { name: 'Search emoji' }).fill('teacup');
     await ana.page
@@ -206,13 +206,13 @@ describe('the web client UI', () => {
     await ana.page.waitForFunction(() =>
       /^tea 🍵\?$/u.test(document.querySelector('textarea')?.value ?? ''),
     );
-    await composer(ana.page).fill('');
+    await getComposer(ana.page).fill('');
   });
 
   it('notifies for a chat that is not visible once permitted, but not for a muted chat', async () => {
     const { page, device } = ana;
     await device.context.grantPermissions(['notifications']);
-    await openWith(page, bo.username);
+    await openDirect(page, bo.username);
     await page.evaluate(() => {
       const notes = window as unknown as { shown: string[] };
       notes.shown = [];
@@ -228,7 +228,7 @@ describe('the web client UI', () => {
         count,
       );
     const crew = page.locator('.list-row', { hasText: 'Crew' });
-    await openListed(bo.page, 'Crew');
+    await openFromList(bo.page, 'Crew');
     await send(bo.page, 'land in sight');
     await shown(1);
     await crew.click({ button: 'right' });
@@ -254,10 +254,10 @@ describe('the web client UI', () => {
       });
     await waitFor(isKept, 'the files of the page on the device');
     await page.reload();
-    await ready(page);
+    await waitForReady(page);
     await device.context.setOffline(true);
     await page.reload();
-    await until(page, (rows) => rows.at(-1)?.text === 'for all again');
+    await waitForRows(page, (rows) => rows.at(-1)?.text === 'for all again');
     await device.context.setOffline(false);
   });
 
@@ -277,7 +277,7 @@ describe('the web client UI', () => {
     await other.getByRole('heading', { name: 'Sign in to Parley' }).waitFor();
     await page.keyboard.press('Escape');
     await send(page, 'still here');
-    await until(page, (rows) => rows.at(-1)?.text === 'still here' && areSettled(rows));
+    await waitForRows(page, (rows) => rows.at(-1)?.text === 'still here' && areSettled(rows));
   });
 
   it('uses German in a German browser, and English if the user selects it', async () => {
@@ -291,12 +291,12 @@ describe('the web client UI', () => {
     await page.getByRole('button', { name: 'Anmelden', exact: true }).click();
     await page.getByRole('button', { name: 'Einstellungen' }).click();
     await page.getByLabel('Sprache').selectOption('English');
-    await ready(page);
+    await waitForReady(page);
     assert.equal(await page.locator('html').getAttribute('lang'), 'en');
   });
 
   it('makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });
 

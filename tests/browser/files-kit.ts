@@ -1,14 +1,19 @@
 /** Test helpers for choosing files in the web client and checking how they are displayed. */
 import type { Locator, Page } from 'playwright-core';
 
-export interface Chosen {
+export interface TestFile {
   readonly name: string;
   readonly mimeType: string;
   readonly buffer: Buffer;
 }
 
 /** Creates a unique image, optionally as large as a camera photo. */
-export async function photo(page: Page, name: string, width = 800, height = 600): Promise<Chosen> {
+export async function createPhoto(
+  page: Page,
+  name: string,
+  width = 800,
+  height = 600,
+): Promise<TestFile> {
   const made = await page.evaluate(
     ({ width: w, height: h, text }) => {
       const canvas = document.createElement('canvas');
@@ -27,7 +32,7 @@ export async function photo(page: Page, name: string, width = 800, height = 600)
   return { name, mimeType: 'image/jpeg', buffer: Buffer.from(made, 'base64') };
 }
 
-export async function film(page: Page): Promise<Chosen> {
+export async function createVideo(page: Page): Promise<TestFile> {
   const made = await page.evaluate(async () => {
     const canvas = document.createElement('canvas');
     canvas.width = 320;
@@ -51,17 +56,17 @@ export async function film(page: Page): Promise<Chosen> {
   return { name: 'sails.webm', mimeType: 'video/webm', buffer: Buffer.from(made) };
 }
 
-export const choose = (page: Page, ...files: readonly Chosen[]): Promise<void> =>
+export const chooseFiles = (page: Page, ...files: readonly TestFile[]): Promise<void> =>
   page.locator('.composer input[type=file]').setInputFiles([...files]);
 
 export const sendStaged = async (page: Page): Promise<void> => {
   await page.locator('.composer .send:enabled').click();
 };
 
-export const pictures = (page: Page): Locator =>
+export const locateImages = (page: Page): Locator =>
   page.locator('.row .picture:not(.video) > img:not(.tiny)');
 
-export async function areShown(page: Page, count: number): Promise<void> {
+export async function waitForImages(page: Page, count: number): Promise<void> {
   await page.waitForFunction((wanted) => {
     const images = [
       ...document.querySelectorAll<HTMLImageElement>('.row .picture:not(.video) > img:not(.tiny)'),

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import type { BrowserProcesses } from './browser-processes.ts';
 import { WebDriverPage } from './webdriver.ts';
 
@@ -22,7 +22,7 @@ const PREFERENCES = {
 type Response = [type: 1, id: number, error: { error: string; message: string } | null, unknown];
 
 export async function openFirefox(processes: BrowserProcesses): Promise<WebDriverPage> {
-  const port = await freePort();
+  const port = await findFreePort();
   const profile = join(processes.home, 'profile');
   mkdirSync(profile);
   const lines = Object.entries({ ...PREFERENCES, 'marionette.port': port }).map(

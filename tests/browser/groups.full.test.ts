@@ -4,23 +4,34 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
-import { Company, type Person } from './company.ts';
-import { inspect } from './inspect.ts';
-import { areSettled, composer, openListed, pageFaults, send, texts, until } from './person.ts';
-import { makeGroup } from './walking.ts';
+import { BrowserFixture, type TestUser } from './company.ts';
+import { checkAccessibility } from './inspect.ts';
+import {
+  areSettled,
+  getComposer,
+  openFromList,
+  pageErrors,
+  send,
+  readTexts,
+  waitForRows,
+} from './person.ts';
+import { createGroup } from './walking.ts';
 
 describe('groups in a browser', () => {
-  const company = new Company();
-  let ana: Person;
-  let bo: Person;
+  const company = new BrowserFixture();
+  let ana: TestUser;
+  let bo: TestUser;
   let link = '';
 
   before(async () => {
     await company.start();
-    [ana, bo] = await Promise.all([company.join('ana', 'Ana Ruiz'), company.join('bo', 'Bo Lind')]);
+    [ana, bo] = await Promise.all([
+      company.createUser('ana', 'Ana Ruiz'),
+      company.createUser('bo', 'Bo Lind'),
+    ]);
     // Wide enough for the details panel to appear next to the messages.
     for (const { page } of [ana, bo]) await page.setViewportSize({ width: 1400, height: 860 });
-    await makeGroup(ana.page, 'Harbour crew', []);
+    await createGroup(ana.page, 'Harbour crew', []);
     await send(ana.page, 'who comes?');
     await ana.page.getByRole('button', { name: 'Members and details' }).click();
   });
@@ -41,19 +52,19 @@ describe('groups in a browser', () => {
     await inSheet(ana.page, 'Create link').click();
     link = (await ana.page.locator('[data-invite] .name').textContent()) ?? '';
     assert.match(link, /\/join\/[\w-]+$/);
-    await inspect(ana.page, 'links');
+    await checkAccessibility(ana.page, 'links');
     await ana.page.keyboard.press('Escape');
     const page = await (await company.newDevice()).context.newPage();
     await page.goto(link.replace(/^[^/]+/, ''));
     await page.getByRole('heading', { name: 'Harbour crew' }).waitFor();
     await page.getByText('You’ve been invited to this group. It has 1 member.').waitFor();
     assert.deepEqual(await flagOn(page), await flagOn(ana.page), 'one flag at both places');
-    await inspect(page, 'page of a link');
+    await checkAccessibility(page, 'page of a link');
     await page.getByLabel('Your name').fill('Gus Guest');
     await page.keyboard.press('Enter');
-    await composer(page).waitFor();
+    await getComposer(page).waitFor();
     await send(page, 'a guest says hello');
-    await until(ana.page, (rows) => rows.at(-1)?.text === 'a guest says hello');
+    await waitForRows(ana.page, (rows) => rows.at(-1)?.text === 'a guest says hello');
     await ana.page.locator('.role', { hasText: 'guest' }).waitFor();
     assert.equal(await page.getByRole('button', { name: 'New conversation' }).count(), 0);
   });
@@ -70,15 +81,15 @@ describe('groups in a browser', () => {
   });
 
   it('show a mention in the list while the user is viewing another chat', async () => {
-    await composer(bo.page).press('Escape');
-    await composer(ana.page).click();
+    await getComposer(bo.page).press('Escape');
+    await getComposer(ana.page).click();
     await ana.page.keyboard.type('Ahoy @Bo');
     await ana.page.getByRole('option', { name: /Bo Lind/ }).waitFor();
     await ana.page.keyboard.press('Enter');
     await ana.page.keyboard.press('Enter');
     const called = bo.page.locator('.list-row .called');
     await called.waitFor();
-    await openListed(bo.page, 'Harbour crew');
+    await openFromList(bo.page, 'Harbour crew');
     await called.waitFor({ state: 'detached' });
   });
 
@@ -91,7 +102,7 @@ describe('groups in a browser', () => {
     await soon.locator('.vanishes').waitFor();
     await choice.selectOption({ label: 'Off' });
     await send(ana.page, 'here for good');
-    await until(bo.page, (rows) => rows.at(-1)?.text === 'here for good');
+    await waitForRows(bo.page, (rows) => rows.at(-1)?.text === 'here for good');
     assert.equal(await bo.page.locator('.vanishes').count(), 1);
   });
 
@@ -100,12 +111,12 @@ describe('groups in a browser', () => {
     await ana.page.getByLabel('Description').fill('Whoever sails on Friday');
     await inSheet(ana.page, 'Save').click();
     await ana.page.getByText('Saved.').waitFor();
-    await inspect(ana.page, 'group settings');
+    await checkAccessibility(ana.page, 'group settings');
     const writers = ana.page.getByRole('group', { name: 'Who can send messages' });
     await writers.getByRole('radio', { name: 'Admins' }).check({ force: true });
     await bo.page.getByText('Only admins can send messages.').waitFor();
     await writers.getByRole('radio', { name: 'Everyone' }).check({ force: true });
-    await composer(bo.page).waitFor();
+    await getComposer(bo.page).waitFor();
     await ana.page.keyboard.press('Escape');
     await bo.page.getByRole('button', { name: 'Members and details' }).click();
     await bo.page.getByText('Whoever sails on Friday').waitFor();
@@ -113,14 +124,14 @@ describe('groups in a browser', () => {
 
   it('keep a message for the others when a user deletes it for themselves', async () => {
     await send(ana.page, 'only I forget this');
-    await until(bo.page, (rows) => rows.at(-1)?.text === 'only I forget this');
-    await until(ana.page, (rows) => areSettled(rows));
+    await waitForRows(bo.page, (rows) => rows.at(-1)?.text === 'only I forget this');
+    await waitForRows(ana.page, (rows) => areSettled(rows));
     await ana.page.locator('.row.mine').last().click({ button: 'right' });
     await ana.page.getByRole('menuitem', { name: 'Delete' }).click();
-    await inspect(ana.page, 'deleting');
+    await checkAccessibility(ana.page, 'deleting');
     await inSheet(ana.page, 'Delete for me').click();
-    await until(ana.page, (rows) => rows.every(({ text }) => text !== 'only I forget this'));
-    assert.ok((await texts(bo.page)).includes('only I forget this'));
+    await waitForRows(ana.page, (rows) => rows.every(({ text }) => text !== 'only I forget this'));
+    assert.ok((await readTexts(bo.page)).includes('only I forget this'));
   });
 
   it('transfer ownership after a confirmation, after which the former owner can leave', async () => {
@@ -131,7 +142,7 @@ describe('groups in a browser', () => {
     await ana.page.getByRole('button', { name: 'Leave group' }).click();
     await ana.page.getByRole('button', { name: 'Leave', exact: true }).click();
     await ana.page.getByText('You are no longer in this conversation.').waitFor();
-    await openListed(bo.page, 'Harbour crew');
-    assert.deepEqual(pageFaults, []);
+    await openFromList(bo.page, 'Harbour crew');
+    assert.deepEqual(pageErrors, []);
   });
 });

@@ -18,7 +18,7 @@ interface WithAxe {
 /** The only axe rules whose results differ between themes are the color rules. */
 const OF_THEMES = { runOnly: ['color-contrast', 'link-in-text-block'] };
 
-export async function inspect(page: Page, screen: string): Promise<void> {
+export async function checkAccessibility(page: Page, screen: string): Promise<void> {
   if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(AXE);
   for (const colorScheme of ['light', 'dark'] as const) {
     await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });

@@ -11,13 +11,13 @@ import { TestClient } from '../../gateways/testing/test-client.ts';
 import { openBenchmarkBrowser } from './browser.ts';
 import {
   type Device,
-  newName,
+  uniqueUsername,
   openDevice,
-  openListed,
+  openFromList,
   PASSWORD,
-  ready,
+  waitForReady,
   signIn,
-  until,
+  waitForRows,
 } from './person.ts';
 import { RunningServer } from './running-server.ts';
 
@@ -38,7 +38,7 @@ describe('a large account in a browser', function () {
     PARLEY_FRAME_RATE: '1000000',
     PARLEY_FRAME_BURST: '1000000',
   });
-  const name = newName('ana');
+  const name = uniqueUsername('ana');
   let browser: Browser;
   let device: Device;
   let page: Page;
@@ -63,7 +63,10 @@ describe('a large account in a browser', function () {
       assert.equal(error, undefined);
     });
     await each(MESSAGES, async (i) => {
-      const { commit } = await client.say(`direct:${userId}`, `row ${i}${' and on'.repeat(i % 9)}`);
+      const { commit } = await client.sendText(
+        `direct:${userId}`,
+        `row ${i}${' and on'.repeat(i % 9)}`,
+      );
       assert.ok(commit !== undefined);
     });
     client.socket.close();
@@ -87,7 +90,7 @@ describe('a large account in a browser', function () {
     const live: number[] = [];
     for (let i = 0; i < 5; i++) {
       await page.reload();
-      await ready(page);
+      await waitForReady(page);
       await whole.first().waitFor();
       // The list renders twice: first cached, then live. Both times are measured from the start of navigation.
       await page.waitForFunction(() => performance.getEntriesByName('first-row').length === 2);
@@ -105,10 +108,10 @@ describe('a large account in a browser', function () {
   });
 
   it('scrolls 5,000 messages with the mouse wheel (goal: fewer than 1% of frames above 34 ms)', async () => {
-    await openListed(page, 'Note to self');
-    await until(page, (rows) => rows.length > 0);
+    await openFromList(page, 'Note to self');
+    await waitForRows(page, (rows) => rows.length > 0);
     if ((await page.locator('.jump').count()) > 0) await page.locator('.jump').click();
-    await until(page, (rows) => rows.at(-1)?.sequence === MESSAGES);
+    await waitForRows(page, (rows) => rows.at(-1)?.sequence === MESSAGES);
     await page.evaluate(() => {
       const notes = window as unknown as { frames: number[] };
       notes.frames = [];

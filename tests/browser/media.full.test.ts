@@ -12,68 +12,76 @@ import {
   ISO_POSITION,
   mp4WithLocation,
 } from '../../core/testing/geotagged.ts';
-import { Sender } from '../system/media-kit.ts';
+import { MediaClient } from '../system/media-kit.ts';
 import { logIn, sendMessage } from './api.ts';
-import { Company, type Person } from './company.ts';
-import { areShown, choose, film, photo, pictures, sendStaged, type Chosen } from './files-kit.ts';
+import { BrowserFixture, type TestUser } from './company.ts';
+import {
+  waitForImages,
+  chooseFiles,
+  createVideo,
+  createPhoto,
+  locateImages,
+  sendStaged,
+  type TestFile,
+} from './files-kit.ts';
 import {
   FULL_DEVICE,
   areSettled,
-  comeOnline,
-  composer,
-  newName,
-  openListed,
-  openWith,
-  pageFaults,
+  goOnline,
+  getComposer,
+  uniqueUsername,
+  openFromList,
+  openDirect,
+  pageErrors,
   send,
   signUp,
-  until,
+  waitForRows,
 } from './person.ts';
 
 describe('files in a browser (R060, R061)', () => {
-  const company = new Company(FULL_DEVICE);
-  let ana: Person;
-  let bo: Person;
+  const company = new BrowserFixture(FULL_DEVICE);
+  let ana: TestUser;
+  let bo: TestUser;
 
   before(async () => {
     await company.start();
-    ana = await company.join('ana', 'Ana Ruiz');
+    ana = await company.createUser('ana', 'Ana Ruiz');
     const device = await company.newDevice({
       viewport: { width: 390, height: 844 },
       hasTouch: true,
       isMobile: true,
       acceptDownloads: true,
     });
-    const username = newName('bo');
+    const username = uniqueUsername('bo');
     bo = { device, name: 'Bo Lind', username, page: await signUp(device, username, 'Bo Lind') };
-    await openWith(ana.page, bo.username);
+    await openDirect(ana.page, bo.username);
     await send(ana.page, 'hello');
-    await openListed(bo.page, 'Ana Ruiz');
+    await openFromList(bo.page, 'Ana Ruiz');
   });
   after(() => company.stop());
 
   it('photos arrive downscaled, without camera metadata, and cause no layout shift (web case 37)', async () => {
     const [one, two] = [
-      await photo(ana.page, 'one.jpg', 3000, 2000),
-      await photo(ana.page, 'two.jpg'),
+      await createPhoto(ana.page, 'one.jpg', 3000, 2000),
+      await createPhoto(ana.page, 'two.jpg'),
     ];
-    await choose(ana.page, one);
+    await chooseFiles(ana.page, one);
     await ana.page.locator('.staged img[data-ready=true]').waitFor();
     await sendStaged(ana.page);
     const box = bo.page.locator('.row .picture').first();
     await box.waitFor();
     const before_ = await box.boundingBox();
-    await areShown(bo.page, 1);
+    await waitForImages(bo.page, 1);
     assert.deepEqual(await box.boundingBox(), before_, 'the box had its size before');
-    const size = await pictures(bo.page)
+    const size = await locateImages(bo.page)
       .first()
       .evaluate((image: HTMLImageElement) => [image.naturalWidth, image.naturalHeight]);
     assert.deepEqual(size, [2048, 1365]);
-    await choose(ana.page, one, two);
-    await composer(ana.page).fill('both of them');
+    await chooseFiles(ana.page, one, two);
+    await getComposer(ana.page).fill('both of them');
     await sendStaged(ana.page);
-    await areShown(bo.page, 3);
-    const rows = await until(bo.page, (all) => all.length === 3);
+    await waitForImages(bo.page, 3);
+    const rows = await waitForRows(bo.page, (all) => all.length === 3);
     assert.equal(rows[2]?.text, 'both of them');
   });
 
@@ -82,9 +90,9 @@ describe('files in a browser (R060, R061)', () => {
     await bo.page.reload();
     await bo.page.locator('.not-loaded').nth(2).waitFor();
     await bo.device.context.unroute('**/v1/files/**');
-    bo.device.proxy.cut();
-    await comeOnline(bo.device);
-    await areShown(bo.page, 3);
+    bo.device.proxy.disconnect();
+    await goOnline(bo.device);
+    await waitForImages(bo.page, 3);
   });
 
   it('the viewer navigates between photos by keyboard, and zooms', async () => {
@@ -107,7 +115,7 @@ describe('files in a browser (R060, R061)', () => {
       mimeType: 'application/pdf',
       buffer: Buffer.from('%PDF-1.4 high'),
     };
-    await choose(ana.page, await film(ana.page), tides);
+    await chooseFiles(ana.page, await createVideo(ana.page), tides);
     await sendStaged(ana.page);
     await bo.page.locator('.play').click();
     await bo.page.waitForFunction(() => (document.querySelector('video')?.currentTime ?? 0) > 0.1);
@@ -136,22 +144,22 @@ describe('files in a browser (R060, R061)', () => {
   });
 
   it('an interrupted upload resumes after a reload and does not block text messages (web cases 8, 39)', async () => {
-    await choose(ana.page, await photo(ana.page, 'late.jpg'));
+    await chooseFiles(ana.page, await createPhoto(ana.page, 'late.jpg'));
     await ana.page.locator('.staged img[data-ready=true]').waitFor();
     await ana.device.context.route('**/v1/files/**', (route) => route.abort());
     await sendStaged(ana.page);
     await ana.page.locator('.uploading').waitFor();
     await send(ana.page, 'look at this');
-    await until(bo.page, (rows) => rows.at(-1)?.text === 'look at this');
+    await waitForRows(bo.page, (rows) => rows.at(-1)?.text === 'look at this');
     await ana.device.context.unroute('**/v1/files/**');
     await ana.page.reload();
-    await comeOnline(ana.device);
-    await until(ana.page, (rows) => rows.length > 3 && areSettled(rows), { ms: 20_000 });
-    await areShown(bo.page, 4);
+    await goOnline(ana.device);
+    await waitForRows(ana.page, (rows) => rows.length > 3 && areSettled(rows), { ms: 20_000 });
+    await waitForImages(bo.page, 4);
   });
 
   /** Sends a file from the desktop, and returns the phone's download of it. */
-  async function download(file: Chosen): Promise<Buffer> {
+  async function download(file: TestFile): Promise<Buffer> {
     await sendStaged(ana.page);
     const saving = bo.page.waitForEvent('download');
     await bo.page.locator('.document', { hasText: file.name }).click();
@@ -161,8 +169,8 @@ describe('files in a browser (R060, R061)', () => {
   }
 
   /** Sends an image from the desktop, and returns the phone's download of it, which has the name `savedAs`. */
-  async function viewImage(file: Chosen, savedAs: string): Promise<Buffer> {
-    await choose(ana.page, file);
+  async function viewImage(file: TestFile, savedAs: string): Promise<Buffer> {
+    await chooseFiles(ana.page, file);
     await sendStaged(ana.page);
     await bo.page.getByRole('button', { name: `Photo ${savedAs}` }).click();
     await bo.page.locator('.viewer > img').waitFor();
@@ -173,7 +181,7 @@ describe('files in a browser (R060, R061)', () => {
     return readFileSync(await saved.path());
   }
 
-  const png = async (name: string, width: number, height: number, alpha = 1): Promise<Chosen> => {
+  const png = async (name: string, width: number, height: number, alpha = 1): Promise<TestFile> => {
     const create = {
       width,
       height,
@@ -184,15 +192,15 @@ describe('files in a browser (R060, R061)', () => {
   };
 
   it('“Send as file” delivers the original, and applies to one message', async () => {
-    const original = await photo(ana.page, `${'long name '.repeat(15)}.jpg`);
-    await choose(ana.page, original);
+    const original = await createPhoto(ana.page, `${'long name '.repeat(15)}.jpg`);
+    await chooseFiles(ana.page, original);
     await ana.page.getByRole('switch', { name: 'Send as file' }).click();
     assert.deepEqual(await download(original), original.buffer);
     const overflows = await bo.page
       .locator('.files')
       .evaluateAll((all) => all.some((files) => files.scrollWidth > files.clientWidth + 1));
     assert.ok(!overflows, 'photos and long names fit into their bubbles on a phone');
-    await choose(ana.page, original);
+    await chooseFiles(ana.page, original);
     await ana.page.getByRole('switch', { name: 'Send as file', checked: false }).waitFor();
     await ana.page.locator('.staged .icon-button').click();
   });
@@ -202,7 +210,7 @@ describe('files in a browser (R060, R061)', () => {
       ['IMG_1.HEIC', 'image/heic', heicWithGps(), EXIF_POSITION],
       ['IMG_2.MOV', 'video/quicktime', mp4WithLocation(), ISO_POSITION],
     ] as const) {
-      await choose(ana.page, { name, mimeType, buffer });
+      await chooseFiles(ana.page, { name, mimeType, buffer });
       const received = await download({ name, mimeType, buffer });
       assert.deepEqual([received.length, received.includes(position)], [buffer.length, false]);
     }
@@ -211,7 +219,7 @@ describe('files in a browser (R060, R061)', () => {
   // https://github.com/element-hq/element-web/issues/32809
   it('an empty file arrives', async () => {
     const empty = { name: 'empty.txt', mimeType: 'text/plain', buffer: Buffer.alloc(0) };
-    await choose(ana.page, empty);
+    await chooseFiles(ana.page, empty);
     assert.equal((await download(empty)).length, 0);
   });
 
@@ -268,16 +276,19 @@ describe('files in a browser (R060, R061)', () => {
       };
       undefined;
     }`);
-    await choose(ana.page, { ...(await film(ana.page)), name: 'ios.webm' });
+    await chooseFiles(ana.page, { ...(await createVideo(ana.page)), name: 'ios.webm' });
     await sendStaged(ana.page);
     await bo.page.getByRole('button', { name: 'Play ios.webm' }).waitFor();
   });
 
   it('an image that the recipient’s browser cannot decode can be downloaded', async () => {
     const caller = await logIn(company.server.url, bo.username);
-    const mediaId = await new Sender(caller, caller.token, caller.userId).upload(heicWithGps(), {
-      mimeType: 'image/jpeg',
-    });
+    const mediaId = await new MediaClient(caller, caller.token, caller.userId).upload(
+      heicWithGps(),
+      {
+        mimeType: 'image/jpeg',
+      },
+    );
     const attachments = [{ mediaId, name: 'renamed.jpg', mimeType: 'image/jpeg' }];
     const { userId } = await logIn(company.server.url, ana.username);
     await sendMessage(caller, `direct:${userId}`, { attachments });
@@ -289,7 +300,7 @@ describe('files in a browser (R060, R061)', () => {
       .getByRole('button', { name: /settings/i })
       .first()
       .click();
-    const face = await photo(ana.page, 'face.jpg');
+    const face = await createPhoto(ana.page, 'face.jpg');
     await ana.page.locator('.picture-choice input').setInputFiles([face]);
     await ana.page.getByRole('button', { name: 'Remove photo' }).waitFor();
     await bo.page.reload();
@@ -300,8 +311,8 @@ describe('files in a browser (R060, R061)', () => {
 
   it('a chat with 500 images scrolls without changing height', async () => {
     const caller = await logIn(company.server.url, ana.username);
-    const sender = new Sender(caller, caller.token, caller.userId);
-    const { buffer, mimeType } = await photo(ana.page, 'many.jpg');
+    const sender = new MediaClient(caller, caller.token, caller.userId);
+    const { buffer, mimeType } = await createPhoto(ana.page, 'many.jpg');
     const mediaId = await sender.upload(buffer, { mimeType });
     for (let i = 0; i < 250; i++) {
       const picture = { mediaId, mimeType, width: 800, height: 300 + ((i * 70) % 900) };
@@ -310,7 +321,7 @@ describe('files in a browser (R060, R061)', () => {
     }
     const { page } = ana;
     await page.reload();
-    await openListed(page, 'Note to self');
+    await openFromList(page, 'Note to self');
     await page.locator('.row[data-sequence="250"]').waitFor();
     await page.evaluate(() => {
       const notes = window as unknown as { heights: Map<string, number>; changed: string[] };
@@ -342,6 +353,6 @@ describe('files in a browser (R060, R061)', () => {
   });
 
   it('the page makes no third-party requests and violates no policy', () => {
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });

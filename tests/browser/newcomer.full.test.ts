@@ -3,36 +3,36 @@
 /** Problems that new users ran into on their first day. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { Company, type Person } from './company.ts';
+import { BrowserFixture, type TestUser } from './company.ts';
 import {
-  composer,
-  newName,
+  getComposer,
+  uniqueUsername,
   openSignUp,
-  openWith,
+  openDirect,
   PASSWORD,
   send,
-  pageFaults,
-  comeOnline,
+  pageErrors,
+  goOnline,
 } from './person.ts';
 
 describe('a new user’s first day in a browser', () => {
-  const company = new Company();
-  let ana: Person;
-  let bo: Person;
+  const company = new BrowserFixture();
+  let ana: TestUser;
+  let bo: TestUser;
 
   before(async () => {
     await company.start();
-    ana = await company.join('ana', 'Ana Ruiz');
-    bo = await company.join('bo', 'Bo Lind');
-    await openWith(ana.page, bo.username);
+    ana = await company.createUser('ana', 'Ana Ruiz');
+    bo = await company.createUser('bo', 'Bo Lind');
+    await openDirect(ana.page, bo.username);
     await send(ana.page, 'are you there?');
   });
 
   after(() => company.stop());
 
   it('shows new users to a user who is waiting alone', async () => {
-    const early = await company.join('early', 'Eve Early');
-    const late = await company.join('aa.late', 'Lou Late');
+    const early = await company.createUser('early', 'Eve Early');
+    const late = await company.createUser('aa.late', 'Lou Late');
     await early.page.locator('.welcome .person:visible', { hasText: late.username }).waitFor();
   });
 
@@ -47,7 +47,7 @@ describe('a new user’s first day in a browser', () => {
   });
 
   it('keeps focus for typing a group’s second member, and explains why a button is disabled', async () => {
-    const cy = await company.join('cy', 'Cy Dahl');
+    const cy = await company.createUser('cy', 'Cy Dahl');
     const { page } = ana;
     await page.getByRole('button', { name: 'New conversation' }).first().click();
     const people = page.getByRole('searchbox', { name: 'People', exact: true });
@@ -83,38 +83,38 @@ describe('a new user’s first day in a browser', () => {
       Object.defineProperty(navigator, 'clipboard', { value: undefined }),
     );
     await page.goto('/');
-    await openWith(page, ana.username);
+    await openDirect(page, ana.username);
     await page.locator('.row', { hasText: 'are you there?' }).click({ button: 'right' });
     await page.getByRole('menuitem', { name: 'Copy text' }).click();
     await page.getByText('Copied.').waitFor();
-    await composer(page).focus();
+    await getComposer(page).focus();
     await page.keyboard.press('Control+V');
-    assert.equal(await composer(page).inputValue(), 'are you there?');
+    assert.equal(await getComposer(page).inputValue(), 'are you there?');
     await page.close();
   });
 
   it('explains the fix when a proxy hides the Host header or blocks live connections', async () => {
     const device = await company.newDevice();
-    device.proxy.hideHost();
+    device.proxy.rewriteHost();
     const page = await device.context.newPage();
     await page.goto('/');
     await openSignUp(page);
-    await page.getByLabel('Username').fill(newName('cy'));
+    await page.getByLabel('Username').fill(uniqueUsername('cy'));
     await page.getByLabel('Password').fill(PASSWORD);
     await page.getByRole('button', { name: 'Create account' }).click();
     await page.getByText(`set PARLEY_PUBLIC_URL=${device.proxy.url}`).waitFor();
-    device.proxy.mend();
-    device.proxy.letThrough([]);
+    device.proxy.clearFaults();
+    device.proxy.allowTransports([]);
     await page.getByRole('button', { name: 'Create account' }).click();
     await page.locator('[data-status="blocked"]', { hasText: 'Upgrade and Connection' }).waitFor();
-    device.proxy.letThrough();
-    await comeOnline(device);
+    device.proxy.allowTransports();
+    await goOnline(device);
     await page.locator('[data-status="blocked"]').waitFor({ state: 'detached' });
-    await openWith(page, bo.username);
-    await composer(page).waitFor();
+    await openDirect(page, bo.username);
+    await getComposer(page).waitFor();
   });
 
   it('makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });

@@ -5,35 +5,35 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { Company, type Person } from './company.ts';
+import { BrowserFixture, type TestUser } from './company.ts';
 import {
   areSettled,
-  composer,
-  newName,
-  openWith,
-  pageFaults,
-  ready,
+  getComposer,
+  uniqueUsername,
+  openDirect,
+  pageErrors,
+  waitForReady,
   send,
   signUp,
-  until,
+  waitForRows,
 } from './person.ts';
 
 /** The bundle that the page loads once a user is signed in. */
 const CHAT = '**/assets/session-*.js';
 
 describe('opening the app', () => {
-  const company = new Company();
-  let bo: Person;
+  const company = new BrowserFixture();
+  let bo: TestUser;
   let page: Page;
 
   before(async () => {
     await company.start();
-    bo = await company.join('bo', 'Bo Lind');
+    bo = await company.createUser('bo', 'Bo Lind');
     const device = await company.newDevice();
-    page = await signUp(device, newName('dan'), 'Dan Early');
-    await openWith(page, bo.username);
+    page = await signUp(device, uniqueUsername('dan'), 'Dan Early');
+    await openDirect(page, bo.username);
     await send(page, 'seen before');
-    await until(page, (rows) => rows.length === 1 && areSettled(rows));
+    await waitForRows(page, (rows) => rows.length === 1 && areSettled(rows));
     await waitFor(
       () => page.evaluate(() => Object.values(localStorage).join().includes('seen before')),
       'the list snapshot in local storage',
@@ -49,15 +49,15 @@ describe('opening the app', () => {
     const place = await row.boundingBox();
     await row.focus();
     load();
-    await ready(page);
+    await waitForReady(page);
     assert.deepEqual(await row.boundingBox(), place);
     assert.ok(await row.evaluate((node) => node === document.activeElement));
 
     const loadAgain = await reloadWithoutChat(page);
     await row.click();
     loadAgain();
-    await composer(page).waitFor();
-    await until(page, (rows) => rows.at(-1)?.text === 'seen before');
+    await getComposer(page).waitFor();
+    await waitForRows(page, (rows) => rows.at(-1)?.text === 'seen before');
   });
 
   it('caches no message text for the next start while the list is out of view', async () => {
@@ -76,7 +76,7 @@ describe('opening the app', () => {
     // On the first reload, the client learns that the conversations are encrypted. The second reload shows what the
     // first one saved.
     await page.reload();
-    await ready(page);
+    await waitForReady(page);
     const load = await reloadWithoutChat(page);
     await page.locator('.list-row').waitFor();
     assert.match(await kept(page), /Dan Early/);
@@ -98,26 +98,26 @@ describe('opening the app', () => {
   });
 
   it('replaces a message that throws during rendering, and keeps the chat working', async () => {
-    const { page: other } = await company.join('fay', 'Fay Late');
-    await openWith(other, bo.username);
+    const { page: other } = await company.createUser('fay', 'Fay Late');
+    await openDirect(other, bo.username);
     await send(other, 'fine');
     await send(other, 'broken');
-    await until(other, (rows) => rows.length === 2 && areSettled(rows));
+    await waitForRows(other, (rows) => rows.length === 2 && areSettled(rows));
     await other.addInitScript(corruptCachedText, 'broken');
-    const faultCount = pageFaults.length;
+    const faultCount = pageErrors.length;
     await other.reload();
     await other.getByRole('article', { name: 'This message can’t be displayed' }).waitFor();
     await other.locator('.list-row', { hasText: 'Bo Lind' }).waitFor();
     await send(other, 'after');
-    await until(other, (rows) => rows.map(({ text }) => text).join() === 'fine,after');
+    await waitForRows(other, (rows) => rows.map(({ text }) => text).join() === 'fine,after');
     await other.close();
     // React logs each error that a boundary catches.
-    assert.notDeepEqual(pageFaults.splice(faultCount), []);
+    assert.notDeepEqual(pageErrors.splice(faultCount), []);
   });
 
   it('offers a retry if the chat fails to load', async () => {
     const device = await company.newDevice();
-    const other = await signUp(device, newName('eve'));
+    const other = await signUp(device, uniqueUsername('eve'));
     await other.route(CHAT, (route) => route.abort());
     await other.reload();
     await other.getByRole('button', { name: 'Try again' }).waitFor();
@@ -143,7 +143,7 @@ async function closeConversation(page: Page): Promise<void> {
   await page.evaluate(() => {
     location.hash = '#/';
   });
-  await composer(page).waitFor({ state: 'detached' });
+  await getComposer(page).waitFor({ state: 'detached' });
 }
 
 /** Simulates switching to another tab. */

@@ -3,21 +3,21 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
-import { Company } from './company.ts';
-import { inspect } from './inspect.ts';
-import { find, openListed, openWith, pageFaults, send, signIn, until } from './person.ts';
+import { BrowserFixture } from './company.ts';
+import { checkAccessibility } from './inspect.ts';
+import { find, openFromList, openDirect, pageErrors, send, signIn, waitForRows } from './person.ts';
 
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
 
 describe('optional encryption in browsers', () => {
-  const company = new Company();
+  const company = new BrowserFixture();
   before(() => company.start());
   after(() => company.stop());
 
   it('stays out of the way until a member turns it on, and a QR code links a device', async () => {
     const [alice, bob] = [
-      await company.join('alice', 'Alice Ray'),
-      await company.join('bob', 'Bob Lind'),
+      await company.createUser('alice', 'Alice Ray'),
+      await company.createUser('bob', 'Bob Lind'),
     ];
     const sent: string[] = [];
     const newPhone = async (username: string): Promise<Page> => {
@@ -30,7 +30,7 @@ describe('optional encryption in browsers', () => {
       );
       return signIn(device, username);
     };
-    await openWith(alice.page, bob.username);
+    await openDirect(alice.page, bob.username);
     await send(alice.page, 'before');
     await openSettings(bob.page);
     await bob.page.keyboard.press('Escape');
@@ -41,17 +41,17 @@ describe('optional encryption in browsers', () => {
     await phone.getByRole('button', { name: 'Encryption', exact: true }).waitFor();
     assert.equal(await phone.getByRole('dialog').count(), 1);
     await phone.keyboard.press('Escape');
-    await openListed(phone, 'Alice Ray');
+    await openFromList(phone, 'Alice Ray');
 
     await alice.page.getByRole('button', { name: 'Details', exact: true }).click();
     await alice.page.getByRole('button', { name: 'Turn on encryption' }).click();
-    await inspect(alice.page, 'confirming encryption');
+    await checkAccessibility(alice.page, 'confirming encryption');
     const question = alice.page.getByRole('group', { name: 'Turn on end-to-end encryption?' });
     await question.getByRole('button', { name: 'Turn on' }).click();
     await alice.page.getByText('You turned on end-to-end encryption').waitFor();
     await alice.page.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
     await send(alice.page, 'secret');
-    await openListed(bob.page, 'Alice Ray');
+    await openFromList(bob.page, 'Alice Ray');
     await bob.page.getByText('Alice Ray turned on end-to-end encryption').waitFor();
     await readsBoth(bob.page);
     await find(alice.page, 'secret');
@@ -62,7 +62,7 @@ describe('optional encryption in browsers', () => {
     // The phone shows a QR code. The laptop prompts, and opens the link as a camera app would.
     await phone.getByRole('button', { name: 'Link this device' }).click();
     const link = await scan(phone);
-    await inspect(phone, 'linking this device');
+    await checkAccessibility(phone, 'linking this device');
     await bob.page.evaluate(() => dispatchEvent(new Event('focus')));
     await bob.page.getByText('A browser wants access to your encrypted chats.').waitFor();
     await bob.page.getByRole('button', { name: 'Review' }).click();
@@ -83,13 +83,13 @@ describe('optional encryption in browsers', () => {
     await second.getByRole('button', { name: 'Continue' }).click();
     await approve(alice.page);
     await second.getByText('You can now read your encrypted messages on this device.').waitFor();
-    await openListed(second, 'Bob Lind');
+    await openFromList(second, 'Bob Lind');
     await readsBoth(second);
 
     for (const { hash } of [link, invitation])
       assert.ok(!sent.join().includes(hash.slice(hash.lastIndexOf('/') + 1)));
     assert.ok(sent.join().includes('Keys.PutVault'));
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });
 
@@ -105,7 +105,7 @@ async function approve(page: Page): Promise<void> {
 }
 
 async function readsBoth(page: Page): Promise<void> {
-  await until(page, (rows) => rows.map(({ text }) => text).join() === 'before,secret');
+  await waitForRows(page, (rows) => rows.map(({ text }) => text).join() === 'before,secret');
   const marked = page.locator('article', { has: page.getByTitle('not end-to-end encrypted') });
   await marked.filter({ hasText: 'before' }).waitFor();
   assert.equal(await marked.count(), 1);

@@ -7,24 +7,24 @@ import { after, afterEach, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { Company } from './company.ts';
+import { BrowserFixture } from './company.ts';
 import {
   areSettled,
-  comeOnline,
-  composer,
-  draftSaved,
-  savedDrafts,
-  newName,
-  openListed,
-  openWith,
-  seen,
+  goOnline,
+  getComposer,
+  waitForDraft,
+  readDrafts,
+  uniqueUsername,
+  openFromList,
+  openDirect,
+  readRows,
   send,
   SETTLED,
   signIn,
   signUp,
-  texts,
-  pageFaults,
-  until,
+  readTexts,
+  pageErrors,
+  waitForRows,
 } from './person.ts';
 import { RunningServer } from './running-server.ts';
 
@@ -32,7 +32,7 @@ const HOUR = 3_600_000;
 const TOKEN_MS = 8_000;
 
 describe('outages in a browser', () => {
-  const company = new Company();
+  const company = new BrowserFixture();
   const { server } = company;
   const impatient = new RunningServer({ PARLEY_ACCESS_TOKEN_TTL_MS: String(TOKEN_MS) });
 
@@ -49,81 +49,85 @@ describe('outages in a browser', () => {
 
   it('all 50 sends arrive once, in order and without failures when the server is killed midway (case 5)', async () => {
     const [ana, bo] = [await company.newDevice(), await company.newDevice()];
-    const [anaName, boName] = [newName('ana'), newName('bo')];
+    const [anaName, boName] = [uniqueUsername('ana'), uniqueUsername('bo')];
     const anaPage = await signUp(ana, anaName);
     const boPage = await signUp(bo, boName);
-    await openWith(anaPage, boName);
-    await openWith(boPage, anaName);
+    await openDirect(anaPage, boName);
+    await openDirect(boPage, anaName);
     const wanted = Array.from({ length: 50 }, (_, i) => `amid ${i}`);
     for (const [i, text] of wanted.entries()) {
       await send(anaPage, text);
       if (i === 20) await server.kill();
       if (i === 35) await server.start();
     }
-    await comeOnline(ana);
-    await comeOnline(bo);
-    const rows = await until(anaPage, (now) => now.length >= 50 && areSettled(now.slice(-50)), {
-      ms: 40_000,
-    });
+    await goOnline(ana);
+    await goOnline(bo);
+    const rows = await waitForRows(
+      anaPage,
+      (now) => now.length >= 50 && areSettled(now.slice(-50)),
+      {
+        ms: 40_000,
+      },
+    );
     assert.deepEqual(rows.map((row) => row.text).slice(-50), wanted);
     assert.equal(
       rows.some((row) => row.state === 'FAILED'),
       false,
     );
-    await until(boPage, (now) => now.at(-1)?.text === 'amid 49', { ms: 40_000 });
-    assert.deepEqual((await texts(boPage)).slice(-50), wanted);
+    await waitForRows(boPage, (now) => now.at(-1)?.text === 'amid 49', { ms: 40_000 });
+    assert.deepEqual((await readTexts(boPage)).slice(-50), wanted);
   });
 
   it('a message queued for 24 hours fails with Retry, and Retry sends one copy (case 7)', async () => {
     const [ana, bo] = [await company.newDevice(), await company.newDevice()];
-    const boName = newName('bo');
+    const boName = uniqueUsername('bo');
     await ana.context.clock.install();
     const boPage = await signUp(bo, boName);
-    const anaPage = await signUp(ana, newName('ana'), 'Ana Late');
-    await openWith(anaPage, boName);
+    const anaPage = await signUp(ana, uniqueUsername('ana'), 'Ana Late');
+    await openDirect(anaPage, boName);
     await send(anaPage, 'before');
-    await until(anaPage, (rows) => rows.length === 1 && areSettled(rows));
-    ana.proxy.cut();
+    await waitForRows(anaPage, (rows) => rows.length === 1 && areSettled(rows));
+    ana.proxy.disconnect();
     await send(anaPage, 'a day late');
-    await until(anaPage, (rows) => rows.at(-1)?.state === 'SENDING');
+    await waitForRows(anaPage, (rows) => rows.at(-1)?.state === 'SENDING');
     await ana.context.clock.fastForward('23:59:00');
-    assert.equal((await seen(anaPage)).at(-1)?.state, 'SENDING');
+    assert.equal((await readRows(anaPage)).at(-1)?.state, 'SENDING');
     await ana.context.clock.fastForward('02:00');
-    await until(anaPage, (rows) => rows.at(-1)?.state === 'FAILED');
-    await comeOnline(ana);
+    await waitForRows(anaPage, (rows) => rows.at(-1)?.state === 'FAILED');
+    await goOnline(ana);
     await anaPage
       .locator('.failed', { hasText: 'Not sent.' })
       .getByRole('button', { name: 'Send again' })
       .click();
-    await until(anaPage, (rows) => SETTLED.has(rows.at(-1)?.state ?? ''), { ms: 20_000 });
-    await openListed(boPage, 'Ana Late');
-    await until(boPage, (rows) => rows.length === 2);
-    assert.deepEqual(await texts(boPage), ['before', 'a day late']);
+    await waitForRows(anaPage, (rows) => SETTLED.has(rows.at(-1)?.state ?? ''), { ms: 20_000 });
+    await openFromList(boPage, 'Ana Late');
+    await waitForRows(boPage, (rows) => rows.length === 2);
+    assert.deepEqual(await readTexts(boPage), ['before', 'a day late']);
   });
 
   it('an edit queued for 24 hours shows that on its row, and Retry applies it', async () => {
     const [ana, bo] = [await company.newDevice(), await company.newDevice()];
-    const boName = newName('bo');
+    const boName = uniqueUsername('bo');
     await ana.context.clock.install();
     const boPage = await signUp(bo, boName);
-    const anaPage = await signUp(ana, newName('ana'), 'Ana Slow');
-    await openWith(anaPage, boName);
+    const anaPage = await signUp(ana, uniqueUsername('ana'), 'Ana Slow');
+    await openDirect(anaPage, boName);
     await send(anaPage, 'as it was');
-    await until(anaPage, (rows) => rows.length === 1 && areSettled(rows));
-    ana.proxy.cut();
-    await composer(anaPage).press('ArrowUp');
-    await composer(anaPage).fill('as it is');
-    await composer(anaPage).press('Enter');
-    await until(anaPage, (rows) => rows[0]?.text === 'as it is');
+    await waitForRows(anaPage, (rows) => rows.length === 1 && areSettled(rows));
+    ana.proxy.disconnect();
+    await getComposer(anaPage).press('ArrowUp');
+    await getComposer(anaPage).fill('as it is');
+    await getComposer(anaPage).press('Enter');
+    await waitForRows(anaPage, (rows) => rows[0]?.text === 'as it is');
     await ana.context.clock.fastForward('24:01:00');
-    await until(anaPage, (rows) => rows[0]?.text === 'as it was');
-    await comeOnline(ana);
+    await waitForRows(anaPage, (rows) => rows[0]?.text === 'as it was');
+    await goOnline(ana);
     await anaPage
       .locator('.failed', { hasText: 'Change not saved.' })
       .getByRole('button', { name: 'Retry' })
       .click();
-    await openListed(boPage, 'Ana Slow');
-    await until(boPage, (rows) => rows[0]?.text === 'as it is', { ms: 20_000 });
+    await openFromList(boPage, 'Ana Slow');
+    await waitForRows(boPage, (rows) => rows[0]?.text === 'as it is', { ms: 20_000 });
     assert.equal(await anaPage.locator('.tick-failed').count(), 0);
   });
 
@@ -132,27 +136,27 @@ describe('outages in a browser', () => {
       await company.newDevice({}, impatient),
       await company.newDevice({}, impatient),
     ];
-    const [anaName, boName] = [newName('ana'), newName('bo')];
+    const [anaName, boName] = [uniqueUsername('ana'), uniqueUsername('bo')];
     const anaPage = await signUp(ana, anaName, 'Ana Brief');
     const boPage = await signUp(bo, boName);
-    await openWith(boPage, anaName);
+    await openDirect(boPage, anaName);
     await send(boPage, 'tick 0');
-    await openListed(anaPage, boName);
-    const before = ana.proxy.calls('/v1/auth/refresh');
+    await openFromList(anaPage, boName);
+    const before = ana.proxy.countRequests('/v1/auth/refresh');
     const lives = 3;
     const beganMs = performance.now();
     for (let i = 1; i <= lives * 4; i++) {
       await deliberatePause(TOKEN_MS / 4, 'spreads the messages over several token lifetimes');
       await send(boPage, `tick ${i}`);
     }
-    await until(anaPage, (rows) => rows.length === lives * 4 + 1);
-    const refreshes = ana.proxy.calls('/v1/auth/refresh') - before;
+    await waitForRows(anaPage, (rows) => rows.length === lives * 4 + 1);
+    const refreshes = ana.proxy.countRequests('/v1/auth/refresh') - before;
     // With such a short lifetime, the server warns at the halfway point, so a token lasts four to eight seconds. On a
     // busy machine the sends also take time, during which more tokens expire.
     const lived = Math.ceil((performance.now() - beganMs) / TOKEN_MS);
     assert.ok(refreshes >= lives - 1 && refreshes <= lived * 2 + 1, `${refreshes} refreshes`);
     assert.equal(await anaPage.getByLabel('Password').count(), 0);
-    assert.equal(ana.proxy.calls('/v1/auth/login'), 0);
+    assert.equal(ana.proxy.countRequests('/v1/auth/login'), 0);
   });
 
   it('the draft and outbox survive when the same user signs in after a revoked session (case 11)', async () => {
@@ -161,26 +165,26 @@ describe('outages in a browser', () => {
       await company.newDevice(),
       await company.newDevice(),
     ];
-    const [anaName, boName] = [newName('ana'), newName('bo')];
+    const [anaName, boName] = [uniqueUsername('ana'), uniqueUsername('bo')];
     await signUp(bo, boName);
     const anaPage = await signUp(ana, anaName);
-    await openWith(anaPage, boName);
+    await openDirect(anaPage, boName);
     await send(anaPage, 'first');
-    await until(anaPage, (rows) => rows.length === 1 && areSettled(rows));
-    ana.proxy.cut();
+    await waitForRows(anaPage, (rows) => rows.length === 1 && areSettled(rows));
+    ana.proxy.disconnect();
     await send(anaPage, 'waiting');
-    await composer(anaPage).fill('half a thought');
-    await draftSaved(anaPage, 'half a thought');
+    await getComposer(anaPage).fill('half a thought');
+    await waitForDraft(anaPage, 'half a thought');
     assert.match(await cachedData(anaPage), /"first"/);
     await revokeOthers(await signIn(other, anaName));
-    await comeOnline(ana);
+    await goOnline(ana);
     await anaPage.getByRole('heading', { name: 'Sign in to Parley' }).waitFor();
     assert.doesNotMatch(await cachedData(anaPage), new RegExp(`"first"|${boName}`));
     await signIn(ana, anaName, anaPage);
-    await openListed(anaPage, boName);
-    await until(anaPage, (rows) => rows.length === 2 && areSettled(rows));
-    assert.deepEqual(await texts(anaPage), ['first', 'waiting']);
-    assert.equal(await composer(anaPage).inputValue(), 'half a thought');
+    await openFromList(anaPage, boName);
+    await waitForRows(anaPage, (rows) => rows.length === 2 && areSettled(rows));
+    assert.deepEqual(await readTexts(anaPage), ['first', 'waiting']);
+    assert.equal(await getComposer(anaPage).inputValue(), 'half a thought');
   });
 
   it('clocks two hours ahead and a day behind still show one order and the server’s times (case 12)', async () => {
@@ -191,20 +195,25 @@ describe('outages in a browser', () => {
     ];
     await ahead.context.clock.install({ time: Date.now() + 2 * HOUR });
     await behind.context.clock.install({ time: Date.now() - 24 * HOUR });
-    const [aheadName, behindName] = [newName('ahead'), newName('behind')];
+    const [aheadName, behindName] = [uniqueUsername('ahead'), uniqueUsername('behind')];
     const aheadPage = await signUp(ahead, aheadName);
     const behindPage = await signUp(behind, behindName);
-    await openWith(aheadPage, behindName);
-    await openWith(behindPage, aheadName);
+    await openDirect(aheadPage, behindName);
+    await openDirect(behindPage, aheadName);
     for (let i = 0; i < 4; i++) {
       await send(i % 2 === 0 ? aheadPage : behindPage, `turn ${i}`);
       for (const page of [aheadPage, behindPage])
-        await until(page, (rows) => rows.length === i + 1 && (rows.at(-1)?.sequence ?? 0) > 0);
+        await waitForRows(
+          page,
+          (rows) => rows.length === i + 1 && (rows.at(-1)?.sequence ?? 0) > 0,
+        );
     }
     const rightPage = await signIn(right, aheadName);
-    await openListed(rightPage, behindName);
+    await openFromList(rightPage, behindName);
     const facts = async (page: Page): Promise<string[]> =>
-      (await until(page, (rows) => rows.length === 4)).map((row) => `${row.text} ${row.time}`);
+      (await waitForRows(page, (rows) => rows.length === 4)).map(
+        (row) => `${row.text} ${row.time}`,
+      );
     const truth = await facts(rightPage);
     assert.deepEqual(await facts(aheadPage), truth);
     assert.deepEqual(await facts(behindPage), truth);
@@ -212,36 +221,42 @@ describe('outages in a browser', () => {
   });
 
   it('a tab killed on Enter leaves the text in the draft or the outbox, never both or neither (case 9)', async () => {
-    const [ana, bo] = [await company.join('ana', 'Ana Ruiz'), await company.join('bo', 'Bo Lind')];
-    await openWith(ana.page, bo.username);
-    await openWith(bo.page, ana.username);
+    const [ana, bo] = [
+      await company.createUser('ana', 'Ana Ruiz'),
+      await company.createUser('bo', 'Bo Lind'),
+    ];
+    await openDirect(ana.page, bo.username);
+    await openDirect(bo.page, ana.username);
     const found: string[] = [];
     for (const delayMs of [0, 1, 4, 20]) {
       const text = `killed ${found.length}`;
       const page = await ana.device.context.newPage();
       await page.goto(`/${await ana.page.evaluate(() => location.hash)}`);
-      await composer(page).fill(text);
-      await draftSaved(page, text);
+      await getComposer(page).fill(text);
+      await waitForDraft(page, text);
       await crashAtEnter(page, delayMs);
       const next = await ana.device.context.newPage();
       await next.goto(`/${await ana.page.evaluate(() => location.hash)}`);
-      await composer(next).waitFor();
+      await getComposer(next).waitFor();
       const place = async (): Promise<string> => {
-        const draft = (await composer(next).inputValue()) === text ? ['draft'] : [];
-        const rows = (await texts(next)).filter((row) => row === text).map(() => 'outbox');
+        const draft = (await getComposer(next).inputValue()) === text ? ['draft'] : [];
+        const rows = (await readTexts(next)).filter((row) => row === text).map(() => 'outbox');
         return [...draft, ...rows].join(' and ');
       };
       await waitFor(async () => (await place()) !== '');
       // A message that arrives later shows that the new tab has loaded its storage and caught up.
       const marker = `marker ${found.length}`;
       await send(bo.page, marker);
-      await until(next, (rows) => rows.some((row) => row.text === marker) && areSettled(rows));
+      await waitForRows(
+        next,
+        (rows) => rows.some((row) => row.text === marker) && areSettled(rows),
+      );
       const where = await place();
       assert.match(where, /^(draft|outbox)$/, `${text}, ${delayMs} ms: ${where}`);
       found.push(where);
-      await composer(next).fill('');
+      await getComposer(next).fill('');
       await waitFor(
-        async () => !(await savedDrafts(next)).includes(text),
+        async () => !(await readDrafts(next)).includes(text),
         'the draft to be deleted',
       );
       await next.close();
@@ -250,7 +265,7 @@ describe('outages in a browser', () => {
   });
 
   it('the page makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });
 

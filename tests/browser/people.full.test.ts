@@ -4,23 +4,26 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'mocha';
-import { Company, type Person } from './company.ts';
-import { inspect } from './inspect.ts';
-import { composer, openListed, openWith, pageFaults, send, until } from './person.ts';
+import { BrowserFixture, type TestUser } from './company.ts';
+import { checkAccessibility } from './inspect.ts';
+import { getComposer, openFromList, openDirect, pageErrors, send, waitForRows } from './person.ts';
 
 describe('profiles, blocking and reporting', () => {
-  const company = new Company();
-  let ana: Person;
-  let bo: Person;
+  const company = new BrowserFixture();
+  let ana: TestUser;
+  let bo: TestUser;
 
   before(async () => {
     await company.start();
-    [ana, bo] = await Promise.all([company.join('ana', 'Ana Ruiz'), company.join('bo', 'Bo Lind')]);
+    [ana, bo] = await Promise.all([
+      company.createUser('ana', 'Ana Ruiz'),
+      company.createUser('bo', 'Bo Lind'),
+    ]);
     // Wide enough for the details panel to appear next to the messages.
     for (const { page } of [ana, bo]) await page.setViewportSize({ width: 1400, height: 860 });
-    await openWith(ana.page, bo.username);
+    await openDirect(ana.page, bo.username);
     await send(ana.page, 'hello');
-    await openListed(bo.page, 'Ana Ruiz');
+    await openFromList(bo.page, 'Ana Ruiz');
   });
 
   after(() => company.stop());
@@ -47,25 +50,25 @@ describe('profiles, blocking and reporting', () => {
 
   it('confirms a block, applies it both ways, and offers to unblock in the composer', async () => {
     await ana.page.getByRole('button', { name: 'Block' }).click();
-    await inspect(ana.page, 'asked before a block');
+    await checkAccessibility(ana.page, 'asked before a block');
     const sure = ana.page.getByRole('group', { name: 'Block Bo Lind?' });
     await sure.getByRole('button', { name: 'Block' }).click();
     await ana.page.getByText('You have blocked this person.').waitFor();
     await send(bo.page, 'are you cross?');
     await bo.page.getByText('Messages between you and this person are blocked.').waitFor();
     await ana.page.locator('.composer').getByRole('button', { name: 'Unblock' }).click();
-    await composer(ana.page).waitFor();
+    await getComposer(ana.page).waitFor();
     await bo.page.locator('.failed').getByRole('button', { name: 'Send again' }).click();
-    await until(ana.page, (rows) => rows.at(-1)?.text === 'are you cross?');
+    await waitForRows(ana.page, (rows) => rows.at(-1)?.text === 'are you cross?');
   });
 
   it('reports a message with a description of the problem', async () => {
     await ana.page.locator('.row.theirs').last().click({ button: 'right' });
     await ana.page.getByRole('menuitem', { name: 'Report' }).click();
-    await inspect(ana.page, 'report');
+    await checkAccessibility(ana.page, 'report');
     await ana.page.getByLabel('Reason for reporting').fill('He asks too much.');
     await ana.page.getByRole('dialog').getByRole('button', { name: 'Report' }).click();
     await ana.page.getByText('Report sent to your admin.').waitFor();
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });

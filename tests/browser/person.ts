@@ -15,7 +15,7 @@ export const LIGHT_DEVICE: BrowserContextOptions = {
 };
 export const FULL_DEVICE: BrowserContextOptions = {};
 
-export interface SeenRow {
+export interface RenderedRow {
   readonly key: string;
   readonly sequence: number;
   readonly state: string;
@@ -29,7 +29,7 @@ export interface Device {
 }
 
 /** Requests to other hosts, policy violations, errors and warnings from all pages (case 48). */
-export const pageFaults: string[] = [];
+export const pageErrors: string[] = [];
 
 /**
  * Matches expected browser messages about responses and connections that a test broke, the missing push service in a
@@ -56,9 +56,9 @@ export async function openDevice(
   context.on('request', (request) => {
     const { protocol, host } = new URL(request.url());
     if (protocol !== 'data:' && protocol !== 'blob:' && host !== new URL(proxy.url).host)
-      pageFaults.push(`asked ${request.url()}`);
+      pageErrors.push(`asked ${request.url()}`);
   });
-  await context.exposeFunction('noteRefusal', (what: string) => pageFaults.push(what));
+  await context.exposeFunction('noteRefusal', (what: string) => pageErrors.push(what));
   await context.addInitScript(() =>
     addEventListener('securitypolicyviolation', ({ violatedDirective, blockedURI }) =>
       (window as unknown as { noteRefusal(what: string): void }).noteRefusal(
@@ -68,9 +68,9 @@ export async function openDevice(
   );
   context.on('console', (line) => {
     const isTold = line.type() === 'error' || line.type() === 'warning';
-    if (isTold && !NETWORK_NOTE.test(line.text())) pageFaults.push(line.text());
+    if (isTold && !NETWORK_NOTE.test(line.text())) pageErrors.push(line.text());
   });
-  context.on('weberror', (error) => pageFaults.push(`threw ${error.error().message}`));
+  context.on('weberror', (error) => pageErrors.push(`threw ${error.error().message}`));
   return { context, proxy };
 }
 
@@ -82,7 +82,7 @@ export async function closeDevice(device: Device): Promise<void> {
 let named = 0;
 
 /** Returns a username that is unique in this run and is not a prefix of another. */
-export function newName(stem: string): string {
+export function uniqueUsername(stem: string): string {
   named += 1;
   return `${stem}.${process.pid}.${String(named).padStart(4, '0')}`;
 }
@@ -123,7 +123,7 @@ async function enter(
   );
   const page = await context.newPage();
   await page.goto('/');
-  await ready(page);
+  await waitForReady(page);
   return page;
 }
 
@@ -141,11 +141,11 @@ export async function signIn(device: Device, username: string, at?: Page): Promi
   await at.getByLabel('Username').fill(username);
   await at.getByLabel('Password').fill(PASSWORD);
   await at.getByRole('button', { name: 'Sign in', exact: true }).click();
-  await ready(at);
+  await waitForReady(at);
   return at;
 }
 
-export async function ready(page: Page): Promise<void> {
+export async function waitForReady(page: Page): Promise<void> {
   await page.getByRole('button', { name: 'Search', exact: true }).waitFor();
 }
 
@@ -158,34 +158,34 @@ export async function find(page: Page, text: string): Promise<void> {
 }
 
 /** Finds a user by username and opens the direct conversation. */
-export async function openWith(page: Page, username: string): Promise<void> {
+export async function openDirect(page: Page, username: string): Promise<void> {
   await find(page, username);
   await page.locator('.list-title').first().waitFor();
   await page.locator('.list-row').first().click();
-  await composer(page).waitFor();
+  await getComposer(page).waitFor();
 }
 
-export async function openListed(page: Page, title: string): Promise<void> {
+export async function openFromList(page: Page, title: string): Promise<void> {
   const named = page.locator('.name', { hasText: title });
   await page.locator('.list-row', { has: named }).first().click();
-  await composer(page).waitFor();
+  await getComposer(page).waitFor();
 }
 
-export function composer(page: Page): ReturnType<Page['locator']> {
+export function getComposer(page: Page): ReturnType<Page['locator']> {
   return page.locator('.composer textarea');
 }
 
 export async function send(page: Page, text: string): Promise<void> {
-  await composer(page).fill(text);
-  await composer(page).press('Enter');
+  await getComposer(page).fill(text);
+  await getComposer(page).press('Enter');
 }
 
 /** A draft is saved shortly after its last change, so it is lost if the page closes earlier. */
-export async function draftSaved(page: Page, text: string): Promise<void> {
-  await waitFor(async () => (await savedDrafts(page)).includes(text), `the saved draft: ${text}`);
+export async function waitForDraft(page: Page, text: string): Promise<void> {
+  await waitFor(async () => (await readDrafts(page)).includes(text), `the saved draft: ${text}`);
 }
 
-export function savedDrafts(page: Page): Promise<string[]> {
+export function readDrafts(page: Page): Promise<string[]> {
   return page.evaluate(async () => {
     const done = <T>(request: IDBRequest<T>): Promise<T> =>
       new Promise((resolve, reject) => {
@@ -200,7 +200,7 @@ export function savedDrafts(page: Page): Promise<string[]> {
   });
 }
 
-export async function seen(page: Page): Promise<SeenRow[]> {
+export async function readRows(page: Page): Promise<RenderedRow[]> {
   return page.evaluate(() =>
     [...document.querySelectorAll<HTMLElement>('.row[data-key]')].map((row) => ({
       key: row.dataset['key'] ?? '',
@@ -212,20 +212,20 @@ export async function seen(page: Page): Promise<SeenRow[]> {
   );
 }
 
-export async function texts(page: Page): Promise<string[]> {
-  return (await seen(page)).map((row) => row.text);
+export async function readTexts(page: Page): Promise<string[]> {
+  return (await readRows(page)).map((row) => row.text);
 }
 
 /** Polls until the rows match the condition. On timeout, reports the last rows seen. */
-export async function until(
+export async function waitForRows(
   page: Page,
-  isSo: (rows: SeenRow[]) => boolean,
+  isSo: (rows: RenderedRow[]) => boolean,
   o: { ms?: number; what?: string } = {},
-): Promise<SeenRow[]> {
-  let rows: SeenRow[] = [];
+): Promise<RenderedRow[]> {
+  let rows: RenderedRow[] = [];
   return waitFor(
     async () => {
-      rows = await seen(page);
+      rows = await readRows(page);
       return isSo(rows) && rows;
     },
     () => `${o.what ?? isSo.toString()}: ${JSON.stringify(rows.slice(-60))}`,
@@ -235,13 +235,13 @@ export async function until(
 
 export const SETTLED: ReadonlySet<string> = new Set(['SENT', 'STORED', 'DELIVERED', 'READ']);
 
-export function areSettled(rows: readonly SeenRow[]): boolean {
+export function areSettled(rows: readonly RenderedRow[]): boolean {
   return rows.every((row) => row.sequence > 0 && (row.state === '' || SETTLED.has(row.state)));
 }
 
 /** Fires the browser's event for a restored network. */
-export async function comeOnline(device: Device): Promise<void> {
-  device.proxy.mend();
+export async function goOnline(device: Device): Promise<void> {
+  device.proxy.clearFaults();
   await device.context.setOffline(true);
   await device.context.setOffline(false);
 }

@@ -4,21 +4,21 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
-import { Company, type Person } from './company.ts';
-import { openListed, openWith, pageFaults, send } from './person.ts';
+import { BrowserFixture, type TestUser } from './company.ts';
+import { openFromList, openDirect, pageErrors, send } from './person.ts';
 
 describe('presence in a browser (R050, R051, R053)', () => {
-  const company = new Company();
-  let ana: Person;
-  let bo: Person;
+  const company = new BrowserFixture();
+  let ana: TestUser;
+  let bo: TestUser;
 
   before(async () => {
     await company.start();
-    ana = await company.join('ana', 'Ana Ruiz');
-    bo = await company.join('bo', 'Bo Lind');
-    await openWith(ana.page, bo.username);
+    ana = await company.createUser('ana', 'Ana Ruiz');
+    bo = await company.createUser('bo', 'Bo Lind');
+    await openDirect(ana.page, bo.username);
     await send(ana.page, 'hello');
-    await openListed(bo.page, 'Ana Ruiz');
+    await openFromList(bo.page, 'Ana Ruiz');
   });
 
   after(() => company.stop());
@@ -47,6 +47,6 @@ describe('presence in a browser (R050, R051, R053)', () => {
     await under(bo.page, 'online');
     await choose(bo.page, 'Online');
     await under(ana.page, 'online');
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });

@@ -8,23 +8,26 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { openArchive } from '../../services/history/archive.ts';
-import { wholeText } from '../../services/history/file-text.ts';
-import { Company, type Person } from './company.ts';
-import { inspect } from './inspect.ts';
-import { openListed, openWith, pageFaults, PASSWORD, send } from './person.ts';
-import { makeGroup } from './walking.ts';
+import { readText } from '../../services/history/file-text.ts';
+import { BrowserFixture, type TestUser } from './company.ts';
+import { checkAccessibility } from './inspect.ts';
+import { openFromList, openDirect, pageErrors, PASSWORD, send } from './person.ts';
+import { createGroup } from './walking.ts';
 
 describe('privacy', () => {
-  const company = new Company();
-  let ana: Person;
-  let bo: Person;
+  const company = new BrowserFixture();
+  let ana: TestUser;
+  let bo: TestUser;
 
   before(async () => {
     await company.start();
-    [ana, bo] = await Promise.all([company.join('ana', 'Ana Ruiz'), company.join('bo', 'Bo Lind')]);
-    await openWith(ana.page, bo.username);
+    [ana, bo] = await Promise.all([
+      company.createUser('ana', 'Ana Ruiz'),
+      company.createUser('bo', 'Bo Lind'),
+    ]);
+    await openDirect(ana.page, bo.username);
     await send(ana.page, 'hello');
-    await openListed(bo.page, 'Ana Ruiz');
+    await openFromList(bo.page, 'Ana Ruiz');
   });
 
   after(() => company.stop());
@@ -32,20 +35,20 @@ describe('privacy', () => {
   it('retains a group’s messages for as long as its owner chooses', async () => {
     const { page } = bo;
     await page.setViewportSize({ width: 1400, height: 860 });
-    await makeGroup(page, 'Harbour crew', []);
+    await createGroup(page, 'Harbour crew', []);
     await page.getByRole('button', { name: 'Members and details' }).click();
     const choice = page.getByLabel('Message retention');
     await choice.selectOption({ label: '30 days' });
     await page.getByText('Older messages are deleted for everyone.').waitFor();
     await page.getByText('Chat settings were updated').waitFor();
-    await inspect(page, 'how long a group keeps its messages');
+    await checkAccessibility(page, 'how long a group keeps its messages');
     await page.reload();
     await page.setViewportSize({ width: 1400, height: 860 });
-    await openListed(page, 'Harbour crew');
+    await openFromList(page, 'Harbour crew');
     await page.getByRole('button', { name: 'Members and details' }).click();
     await page.getByLabel('Message retention').waitFor();
     assert.equal(await page.getByLabel('Message retention').inputValue(), '2592000000');
-    await openListed(page, 'Ana Ruiz');
+    await openFromList(page, 'Ana Ruiz');
   });
 
   it('exports data that opens as a page without a server', async () => {
@@ -58,7 +61,7 @@ describe('privacy', () => {
     try {
       const archive = await openArchive(await (await saved).path(), () => undefined);
       const path = join(folder, 'index.html');
-      writeFileSync(path, (await wholeText(await archive.open('index.html'))) ?? '');
+      writeFileSync(path, (await readText(await archive.open('index.html'))) ?? '');
       archive.close();
       const context = await page.context().browser()?.newContext({ locale: 'en-GB' });
       const alone = (await context?.newPage()) ?? assert.fail();
@@ -68,7 +71,7 @@ describe('privacy', () => {
       await alone.getByText('Bo Lind').click();
       await alone.getByText('hello').waitFor();
       assert.match((await alone.locator('article time').textContent()) ?? '', /^\d+ \w+ 20\d\d/);
-      await inspect(alone, 'what one takes away');
+      await checkAccessibility(alone, 'what one takes away');
       assert.deepEqual(faults, []);
       await context?.close();
     } finally {
@@ -81,7 +84,7 @@ describe('privacy', () => {
     const { page } = ana;
     await page.getByRole('button', { name: 'Settings' }).click();
     await page.getByRole('button', { name: 'Delete account' }).click();
-    await inspect(page, 'deleting an account');
+    await checkAccessibility(page, 'deleting an account');
     await page.getByLabel('Password').fill('not my password');
     await page.getByRole('button', { name: 'Delete account permanently' }).click();
     await page.getByRole('alert').filter({ hasText: 'password' }).waitFor();
@@ -90,6 +93,6 @@ describe('privacy', () => {
     await page.getByLabel('Username').waitFor();
     await bo.page.getByText('This account was deleted.').waitFor();
     await bo.page.getByText('Deleted user').first().waitFor();
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });

@@ -2,7 +2,7 @@
 import type { Page } from 'playwright-core';
 
 /** Signs in on the provider's page and consents to sharing the identity with the chat. */
-export async function signInThere(page: Page, name: string): Promise<void> {
+export async function signInAtProvider(page: Page, name: string): Promise<void> {
   await page.getByPlaceholder('Enter any login').fill(name);
   await page.getByPlaceholder('and password').fill('any');
   await page.getByRole('button', { name: 'Sign-in' }).click();

@@ -9,10 +9,10 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { CDPSession, Page, Worker } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { WebPushStandIn } from '../../services/push/testing/web-push-stand-in.ts';
+import { FakeWebPush } from '../../services/push/testing/web-push-stand-in.ts';
 import { logIn, sendMessage } from './api.ts';
-import { Company, type Person } from './company.ts';
-import { FULL_DEVICE, openListed, openWith, pageFaults, send } from './person.ts';
+import { BrowserFixture, type TestUser } from './company.ts';
+import { FULL_DEVICE, openFromList, openDirect, pageErrors, send } from './person.ts';
 
 interface Shown {
   readonly title: string;
@@ -20,10 +20,10 @@ interface Shown {
 }
 
 describe('a browser whose pages are closed', () => {
-  const company = new Company(FULL_DEVICE);
-  const service = new WebPushStandIn();
-  let ana: Person;
-  let bo: Person;
+  const company = new BrowserFixture(FULL_DEVICE);
+  const service = new FakeWebPush();
+  let ana: TestUser;
+  let bo: TestUser;
   let worker: Worker;
   let other: Page;
   let debug: CDPSession;
@@ -32,11 +32,11 @@ describe('a browser whose pages are closed', () => {
   before(async () => {
     await service.start();
     await company.start();
-    ana = await company.join('ana', 'Ana Ruiz');
-    bo = await company.join('bo', 'Bo Lind');
-    await openWith(ana.page, bo.username);
+    ana = await company.createUser('ana', 'Ana Ruiz');
+    bo = await company.createUser('bo', 'Bo Lind');
+    await openDirect(ana.page, bo.username);
     await send(ana.page, 'hello');
-    await openListed(bo.page, 'Ana Ruiz');
+    await openFromList(bo.page, 'Ana Ruiz');
   });
 
   after(async () => {
@@ -158,7 +158,7 @@ describe('a browser whose pages are closed', () => {
     await deliver({ kind: 'message', conversationId, sealed: 1 });
     await waitFor(async () => (await shown()).length === 1, 'a notification');
     assert.deepEqual(await shown(), [{ title: 'Ana Ruiz', body: 'New message' }]);
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 
   it('alerts again for each pushed message, unless the push is quiet', async () => {
@@ -177,7 +177,7 @@ describe('a browser whose pages are closed', () => {
 
   it('closes the notification of a conversation that the user opens', async () => {
     assert.equal((await shown()).length, 1);
-    await openListed(other, 'Ana Ruiz');
+    await openFromList(other, 'Ana Ruiz');
     await waitFor(async () => (await shown()).length === 0, 'no notification');
   });
 

@@ -5,37 +5,37 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { logIn, sendMessage, sendTexts } from './api.ts';
-import { Company, type Person } from './company.ts';
+import { BrowserFixture, type TestUser } from './company.ts';
 import {
   areSettled,
   closeDevice,
-  comeOnline,
-  composer,
-  newName,
-  openListed,
-  openWith,
-  ready,
+  goOnline,
+  getComposer,
+  uniqueUsername,
+  openFromList,
+  openDirect,
+  waitForReady,
   send,
   signIn,
   signUp,
-  texts,
-  pageFaults,
-  until,
+  readTexts,
+  pageErrors,
+  waitForRows,
 } from './person.ts';
 
 describe('reading in a browser', () => {
-  const company = new Company();
+  const company = new BrowserFixture();
   const { server } = company;
-  let ana: Person;
-  let bo: Person;
+  let ana: TestUser;
+  let bo: TestUser;
 
   before(async () => {
     await company.start();
     // U+202E reverses the text that follows it. The effect must not extend beyond the name.
-    ana = await company.join('ana', 'Ana \u202Ezi\u202C Ruiz');
-    bo = await company.join('bo', 'Bo Lind');
-    await openWith(ana.page, bo.username);
-    await openWith(bo.page, ana.username);
+    ana = await company.createUser('ana', 'Ana \u202Ezi\u202C Ruiz');
+    bo = await company.createUser('bo', 'Bo Lind');
+    await openDirect(ana.page, bo.username);
+    await openDirect(bo.page, ana.username);
   });
 
   after(() => company.stop());
@@ -43,7 +43,7 @@ describe('reading in a browser', () => {
   it('does not scroll horizontally for a 300-letter word at 320 px (case 33)', async () => {
     await bo.page.setViewportSize({ width: 320, height: 640 });
     await send(ana.page, 'w'.repeat(300));
-    await until(bo.page, (rows) => rows.at(-1)?.text.length === 300);
+    await waitForRows(bo.page, (rows) => rows.at(-1)?.text.length === 300);
     const excess = await bo.page.evaluate(() =>
       ['html', '.scroll', '.column', '.composer']
         .map((at) => document.querySelector(at))
@@ -57,7 +57,7 @@ describe('reading in a browser', () => {
     const name =
       'Cyrus the Cartographer of all Northern Isles and of what lies beyond them '.repeat(2);
     const device = await company.newDevice();
-    const longName = newName('long');
+    const longName = uniqueUsername('long');
     const page = await signUp(device, longName, name.slice(0, 100));
     await bo.page.setViewportSize({ width: 320, height: 640 });
     await bo.page.getByRole('button', { name: 'Back to conversations' }).click();
@@ -68,16 +68,16 @@ describe('reading in a browser', () => {
     await bo.page.getByLabel(/^Group name/).fill('Long names');
     await bo.page.getByRole('button', { name: /^Create group \(/ }).click();
     await send(bo.page, 'who is here?');
-    await openListed(page, 'Long names');
+    await openFromList(page, 'Long names');
     await send(page, 'בסדר');
-    await until(bo.page, (rows) => rows.at(-1)?.text === 'בסדר');
+    await waitForRows(bo.page, (rows) => rows.at(-1)?.text === 'בסדר');
     assert.deepEqual(await outOfView(bo.page), [], 'rows');
     await bo.page.getByRole('button', { name: 'Members and details' }).click();
     await bo.page.locator('[data-member]').nth(1).waitFor();
     assert.deepEqual(await outOfView(bo.page), [], 'members');
     await bo.page.keyboard.press('Escape');
     await bo.page.setViewportSize({ width: 1200, height: 800 });
-    await openListed(bo.page, 'Ruiz');
+    await openFromList(bo.page, 'Ruiz');
     await closeDevice(device);
   });
 
@@ -85,7 +85,7 @@ describe('reading in a browser', () => {
     await send(ana.page, 'plain');
     await send(ana.page, 'שלום world 123, עוד 45.6');
     await send(ana.page, '\u202Eoverridden\u202C then 7');
-    await until(bo.page, (rows) => rows.at(-1)?.text.includes('then 7') === true);
+    await waitForRows(bo.page, (rows) => rows.at(-1)?.text.includes('then 7') === true);
     const gaps = await bo.page.evaluate(() =>
       [...document.querySelectorAll('.row .bubble')].slice(-3).map((bubble) => {
         const box = bubble.getBoundingClientRect();
@@ -98,8 +98,8 @@ describe('reading in a browser', () => {
 
   it('does not send on the Enter that confirms Japanese input, but sends on the next (case 36)', async () => {
     const devtools = await ana.device.context.newCDPSession(ana.page);
-    const count = (await texts(ana.page)).length;
-    await composer(ana.page).focus();
+    const count = (await readTexts(ana.page)).length;
+    await getComposer(ana.page).focus();
     await devtools.send('Input.imeSetComposition', {
       text: 'にほん',
       selectionStart: 3,
@@ -113,9 +113,9 @@ describe('reading in a browser', () => {
     });
     // If that Enter had sent anything, its row would precede the next message and be counted below.
     await devtools.send('Input.insertText', { text: '日本' });
-    await composer(ana.page).press('Enter');
-    await until(ana.page, (rows) => rows.at(-1)?.text === '日本');
-    assert.equal((await texts(ana.page)).length, count + 1);
+    await getComposer(ana.page).press('Enter');
+    await waitForRows(ana.page, (rows) => rows.at(-1)?.text === '日本');
+    assert.equal((await readTexts(ana.page)).length, count + 1);
   });
 
   it('shows the fallback for a message of an unknown kind (case 43)', async () => {
@@ -125,11 +125,11 @@ describe('reading in a browser', () => {
       custom: { schema: 'example.poll/1', data: 'e30=' },
       fallback: 'Poll: tea or coffee?',
     });
-    await until(bo.page, (rows) => rows.at(-1)?.text === 'Poll: tea or coffee?');
+    await waitForRows(bo.page, (rows) => rows.at(-1)?.text === 'Poll: tea or coffee?');
   });
 
   it('offers Retry in place when history fails to load, and loads it on Retry (case 44)', async () => {
-    const readerName = newName('reader');
+    const readerName = uniqueUsername('reader');
     const first = await company.newDevice();
     await signUp(first, readerName);
     await closeDevice(first);
@@ -140,47 +140,47 @@ describe('reading in a browser', () => {
 
     const device = await company.newDevice();
     const page = await signIn(device, readerName);
-    await openListed(page, 'Ruiz');
-    await until(page, (rows) => rows.at(-1)?.text === 'old 299');
-    device.proxy.cut();
+    await openFromList(page, 'Ruiz');
+    await waitForRows(page, (rows) => rows.at(-1)?.text === 'old 299');
+    device.proxy.disconnect();
     const failure = page.getByText('Couldn’t load older messages.');
     await wheelUpUntil(page, async () => (await failure.count()) > 0);
     // Click before the network is back, because a new connection retries automatically and removes the button.
     await page.locator('.edge').getByRole('button', { name: 'Retry' }).dispatchEvent('click');
-    await comeOnline(device);
+    await goOnline(device);
     await failure.waitFor({ state: 'detached' });
-    await wheelUpUntil(page, async () => (await texts(page)).includes('old 0'));
+    await wheelUpUntil(page, async () => (await readTexts(page)).includes('old 0'));
     await closeDevice(device);
   });
 
   it('closes the chat for a user removed while typing, keeps the text to copy, and shows no later rows (case 42)', async () => {
     await makeGroup(ana.page, 'Crew', bo.username);
-    await openListed(bo.page, 'Crew');
-    await composer(bo.page).fill('half a sentence');
+    await openFromList(bo.page, 'Crew');
+    await getComposer(bo.page).fill('half a sentence');
     await ana.page.getByRole('button', { name: 'Members and details' }).click();
     await ana.page.getByRole('button', { name: 'Actions for Bo Lind' }).click();
     await ana.page.getByRole('menuitem', { name: 'Remove from group' }).click();
     await ana.page.getByRole('button', { name: 'Remove', exact: true }).click();
     await bo.page.locator('.composer textarea[readonly]').waitFor();
-    assert.equal(await composer(bo.page).inputValue(), 'half a sentence');
+    assert.equal(await getComposer(bo.page).inputValue(), 'half a sentence');
     await ana.page.keyboard.press('Escape');
     await send(ana.page, 'without Bo');
-    await until(ana.page, (rows) => rows.at(-1)?.text === 'without Bo' && areSettled(rows));
+    await waitForRows(ana.page, (rows) => rows.at(-1)?.text === 'without Bo' && areSettled(rows));
     // A later message reaches Bo over the same connection.
-    await openListed(ana.page, 'Bo Lind');
+    await openFromList(ana.page, 'Bo Lind');
     await send(ana.page, 'only for Bo');
     await bo.page.locator('.list-row', { hasText: 'only for Bo' }).waitFor();
-    assert.equal((await texts(bo.page)).includes('without Bo'), false);
+    assert.equal((await readTexts(bo.page)).includes('without Bo'), false);
   });
 
   it('lets a second tab take over and the first take back after a notice, with one connection throughout', async () => {
-    await openListed(ana.page, 'Bo Lind');
-    await until(ana.page, (rows) => rows[0]?.text.length === 300);
-    await openListed(bo.page, 'Ruiz');
-    await until(ana.page, (rows) => rows.at(-1)?.state === 'READ');
+    await openFromList(ana.page, 'Bo Lind');
+    await waitForRows(ana.page, (rows) => rows[0]?.text.length === 300);
+    await openFromList(bo.page, 'Ruiz');
+    await waitForRows(ana.page, (rows) => rows.at(-1)?.state === 'READ');
     const second = await ana.device.context.newPage();
     await second.goto(`/${await ana.page.evaluate(() => location.hash)}`);
-    await ready(second);
+    await waitForReady(second);
     await ana.page.locator('[data-status="passive"]').waitFor();
     await ana.page.locator('.row[data-key]').last().focus();
     await ana.page.keyboard.press('e');
@@ -190,23 +190,26 @@ describe('reading in a browser', () => {
       'Delivery details\nRead',
     ]);
     await ana.page.keyboard.press('Escape');
-    assert.equal(await composer(ana.page).inputValue(), '');
+    assert.equal(await getComposer(ana.page).inputValue(), '');
     await send(second, 'from the second tab');
-    await until(second, (rows) => rows.at(-1)?.text === 'from the second tab' && areSettled(rows));
+    await waitForRows(
+      second,
+      (rows) => rows.at(-1)?.text === 'from the second tab' && areSettled(rows),
+    );
     assert.equal(ana.device.proxy.liveConnections, 1);
     await ana.page.getByRole('button', { name: 'Use here' }).click();
     await second.locator('[data-status="passive"]').waitFor();
     await ana.page.locator('[data-status="passive"]').waitFor({ state: 'detached' });
-    await until(ana.page, (rows) => rows.at(-1)?.text === 'from the second tab');
+    await waitForRows(ana.page, (rows) => rows.at(-1)?.text === 'from the second tab');
     await send(ana.page, 'from the first again');
-    await openListed(bo.page, 'Ruiz');
-    await until(bo.page, (rows) => rows.at(-1)?.text === 'from the first again');
+    await openFromList(bo.page, 'Ruiz');
+    await waitForRows(bo.page, (rows) => rows.at(-1)?.text === 'from the first again');
     assert.equal(ana.device.proxy.liveConnections, 1);
     await second.close();
   });
 
   it('makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });
 
@@ -234,7 +237,7 @@ async function wheelUpUntil(page: Page, isSo: () => Promise<boolean>): Promise<v
     await page.mouse.wheel(0, -600);
     await page.waitForTimeout(50);
   }
-  assert.fail(`never so: ${(await texts(page)).slice(0, 5).join(', ')}`);
+  assert.fail(`never so: ${(await readTexts(page)).slice(0, 5).join(', ')}`);
 }
 
 async function makeGroup(page: Page, name: string, member: string): Promise<void> {
@@ -243,7 +246,7 @@ async function makeGroup(page: Page, name: string, member: string): Promise<void
   await page.locator('.person.pick').first().click();
   await page.getByLabel(/^Group name/).fill(name);
   await page.getByRole('button', { name: /^Create group \(/ }).click();
-  await composer(page).waitFor();
+  await getComposer(page).waitFor();
   await send(page, `${name} begins`);
-  await until(page, (rows) => rows.length === 1 && areSettled(rows));
+  await waitForRows(page, (rows) => rows.length === 1 && areSettled(rows));
 }

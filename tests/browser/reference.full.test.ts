@@ -4,15 +4,15 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { call } from '../../bench/accounts.ts';
-import { Company } from './company.ts';
-import { inspect } from './inspect.ts';
-import { newName } from './person.ts';
+import { BrowserFixture } from './company.ts';
+import { checkAccessibility } from './inspect.ts';
+import { uniqueUsername } from './person.ts';
 
 const PASSWORD = 'correct horse battery';
 
 describe('the API reference page', () => {
-  const company = new Company();
-  const username = newName('ana');
+  const company = new BrowserFixture();
+  const username = uniqueUsername('ana');
 
   before(async () => {
     await company.start();
@@ -44,6 +44,6 @@ describe('the API reference page', () => {
     ]);
     assert.equal(width, space, 'nothing is wider than the screen');
     assert.deepEqual(complaints, []);
-    await inspect(page, 'the page of the API');
+    await checkAccessibility(page, 'the page of the API');
   });
 });

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const MAIN = join(ROOT, 'server/main.ts');
@@ -42,7 +42,7 @@ export class RunningServer {
   }
 
   async start(): Promise<void> {
-    const port = this.#url === '' ? String(await freePort()) : new URL(this.#url).port;
+    const port = this.#url === '' ? String(await findFreePort()) : new URL(this.#url).port;
     const child = spawn(process.execPath, [MAIN], {
       cwd: this.#folder,
       env: {

@@ -5,19 +5,19 @@ import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'mocha';
 import type { Browser, Page } from 'playwright-core';
 import { openBrowser } from './browser.ts';
-import { areShown, choose, film, photo, sendStaged } from './files-kit.ts';
+import { waitForImages, chooseFiles, createVideo, createPhoto, sendStaged } from './files-kit.ts';
 import {
   areSettled,
   closeDevice,
-  comeOnline,
+  goOnline,
   type Device,
   openDevice,
-  openListed,
-  openWith,
-  pageFaults,
+  openFromList,
+  openDirect,
+  pageErrors,
   send,
   signUp,
-  until,
+  waitForRows,
 } from './person.ts';
 import { RunningServer } from './running-server.ts';
 import { S3UnderTest } from '../s3/s3-under-test.ts';
@@ -41,9 +41,9 @@ describe('the web client with files in an S3 store (R060, R063)', () => {
     assert.ok(first !== undefined && second !== undefined);
     ana = await signUp(first, 'ana', 'Ana Ruiz');
     bo = await signUp(second, 'bob', 'Bo Lind');
-    await openWith(ana, 'bob');
+    await openDirect(ana, 'bob');
     await send(ana, 'hello');
-    await openListed(bo, 'Ana Ruiz');
+    await openFromList(bo, 'Ana Ruiz');
   });
   after(async () => {
     await Promise.all(devices.map(closeDevice));
@@ -54,16 +54,21 @@ describe('the web client with files in an S3 store (R060, R063)', () => {
 
   it('delivers a photo, a video and a document', async () => {
     const pdf = { name: 'tides.pdf', mimeType: 'application/pdf', buffer: Buffer.from('%PDF-1.4') };
-    await choose(ana, await photo(ana, 'one.jpg', 3000, 2000), await film(ana), pdf);
+    await chooseFiles(
+      ana,
+      await createPhoto(ana, 'one.jpg', 3000, 2000),
+      await createVideo(ana),
+      pdf,
+    );
     await sendStaged(ana);
-    await areShown(bo, 1);
+    await waitForImages(bo, 1);
     await bo.locator('.play').click();
     await bo.waitForFunction(() => (document.querySelector('video')?.currentTime ?? 0) > 0.1);
     const saving = bo.waitForEvent('download');
     await bo.locator('.document').click();
     assert.deepEqual(readFileSync(await (await saving).path()), pdf.buffer);
     // If ffmpeg is installed, the video also gets a poster and an MP4 rendition.
-    const uploads = (await store.keys()).filter((key) => !/^(poster|720p)-/.test(key));
+    const uploads = (await store.listKeys()).filter((key) => !/^(poster|720p)-/.test(key));
     assert.equal(uploads.length, 3);
   });
 
@@ -71,22 +76,22 @@ describe('the web client with files in an S3 store (R060, R063)', () => {
     const [device] = devices;
     assert.ok(device !== undefined);
     const files = `${new URL(store.url).origin}/**`;
-    await choose(ana, await photo(ana, 'late.jpg'));
+    await chooseFiles(ana, await createPhoto(ana, 'late.jpg'));
     await ana.locator('.staged img[data-ready=true]').waitFor();
     await device.context.route(files, (route) => route.abort());
     await sendStaged(ana);
     await ana.locator('.uploading').waitFor();
     await device.context.unroute(files);
     await ana.reload();
-    await comeOnline(device);
-    await until(ana, (rows) => rows.length > 1 && areSettled(rows), { ms: 20_000 });
-    await areShown(bo, 2);
+    await goOnline(device);
+    await waitForRows(ana, (rows) => rows.length > 1 && areSettled(rows), { ms: 20_000 });
+    await waitForImages(bo, 2);
   });
 
   it('makes requests only to the server and the store, and violates no page policy', () => {
     const { origin } = new URL(store.url);
     assert.deepEqual(
-      pageFaults.filter((fault) => !fault.startsWith(`asked ${origin}/`)),
+      pageErrors.filter((fault) => !fault.startsWith(`asked ${origin}/`)),
       [],
     );
   });

@@ -9,17 +9,17 @@ import { logIn } from './api.ts';
 import { openBrowser } from './browser.ts';
 import {
   closeDevice,
-  composer,
+  getComposer,
   type Device,
   find,
-  newName,
+  uniqueUsername,
   openDevice,
-  openListed,
-  openWith,
+  openFromList,
+  openDirect,
   send,
   signUp,
-  texts,
-  until,
+  readTexts,
+  waitForRows,
 } from './person.ts';
 import { RunningServer } from './running-server.ts';
 
@@ -48,7 +48,7 @@ describe('large accounts in a browser', () => {
   });
 
   it('renders a window of a long list, and drops no keystrokes while messages arrive (cases 21, 23, 24)', async () => {
-    const name = newName('cy');
+    const name = uniqueUsername('cy');
     const page = await join(name);
     const client = new TestClient({
       url: `${server.url.replace('http', 'ws')}/v1/ws`,
@@ -65,24 +65,24 @@ describe('large accounts in a browser', () => {
     await page.locator(`li[aria-setsize="${CONVERSATIONS}"]`).first().waitFor();
     assert.ok((await page.locator('.list-row').count()) < 60);
 
-    await openListed(page, `Group ${CONVERSATIONS}`);
-    await composer(page).focus();
+    await openFromList(page, `Group ${CONVERSATIONS}`);
+    await getComposer(page).focus();
     const text = 'typed while messages arrive, and nothing of it is lost';
     const flood = async (): Promise<void> => {
-      for (let i = 1; i <= MESSAGES; i++) await client.say(conversationId, `message ${i}`);
+      for (let i = 1; i <= MESSAGES; i++) await client.sendText(conversationId, `message ${i}`);
     };
     await Promise.all([flood(), page.keyboard.type(text, { delay: 30 })]);
     client.close();
-    await until(page, (rows) => rows.at(-1)?.text === `message ${MESSAGES}`);
-    assert.equal(await composer(page).inputValue(), text);
-    const shown = (await texts(page)).filter((one) => one.startsWith('message '));
+    await waitForRows(page, (rows) => rows.at(-1)?.text === `message ${MESSAGES}`);
+    assert.equal(await getComposer(page).inputValue(), text);
+    const shown = (await readTexts(page)).filter((one) => one.startsWith('message '));
     assert.equal(new Set(shown).size, shown.length);
     assert.ok(shown.length <= 120, `${shown.length} rows`);
     assert.ok((await page.locator('*').count()) <= 3_000);
   });
 
   it('finds an encrypted message while the server is down (R103)', async () => {
-    const names = [newName('ana'), newName('bo')] as const;
+    const names = [uniqueUsername('ana'), uniqueUsername('bo')] as const;
     const [page, other] = [await join(names[0]), await join(names[1])];
     for (const one of [page, other]) {
       // The account's keys exist once a recovery code is offered.
@@ -91,7 +91,7 @@ describe('large accounts in a browser', () => {
       await one.getByRole('button', { name: 'Create a recovery code' }).waitFor();
       await one.keyboard.press('Escape');
     }
-    await openWith(page, names[1]);
+    await openDirect(page, names[1]);
     await send(page, 'an albatross over the harbour');
     await page.locator('.head .lock-mark').waitFor();
     await page.locator('.row[data-state=DELIVERED]').waitFor();

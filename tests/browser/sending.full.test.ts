@@ -5,44 +5,47 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
-import { Company, type Person } from './company.ts';
-import { timeOfEcho } from './echo.ts';
+import { BrowserFixture, type TestUser } from './company.ts';
+import { measureEcho } from './echo.ts';
 import {
   areSettled,
   closeDevice,
-  comeOnline,
-  composer,
-  openListed,
-  openWith,
-  ready,
+  goOnline,
+  getComposer,
+  openFromList,
+  openDirect,
+  waitForReady,
   send,
   SETTLED,
   signIn,
-  texts,
-  pageFaults,
-  until,
+  readTexts,
+  pageErrors,
+  waitForRows,
 } from './person.ts';
 
 /** The number of messages that each user sends while the other user is also sending. */
 const SENDS = 8;
 
 describe('sending in a browser', () => {
-  const company = new Company();
-  let ana: Person;
-  let bo: Person;
+  const company = new BrowserFixture();
+  let ana: TestUser;
+  let bo: TestUser;
 
   before(async () => {
     await company.start();
-    [ana, bo] = await Promise.all([company.join('ana', 'Ana Ruiz'), company.join('bo', 'Bo Lind')]);
-    await openWith(ana.page, bo.username);
-    await openWith(bo.page, ana.username);
+    [ana, bo] = await Promise.all([
+      company.createUser('ana', 'Ana Ruiz'),
+      company.createUser('bo', 'Bo Lind'),
+    ]);
+    await openDirect(ana.page, bo.username);
+    await openDirect(bo.page, ana.username);
   });
 
   after(() => company.stop());
 
   it('shows the sender’s row, and updates its tick in the same DOM node on commit (case 1)', async () => {
-    for (let i = 0; i < 5; i++) await timeOfEcho(ana.page, `fast ${i}`);
-    await until(ana.page, (rows) => rows.length === 5 && areSettled(rows));
+    for (let i = 0; i < 5; i++) await measureEcho(ana.page, `fast ${i}`);
+    await waitForRows(ana.page, (rows) => rows.length === 5 && areSettled(rows));
     const kept = await ana.page.evaluate(() => {
       const noted = (window as unknown as { noted: { row: HTMLElement; height: number }[] }).noted;
       return noted.map(({ row, height }) => row.isConnected && row.offsetHeight === height);
@@ -51,9 +54,9 @@ describe('sending in a browser', () => {
   });
 
   it('preserves focus and selection on commit (S3)', async () => {
-    ana.device.proxy.cut();
+    ana.device.proxy.disconnect();
     await send(ana.page, 'chosen while it waits');
-    await until(ana.page, (rows) => rows.at(-1)?.state === 'SENDING');
+    await waitForRows(ana.page, (rows) => rows.at(-1)?.state === 'SENDING');
     await ana.page.evaluate(() => {
       const row = [...document.querySelectorAll<HTMLElement>('.row.mine')].at(-1);
       const words = row?.querySelector('.text')?.firstChild;
@@ -62,8 +65,8 @@ describe('sending in a browser', () => {
       getSelection()?.setBaseAndExtent(words, 0, words, 'chosen'.length);
       (window as unknown as { chosen: HTMLElement }).chosen = row;
     });
-    await comeOnline(ana.device);
-    await until(ana.page, (rows) => areSettled(rows) && rows.at(-1)?.state === 'READ');
+    await goOnline(ana.device);
+    await waitForRows(ana.page, (rows) => areSettled(rows) && rows.at(-1)?.state === 'READ');
     const kept = await ana.page.evaluate(() => {
       const { chosen } = window as unknown as { chosen: HTMLElement };
       return { hasFocus: document.activeElement === chosen, selected: String(getSelection()) };
@@ -72,19 +75,19 @@ describe('sending in a browser', () => {
   });
 
   it('delivers a message live, and shows sent, delivered and read in order (R021)', async () => {
-    await until(bo.page, (rows) => rows.length === 6);
+    await waitForRows(bo.page, (rows) => rows.length === 6);
     await bo.page.bringToFront();
-    await until(ana.page, (rows) => rows.every((row) => row.state === 'READ'), {
+    await waitForRows(ana.page, (rows) => rows.every((row) => row.state === 'READ'), {
       what: 'not all read',
     });
   });
 
   it('sends one copy everywhere on a double click on Send (case 2)', async () => {
-    await composer(ana.page).fill('only once');
+    await getComposer(ana.page).fill('only once');
     await ana.page.getByRole('button', { name: 'Send' }).dblclick();
-    await until(ana.page, (rows) => rows.length === 7 && areSettled(rows));
-    await until(bo.page, (rows) => rows.length === 7);
-    assert.equal((await texts(bo.page)).filter((text) => text === 'only once').length, 1);
+    await waitForRows(ana.page, (rows) => rows.length === 7 && areSettled(rows));
+    await waitForRows(bo.page, (rows) => rows.length === 7);
+    assert.equal((await readTexts(bo.page)).filter((text) => text === 'only once').length, 1);
   });
 
   it('shows the same order to two concurrent senders and a new device (case 3)', async () => {
@@ -95,11 +98,14 @@ describe('sending in a browser', () => {
     const isWhole = (rows: { text: string; sequence: number }[]): boolean =>
       rows.filter((row) => /^(ana|bo) \d+$/.test(row.text) && row.sequence > 0).length ===
       2 * SENDS;
-    const [one, two] = await Promise.all([until(ana.page, isWhole), until(bo.page, isWhole)]);
+    const [one, two] = await Promise.all([
+      waitForRows(ana.page, isWhole),
+      waitForRows(bo.page, isWhole),
+    ]);
     const fresh = await company.newDevice();
     const freshPage = await signIn(fresh, ana.username);
-    await openListed(freshPage, 'Bo Lind');
-    const three = await until(freshPage, isWhole);
+    await openFromList(freshPage, 'Bo Lind');
+    const three = await waitForRows(freshPage, isWhole);
     await closeDevice(fresh);
     const order = one.map((row) => row.text).slice(-2 * SENDS);
     assert.deepEqual(two.map((row) => row.text).slice(-2 * SENDS), order);
@@ -114,34 +120,34 @@ describe('sending in a browser', () => {
   });
 
   it('shows one ticked row per message when a commit response is lost (case 4)', async () => {
-    ana.device.proxy.deafen();
+    ana.device.proxy.dropResponses();
     await send(ana.page, 'is it there?');
-    await until(bo.page, (rows) => rows.at(-1)?.text === 'is it there?');
-    ana.device.proxy.cut();
-    await comeOnline(ana.device);
-    await until(ana.page, (rows) => SETTLED.has(rows.at(-1)?.state ?? ''));
+    await waitForRows(bo.page, (rows) => rows.at(-1)?.text === 'is it there?');
+    ana.device.proxy.disconnect();
+    await goOnline(ana.device);
+    await waitForRows(ana.page, (rows) => SETTLED.has(rows.at(-1)?.state ?? ''));
     for (const page of [ana.page, bo.page])
-      assert.equal((await texts(page)).filter((text) => text === 'is it there?').length, 1);
+      assert.equal((await readTexts(page)).filter((text) => text === 'is it there?').length, 1);
   });
 
   it('shows three offline messages below the unsent marker after a reload, then sends them in order (case 6)', async () => {
-    ana.device.proxy.cut();
+    ana.device.proxy.disconnect();
     for (const text of ['off 1', 'off 2', 'off 3']) await send(ana.page, text);
     await ana.page.locator('[data-unsent="3"]', { hasText: '3 not sent yet' }).waitFor();
     await ana.page.locator('[data-step="saving"]').first().waitFor({ state: 'detached' });
     await ana.page.reload();
-    await ready(ana.page);
-    await until(ana.page, (rows) => rows.slice(-3).every((row) => row.state === 'SENDING'));
+    await waitForReady(ana.page);
+    await waitForRows(ana.page, (rows) => rows.slice(-3).every((row) => row.state === 'SENDING'));
     await ana.page.locator('[data-unsent="3"]').waitFor();
-    assert.deepEqual((await texts(ana.page)).slice(-3), ['off 1', 'off 2', 'off 3']);
-    await comeOnline(ana.device);
-    await until(ana.page, (rows) => areSettled(rows) && rows.at(-1)?.text === 'off 3');
+    assert.deepEqual((await readTexts(ana.page)).slice(-3), ['off 1', 'off 2', 'off 3']);
+    await goOnline(ana.device);
+    await waitForRows(ana.page, (rows) => areSettled(rows) && rows.at(-1)?.text === 'off 3');
     await ana.page.locator('[data-unsent]').waitFor({ state: 'detached' });
-    await until(bo.page, (rows) => rows.at(-1)?.text === 'off 3');
-    assert.deepEqual((await texts(bo.page)).slice(-3), ['off 1', 'off 2', 'off 3']);
+    await waitForRows(bo.page, (rows) => rows.at(-1)?.text === 'off 3');
+    assert.deepEqual((await readTexts(bo.page)).slice(-3), ['off 1', 'off 2', 'off 3']);
   });
 
   it('makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });

@@ -6,8 +6,8 @@ import { promisify } from 'node:util';
 import { createAuth, signInWays, wantedStep } from '@parley/sdk/auth';
 import { after, before, describe, it } from 'mocha';
 import { TOTP } from 'otpauth';
-import { freePort } from '../../core/testing/free-port.ts';
-import { CompanyProvider } from '../system/company-provider.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
+import { SsoProvider } from '../system/company-provider.ts';
 import { Inbox } from '../system/inbox.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 
@@ -15,14 +15,14 @@ const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const PASSWORD = 'correct horse battery';
 
 describe('signing in without a browser', () => {
-  const provider = new CompanyProvider();
+  const provider = new SsoProvider();
   const inbox = new Inbox();
   const server = new ServerUnderTest();
   let url = '';
 
   before(async () => {
     await Promise.all([provider.start(), inbox.start()]);
-    const port = String(await freePort());
+    const port = String(await findFreePort());
     url = `http://localhost:${port}`;
     const address = { PARLEY_HTTP_PORT: port, PARLEY_PUBLIC_URL: url };
     await server.start({
@@ -71,11 +71,11 @@ describe('signing in without a browser', () => {
       email,
       password: PASSWORD,
     })) as { ticket: string };
-    const code = await inbox.next(email, /^ {4}(\d{6})\r?$/m);
+    const code = await inbox.waitForMail(email, /^ {4}(\d{6})\r?$/m);
     await auth.askSignedIn('POST', '/v1/auth/email:confirm', { ticket, code });
     const other = createAuth({ url });
     await other.forgotPassword({ account: email });
-    const reset = await inbox.next(email, /new-password#(\S+)/);
+    const reset = await inbox.waitForMail(email, /new-password#(\S+)/);
     const user = await other.resetPassword({ ticket: reset, newPassword: 'eight long ropes' });
     assert.equal(user.userId, userId);
     await assert.rejects(other.logIn({ username: 'bob', password: PASSWORD }), {

@@ -7,11 +7,11 @@ import { promisify } from 'node:util';
 import { type Auth, createAuth } from '@parley/sdk/auth';
 import { after, before, describe, it } from 'mocha';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { call, type Caller, logIn } from './api.ts';
 import { openBrowser } from './browser.ts';
-import { CompanyProvider } from '../system/company-provider.ts';
+import { SsoProvider } from '../system/company-provider.ts';
 import { Inbox } from '../system/inbox.ts';
 import {
   LIGHT_DEVICE,
@@ -19,11 +19,11 @@ import {
   openDevice,
   openSignUp,
   PASSWORD,
-  ready,
+  waitForReady,
   signUp,
   WAIT_MS,
 } from './person.ts';
-import { signInThere } from './provider.ts';
+import { signInAtProvider } from './provider.ts';
 import { RunningServer } from './running-server.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
@@ -32,13 +32,13 @@ const CODE = /^ {4}(\d{6})\r?$/m;
 const NEW_PASSWORD = 'eight long ropes';
 const NO_GROUP = 'cnv_7e4hhjxxyfh6xtdvqg4yx3p9xt';
 
-interface Said {
+interface CommandOutput {
   readonly stdout: string;
   readonly stderr: string;
 }
 
 describe('signing in', () => {
-  const provider = new CompanyProvider();
+  const provider = new SsoProvider();
   const inbox = new Inbox();
   let server: RunningServer;
   /** Passkeys work only with hostnames. */
@@ -59,10 +59,10 @@ describe('signing in', () => {
   const press = (page: Page, name: string): Promise<void> =>
     page.getByRole('button', { name, exact: true }).click();
   const toProvider = (page: Page): Promise<void> => press(page, 'Sign in with Harbour & Sons');
-  const parley = (...args: string[]): Promise<Said> => parleyAt(server, args);
+  const parley = (...args: string[]): Promise<CommandOutput> => parleyAt(server, args);
   /** The command exits with 1 for any finding, such as a slow disk. */
   const doctor = async (): Promise<string> =>
-    (await parley('doctor', '--json').catch((failed: Said) => failed)).stdout;
+    (await parley('doctor', '--json').catch((failed: CommandOutput) => failed)).stdout;
 
   before(async () => {
     await Promise.all([provider.start(), inbox.start()]);
@@ -72,7 +72,7 @@ describe('signing in', () => {
       email: 'ada@harbour.example',
     });
     provider.people.set('stranger', { name: 'A Stranger', groups: [] });
-    const port = await freePort();
+    const port = await findFreePort();
     address = `http://localhost:${port}`;
     server = new RunningServer({
       ...provider.settings,
@@ -95,20 +95,20 @@ describe('signing in', () => {
   it('creates an account once from an SSO identity, with the name from the provider', async () => {
     const page = await newPage();
     await toProvider(page);
-    await signInThere(page, 'ada.l');
-    await ready(page);
+    await signInAtProvider(page, 'ada.l');
+    await waitForReady(page);
     assert.equal(new URL(page.url()).search, '');
     const other = await newPage();
     await toProvider(other);
-    await signInThere(other, 'ada.l');
-    await ready(other);
+    await signInAtProvider(other, 'ada.l');
+    await waitForReady(other);
     assert.equal(await userIdAt(other), await userIdAt(page));
   });
 
   it('tells a user who is not in the required group why access is denied', async () => {
     const page = await newPage();
     await toProvider(page);
-    await signInThere(page, 'stranger');
+    await signInAtProvider(page, 'stranger');
     await page.getByText('Your account doesn’t have access to this server.').waitFor();
   });
 
@@ -125,10 +125,10 @@ describe('signing in', () => {
     await page.getByLabel('Code').fill('000000 ');
     await press(page, 'Continue');
     await page.getByText('This code is incorrect').waitFor();
-    const code = await inbox.next(BO, CODE);
+    const code = await inbox.waitForMail(BO, CODE);
     await page.getByLabel('Code').fill(` ${code.slice(0, 3)} ${code.slice(3)}`);
     await press(page, 'Continue');
-    await ready(page);
+    await waitForReady(page);
   });
 
   it('resets a forgotten password through a link and signs out all devices', async () => {
@@ -141,12 +141,12 @@ describe('signing in', () => {
     await press(page, 'Forgot your password?');
     await page.getByLabel('Username or email address').fill('BO@harbour.example');
     await press(page, 'Send reset link');
-    const link = await inbox.next(BO, /(http:\S+new-password#\S+)/);
+    const link = await inbox.waitForMail(BO, /(http:\S+new-password#\S+)/);
     assert.equal(inbox.count, 0, 'nobody else got a mail');
     const elsewhere = await newPage(link);
     await elsewhere.getByLabel('New password').fill(NEW_PASSWORD);
     await press(elsewhere, 'Set password');
-    await ready(elsewhere);
+    await waitForReady(elsewhere);
     const again = await newPage(link);
     await again.getByLabel('New password').fill('nine long ropes');
     await press(again, 'Set password');
@@ -158,7 +158,7 @@ describe('signing in', () => {
     await page.getByLabel('Username').fill('bob');
     await page.getByLabel('Password').fill(NEW_PASSWORD);
     await press(page, 'Sign in');
-    await ready(page);
+    await waitForReady(page);
     await addAuthenticator(page);
     await page.getByRole('button', { name: 'Settings' }).click();
     await press(page, 'Two-factor authentication');
@@ -174,11 +174,11 @@ describe('signing in', () => {
     await press(page, 'Sign in');
     await page.getByText('Your account uses two-factor authentication.').waitFor();
     await press(page, 'Use a passkey');
-    await ready(page);
+    await waitForReady(page);
     await page.evaluate(() => localStorage.clear());
     await page.reload();
     await press(page, 'Use a passkey');
-    await ready(page);
+    await waitForReady(page);
   });
 
   it('admits one user per email invitation, and reports an undeliverable address', async () => {
@@ -188,18 +188,18 @@ describe('signing in', () => {
       code: 1,
       stderr: /Sent to cy@harbour\.example\.\nNot sent to nobody@harbour\.example: /,
     });
-    const link = await inbox.next(cy, /(http:\S+invite=\S+)/);
+    const link = await inbox.waitForMail(cy, /(http:\S+invite=\S+)/);
     const invited = async (username: string): Promise<Page> => {
       const page = await newPage(link);
       await page.getByLabel('Email address').fill(cy);
       await page.getByLabel('Username').fill(username);
       await page.getByLabel('Password').fill(PASSWORD);
       await press(page, 'Create account');
-      await page.getByLabel('Code', { exact: true }).fill(await inbox.next(cy, CODE));
+      await page.getByLabel('Code', { exact: true }).fill(await inbox.waitForMail(cy, CODE));
       await press(page, 'Continue');
       return page;
     };
-    await ready(await invited('cyd'));
+    await waitForReady(await invited('cyd'));
     await (await invited('cyd2')).getByText('or has already been used').waitFor();
     await parley('settings', 'unset', 'PARLEY_SIGNUP');
   });
@@ -238,11 +238,11 @@ describe('signing in', () => {
   it('keeps signed-in users signed in while the provider is down, and the doctor reports the outage', async () => {
     const page = await newPage();
     await toProvider(page);
-    await signInThere(page, 'ada.l');
-    await ready(page);
+    await signInAtProvider(page, 'ada.l');
+    await waitForReady(page);
     await provider.stop();
     await page.reload();
-    await ready(page);
+    await waitForReady(page);
     const stranger = await newPage();
     await toProvider(stranger);
     await stranger.getByText('Can’t reach').waitFor();
@@ -253,7 +253,7 @@ describe('signing in', () => {
 });
 
 describe('groups synced from the provider', () => {
-  const provider = new CompanyProvider();
+  const provider = new SsoProvider();
   let server: RunningServer;
   let browser: Browser;
   let owner: Caller;
@@ -273,7 +273,7 @@ describe('groups synced from the provider', () => {
     const page = await browser.newPage({ javaScriptEnabled: false });
     page.setDefaultTimeout(WAIT_MS);
     await page.goto(url);
-    await signInThere(page, 'ada');
+    await signInAtProvider(page, 'ada');
     await page.waitForURL(`${back}?**`);
     const returnedUrl = page.url();
     await page.close();
@@ -372,7 +372,7 @@ describe('groups synced from the provider', () => {
   });
 });
 
-function parleyAt({ dataDir }: RunningServer, args: readonly string[]): Promise<Said> {
+function parleyAt({ dataDir }: RunningServer, args: readonly string[]): Promise<CommandOutput> {
   return promisify(execFile)(process.execPath, [PARLEY, '--data-dir', dataDir, ...args]);
 }
 

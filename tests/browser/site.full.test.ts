@@ -8,7 +8,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { buildSite } from '../../tools/site/site.ts';
-import { chromiumPath } from './chromium.ts';
+import { findChromium } from './chromium.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -16,16 +16,16 @@ describe('the documentation site', () => {
   let folder = '';
   let files: string[] = [];
   let browser: Browser;
-  const troubles: string[] = [];
+  const problems: string[] = [];
 
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'parley-site-'));
     assert.deepEqual(buildSite({ root: ROOT, folder }).deadLinks, []);
     files = readdirSync(folder, { recursive: true, encoding: 'utf8' });
-    browser = await chromium.launch({ executablePath: chromiumPath() ?? '' });
+    browser = await chromium.launch({ executablePath: findChromium() ?? '' });
   });
 
-  afterEach(() => assert.deepEqual(troubles.splice(0), []));
+  afterEach(() => assert.deepEqual(problems.splice(0), []));
 
   after(async () => {
     await browser?.close();
@@ -113,9 +113,9 @@ describe('the documentation site', () => {
 
   async function opened(file: string, width: number): Promise<Page> {
     const page = await browser.newPage({ viewport: { width, height: 800 }, offline: true });
-    page.on('pageerror', ({ message }) => troubles.push(message));
+    page.on('pageerror', ({ message }) => problems.push(message));
     page.on('request', (request) => {
-      if (!/^(file|data):/.test(request.url())) troubles.push(request.url());
+      if (!/^(file|data):/.test(request.url())) problems.push(request.url());
     });
     await page.goto(pathToFileURL(join(folder, file)).href);
     return page;

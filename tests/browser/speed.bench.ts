@@ -8,19 +8,19 @@ import type { Browser, Page } from 'playwright-core';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { type Caller, logIn, sendMessage } from './api.ts';
 import { openBenchmarkBrowser } from './browser.ts';
-import { timeOfEcho } from './echo.ts';
+import { measureEcho } from './echo.ts';
 import {
   closeDevice,
-  composer,
+  getComposer,
   type Device,
-  newName,
+  uniqueUsername,
   openDevice,
-  openListed,
+  openFromList,
   signIn,
   signUp,
-  texts,
-  pageFaults,
-  until,
+  readTexts,
+  pageErrors,
+  waitForRows,
 } from './person.ts';
 import { RunningServer } from './running-server.ts';
 
@@ -47,7 +47,7 @@ describe('speed in a browser', function () {
     PARLEY_FRAME_BURST: '1000000',
   };
   const server = new RunningServer(unlimited);
-  const [anaName, boName] = [newName('ana'), newName('bo')];
+  const [anaName, boName] = [uniqueUsername('ana'), uniqueUsername('bo')];
   let browser: Browser;
   let ana: Device;
   let page: Page;
@@ -86,12 +86,12 @@ describe('speed in a browser', function () {
     await page.locator('.list-row').first().waitFor();
     await watch(page);
     const beganMs = performance.now();
-    await openListed(page, 'Bo Loud');
+    await openFromList(page, 'Bo Loud');
     await page.locator('.row[data-key]').first().waitFor();
     process.stdout.write(`      opened after ${Math.round(performance.now() - beganMs)} ms\n`);
-    await until(page, (rows) => rows.at(-1)?.sequence === ROWS);
+    await waitForRows(page, (rows) => rows.at(-1)?.sequence === ROWS);
     await flickToBeginning(page);
-    const seen = await look(page);
+    const seen = await readMeasurements(page);
     check(seen);
   });
 
@@ -111,25 +111,25 @@ describe('speed in a browser', function () {
       }
       await Promise.all(sends);
     })();
-    await composer(page).focus();
+    await getComposer(page).focus();
     await page.keyboard.type(text, { delay: 60 });
     await pour;
-    assert.equal(await composer(page).inputValue(), text);
-    await until(page, (rows) => rows.some((row) => row.text === `loud ${count - 1}`));
-    const seen = await look(page);
+    assert.equal(await getComposer(page).inputValue(), text);
+    await waitForRows(page, (rows) => rows.some((row) => row.text === `loud ${count - 1}`));
+    const seen = await readMeasurements(page);
     check(seen);
-    const loud = (await texts(page)).filter((each) => each.startsWith('loud '));
+    const loud = (await readTexts(page)).filter((each) => each.startsWith('loud '));
     assert.equal(new Set(loud).size, loud.length);
   });
 
   it('shows a sent message (goal: 50 ms)', async () => {
     const took: number[] = [];
-    for (let i = 0; i < 5; i++) took.push(Math.round(await timeOfEcho(page, `fast ${i}`)));
+    for (let i = 0; i < 5; i++) took.push(Math.round(await measureEcho(page, `fast ${i}`)));
     process.stdout.write(`      after ${took.join(', ')} ms\n`);
   });
 
   it('makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 });
 
@@ -141,7 +141,7 @@ async function writeRows(from: Caller, to: string): Promise<void> {
   await Promise.all(
     Array.from({ length: AT_ONCE }, async (_, lane) => {
       for (let i = lane; i < ROWS; i += AT_ONCE) {
-        const { commit } = await client.say(to, `row ${i}${' and so on'.repeat(i % 12)}`);
+        const { commit } = await client.sendText(to, `row ${i}${' and so on'.repeat(i % 12)}`);
         assert.ok(commit !== undefined, `row ${i}`);
       }
     }),
@@ -151,9 +151,9 @@ async function writeRows(from: Caller, to: string): Promise<void> {
 
 /** The conversation has never been read, so it opens at its first row. */
 async function readToTheEnd(page: Page): Promise<void> {
-  await openListed(page, 'Bo Loud');
+  await openFromList(page, 'Bo Loud');
   await page.locator('.jump').click();
-  await until(page, (rows) => rows.at(-1)?.sequence === ROWS);
+  await waitForRows(page, (rows) => rows.at(-1)?.sequence === ROWS);
   await page.locator('.list-row .badge').waitFor({ state: 'detached' });
 }
 
@@ -189,7 +189,7 @@ async function watch(page: Page): Promise<void> {
   });
 }
 
-function look(page: Page): Promise<Seen> {
+function readMeasurements(page: Page): Promise<Seen> {
   return page.evaluate(() => (window as unknown as { seen: Seen }).seen);
 }
 

@@ -3,44 +3,44 @@
 /** Checks that no data is lost with multiple tabs and page reloads, and that every tab stays up to date. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { Company, type Person } from './company.ts';
+import { BrowserFixture, type TestUser } from './company.ts';
 import {
   areSettled,
-  composer,
-  draftSaved,
-  newName,
-  openListed,
-  openWith,
-  ready,
+  getComposer,
+  waitForDraft,
+  uniqueUsername,
+  openFromList,
+  openDirect,
+  waitForReady,
   send,
   signUp,
-  texts,
-  until,
+  readTexts,
+  waitForRows,
 } from './person.ts';
 
 describe('tabs', () => {
-  const company = new Company();
-  let bo: Person;
+  const company = new BrowserFixture();
+  let bo: TestUser;
 
   before(async () => {
     await company.start();
-    bo = await company.join('bo', 'Bo Lind');
+    bo = await company.createUser('bo', 'Bo Lind');
   });
   after(() => company.stop());
 
   it('a new chat survives a reload before its first message, with its draft', async () => {
-    const { page } = await company.join('ana', 'Ana New');
-    await openWith(page, bo.username);
-    await composer(page).fill('half a wo');
-    await draftSaved(page, 'half a wo');
+    const { page } = await company.createUser('ana', 'Ana New');
+    await openDirect(page, bo.username);
+    await getComposer(page).fill('half a wo');
+    await waitForDraft(page, 'half a wo');
     await page.reload();
-    await ready(page);
+    await waitForReady(page);
     await page.locator('.region-main .head', { hasText: 'Bo Lind' }).waitFor();
-    assert.equal(await composer(page).inputValue(), 'half a wo');
+    assert.equal(await getComposer(page).inputValue(), 'half a wo');
     await send(page, 'half a word');
-    await until(page, (rows) => rows.length === 1 && areSettled(rows));
-    await openListed(bo.page, 'Ana New');
-    await until(bo.page, (rows) => rows[0]?.text === 'half a word');
+    await waitForRows(page, (rows) => rows.length === 1 && areSettled(rows));
+    await openFromList(bo.page, 'Ana New');
+    await waitForRows(bo.page, (rows) => rows[0]?.text === 'half a word');
   });
 
   for (const [where, hasLocks] of [
@@ -53,20 +53,20 @@ describe('tabs', () => {
         await device.context.addInitScript(() =>
           Reflect.deleteProperty(Navigator.prototype, 'locks'),
         );
-      const first = await signUp(device, newName('two'), `Two Tabs ${where.length}`);
-      await openWith(first, bo.username);
+      const first = await signUp(device, uniqueUsername('two'), `Two Tabs ${where.length}`);
+      await openDirect(first, bo.username);
       const second = await device.context.newPage();
       await second.goto('/');
-      await ready(second);
+      await waitForReady(second);
       await first.locator('[data-status="passive"]').waitFor();
       await second.close();
       await first.locator('[data-status="passive"]').waitFor({ state: 'detached' });
       await send(first, `left alone ${where}`);
-      await until(first, (rows) => rows.length === 1 && areSettled(rows));
-      assert.deepEqual(await texts(first), [`left alone ${where}`]);
+      await waitForRows(first, (rows) => rows.length === 1 && areSettled(rows));
+      assert.deepEqual(await readTexts(first), [`left alone ${where}`]);
       const third = await device.context.newPage();
       await third.goto('/');
-      await ready(third);
+      await waitForReady(third);
       await first.locator('[data-status="passive"]').waitFor();
       await third.getByRole('button', { name: 'Settings' }).click();
       await third.getByRole('button', { name: /^Sign out of this device/ }).click();

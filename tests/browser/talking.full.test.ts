@@ -7,68 +7,68 @@ import type { Page } from 'playwright-core';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { call, deleteMessage, logIn, markUnread, sendMessage, sendTexts } from './api.ts';
-import { Company, type Person } from './company.ts';
+import { BrowserFixture, type TestUser } from './company.ts';
 import {
   areSettled,
   closeDevice,
   find,
-  comeOnline,
-  composer,
-  draftSaved,
-  newName,
-  openListed,
-  openWith,
-  ready,
-  seen,
+  goOnline,
+  getComposer,
+  waitForDraft,
+  uniqueUsername,
+  openFromList,
+  openDirect,
+  waitForReady,
+  readRows,
   send,
   signIn,
   signUp,
-  texts,
-  pageFaults,
-  until,
+  readTexts,
+  pageErrors,
+  waitForRows,
 } from './person.ts';
 
 describe('chatting in a browser', () => {
-  const company = new Company();
+  const company = new BrowserFixture();
   const { server } = company;
-  let ana: Person;
-  let bo: Person;
+  let ana: TestUser;
+  let bo: TestUser;
 
   before(async () => {
     await company.start();
-    ana = await company.join('ana', 'Ana Ruiz');
-    bo = await company.join('bo', 'Bo Lind');
+    ana = await company.createUser('ana', 'Ana Ruiz');
+    bo = await company.createUser('bo', 'Bo Lind');
   });
 
   after(() => company.stop());
 
   it('shows the unread count in the list and the title, and clears it once read', async () => {
-    await openWith(ana.page, bo.username);
+    await openDirect(ana.page, bo.username);
     await send(ana.page, 'zero');
-    await openListed(bo.page, 'Ana Ruiz');
-    await until(ana.page, (rows) => rows[0]?.state === 'READ');
-    await composer(bo.page).press('Escape');
+    await openFromList(bo.page, 'Ana Ruiz');
+    await waitForRows(ana.page, (rows) => rows[0]?.state === 'READ');
+    await getComposer(bo.page).press('Escape');
     for (const text of ['one', 'two', 'three']) await send(ana.page, text);
     const badge = bo.page.locator('.list-row .badge');
     await badge.waitFor();
     await bo.page.waitForFunction(() => document.title === '(3) Parley');
     assert.match((await badge.textContent()) ?? '', /^3/);
-    await openListed(bo.page, 'Ana Ruiz');
+    await openFromList(bo.page, 'Ana Ruiz');
     await bo.page.locator('.mark-new').waitFor();
     await badge.waitFor({ state: 'detached' });
     await bo.page.waitForFunction(() => document.title === 'Parley');
-    await until(ana.page, (rows) => rows.every((row) => row.state === 'READ'));
+    await waitForRows(ana.page, (rows) => rows.every((row) => row.state === 'READ'));
   });
 
   it('keeps the unread line where it was on opening until the reader replies', async () => {
     await send(ana.page, 'four');
-    await until(bo.page, (rows) => rows.at(-1)?.text === 'four');
+    await waitForRows(bo.page, (rows) => rows.at(-1)?.text === 'four');
     const next = await bo.page.evaluate(
       () => document.querySelector('.mark-new')?.nextElementSibling?.textContent ?? '',
     );
     assert.match(next, /one/);
     await send(bo.page, 'five');
-    await until(bo.page, (rows) => rows.length === 6 && areSettled(rows));
+    await waitForRows(bo.page, (rows) => rows.length === 6 && areSettled(rows));
     assert.equal(await bo.page.locator('.mark-new').count(), 0);
   });
 
@@ -77,21 +77,21 @@ describe('chatting in a browser', () => {
       1_200,
       'the user looks at the last row for long enough to mark it as read',
     );
-    await composer(bo.page).press('Escape');
+    await getComposer(bo.page).press('Escape');
     await markUnread(await logIn(server.url, bo.username), await openId(ana.page));
     const badge = bo.page.locator('.list-row .badge');
     await badge.waitFor();
-    await openListed(bo.page, 'Ana Ruiz');
+    await openFromList(bo.page, 'Ana Ruiz');
     await badge.waitFor({ state: 'detached' });
   });
 
   it('opens at the unread line, with the following messages, on a device with nothing cached', async () => {
-    const readerName = newName('reader');
+    const readerName = uniqueUsername('reader');
     const device = await company.newDevice();
     const page = await signUp(device, readerName, 'Rea Der');
-    await openWith(page, ana.username);
+    await openDirect(page, ana.username);
     await send(page, 'first of all');
-    await until(page, (rows) => rows.length === 1 && areSettled(rows));
+    await waitForRows(page, (rows) => rows.length === 1 && areSettled(rows));
     await page.close();
     await closeDevice(device);
     const reader = await logIn(server.url, readerName);
@@ -101,7 +101,7 @@ describe('chatting in a browser', () => {
 
     const other = await company.newDevice();
     const fresh = await signIn(other, readerName);
-    await openListed(fresh, 'Ana Ruiz');
+    await openFromList(fresh, 'Ana Ruiz');
     await fresh.waitForFunction(() => {
       const line = document.querySelector('.mark-new');
       const top = document.querySelector('.scroll')?.getBoundingClientRect().top ?? 0;
@@ -111,34 +111,34 @@ describe('chatting in a browser', () => {
     const below = await fresh.locator('[data-below]').getAttribute('data-below');
     assert.ok(Number(below) >= 15, `the button counts ${below} of 40`);
     await fresh.locator('.jump').click();
-    await until(fresh, (rows) => rows.at(-1)?.text === 'unread 39');
+    await waitForRows(fresh, (rows) => rows.at(-1)?.text === 'unread 39');
     await closeDevice(other);
-    await openListed(ana.page, 'Rea Der');
+    await openFromList(ana.page, 'Rea Der');
     await ana.page.locator('.list-row .badge').waitFor({ state: 'detached' });
-    await openListed(ana.page, 'Bo Lind');
+    await openFromList(ana.page, 'Bo Lind');
   });
 
   it('shows the other user an edit and a deletion of the sender’s message', async () => {
     await ana.page.locator('.row.mine', { hasText: 'one' }).click({ button: 'right' });
     await ana.page.getByRole('menuitem', { name: 'Edit' }).click();
-    await composer(ana.page).fill('one, corrected');
+    await getComposer(ana.page).fill('one, corrected');
     await ana.page.getByRole('button', { name: 'Save' }).click();
-    await until(bo.page, (rows) => rows[1]?.text === 'one, corrected');
+    await waitForRows(bo.page, (rows) => rows[1]?.text === 'one, corrected');
     assert.equal(await bo.page.locator('.row .edited').count(), 1);
     await ana.page.locator('.row.mine', { hasText: 'two' }).click({ button: 'right' });
     await ana.page.getByRole('menuitem', { name: 'Delete' }).click();
     await ana.page.getByRole('button', { name: 'Delete for everyone' }).click();
-    await until(bo.page, (rows) => rows[2]?.text === 'Message deleted');
-    await until(ana.page, (rows) => rows[2]?.text === 'Message deleted');
+    await waitForRows(bo.page, (rows) => rows[2]?.text === 'Message deleted');
+    await waitForRows(ana.page, (rows) => rows[2]?.text === 'Message deleted');
   });
 
   it('restores the draft in the composer after an edit', async () => {
-    await composer(ana.page).fill('half a thought');
+    await getComposer(ana.page).fill('half a thought');
     await ana.page.locator('.row.mine', { hasText: 'three' }).click({ button: 'right' });
     await ana.page.getByRole('menuitem', { name: 'Edit' }).click();
-    assert.equal(await composer(ana.page).inputValue(), 'three');
-    await composer(ana.page).press('Escape');
-    assert.equal(await composer(ana.page).inputValue(), 'half a thought');
+    assert.equal(await getComposer(ana.page).inputValue(), 'three');
+    await getComposer(ana.page).press('Escape');
+    assert.equal(await getComposer(ana.page).inputValue(), 'half a thought');
   });
 
   it('restores the draft even after a reload or a switch to another chat', async () => {
@@ -147,28 +147,28 @@ describe('chatting in a browser', () => {
       await ana.page.getByRole('menuitem', { name: 'Edit' }).click();
     };
     await editThree();
-    await draftSaved(ana.page, 'three');
+    await waitForDraft(ana.page, 'three');
     await ana.page.reload();
-    await ready(ana.page);
+    await waitForReady(ana.page);
     await ana.page.getByRole('button', { name: 'Cancel' }).click();
-    assert.equal(await composer(ana.page).inputValue(), 'half a thought');
+    assert.equal(await getComposer(ana.page).inputValue(), 'half a thought');
     await editThree();
-    await composer(ana.page).fill('three, corrected');
-    await openListed(ana.page, 'Rea Der');
-    await openListed(ana.page, 'Bo Lind');
+    await getComposer(ana.page).fill('three, corrected');
+    await openFromList(ana.page, 'Rea Der');
+    await openFromList(ana.page, 'Bo Lind');
     await ana.page.getByRole('button', { name: 'Save' }).click();
-    assert.equal(await composer(ana.page).inputValue(), 'half a thought');
-    await until(bo.page, (rows) => rows[3]?.text === 'three, corrected');
+    assert.equal(await getComposer(ana.page).inputValue(), 'half a thought');
+    await waitForRows(bo.page, (rows) => rows[3]?.text === 'three, corrected');
   });
 
   it('keeps a draft across a reload', async () => {
-    await draftSaved(ana.page, 'half a thought');
+    await waitForDraft(ana.page, 'half a thought');
     await ana.page.reload();
-    await ready(ana.page);
+    await waitForReady(ana.page);
     await ana.page.waitForFunction(
       () => document.querySelector('textarea')?.value === 'half a thought',
     );
-    await composer(ana.page).fill('');
+    await getComposer(ana.page).fill('');
   });
 
   it('keeps the scroll position and shows 50 on the button when 50 messages arrive while reading history (case 27)', async () => {
@@ -178,7 +178,7 @@ describe('chatting in a browser', () => {
     const numbered = (stem: string, length: number): string[] =>
       Array.from({ length }, (_, i) => `${stem} ${i}`);
     await sendTexts(script, direct, numbered('before', 80));
-    await until(ana.page, (rows) => rows.at(-1)?.text === 'before 79');
+    await waitForRows(ana.page, (rows) => rows.at(-1)?.text === 'before 79');
     await ana.page.locator('.list-row .badge').waitFor({ state: 'detached' });
     await ana.page.mouse.move(700, 400);
     await ana.page.mouse.wheel(0, -1_500);
@@ -196,9 +196,9 @@ describe('chatting in a browser', () => {
     await sendTexts(script, direct, numbered('after', 50));
     await ana.page.locator('[data-below="50"]').waitFor();
     assert.deepEqual(await firstInView(ana.page), before);
-    assert.equal((await texts(ana.page)).includes('after 0'), false);
+    assert.equal((await readTexts(ana.page)).includes('after 0'), false);
     await ana.page.locator('.jump').click();
-    await until(ana.page, (rows) => rows.at(-1)?.text === 'after 49');
+    await waitForRows(ana.page, (rows) => rows.at(-1)?.text === 'after 49');
     await ana.page.locator('.jump').waitFor({ state: 'detached' });
   });
 
@@ -206,41 +206,44 @@ describe('chatting in a browser', () => {
     const most = await wheelUpTo(ana.page, 'one, corrected');
     assert.ok(most <= 120, `${most} rows`);
     await send(ana.page, 'back at the end');
-    await until(ana.page, (rows) => rows.at(-1)?.text === 'back at the end' && areSettled(rows));
+    await waitForRows(
+      ana.page,
+      (rows) => rows.at(-1)?.text === 'back at the end' && areSettled(rows),
+    );
   });
 
   it('reports an edit of an unloaded row and keeps the text, then saves it once the row is loaded', async () => {
     await wheelUpTo(ana.page, 'one, corrected');
     // Use the keyboard, because a click target would still be moving while older pages load.
     await ana.page.locator('.row.mine', { hasText: 'one, corrected' }).press('e');
-    await composer(ana.page).fill('one, at last');
-    await draftSaved(ana.page, 'one, at last');
+    await getComposer(ana.page).fill('one, at last');
+    await waitForDraft(ana.page, 'one, at last');
     await ana.page.reload();
-    await ready(ana.page);
-    const rows = await until(ana.page, (now) => now.length > 0);
+    await waitForReady(ana.page);
+    const rows = await waitForRows(ana.page, (now) => now.length > 0);
     assert.ok(rows.every((row) => row.text !== 'one, corrected'));
     await ana.page.getByRole('button', { name: 'Save' }).click();
     await ana.page.getByText('This message isn’t loaded yet.').waitFor();
-    assert.equal(await composer(ana.page).inputValue(), 'one, at last');
+    assert.equal(await getComposer(ana.page).inputValue(), 'one, at last');
     await wheelUpTo(ana.page, 'one, corrected');
     await ana.page.getByRole('button', { name: 'Save' }).click();
-    await until(ana.page, (now) => now.some((row) => row.text === 'one, at last'));
+    await waitForRows(ana.page, (now) => now.some((row) => row.text === 'one, at last'));
     assert.equal(await ana.page.getByText('This message isn’t loaded yet.').count(), 0);
   });
 
   it('shows a rejected change on its row and lets the user discard it', async () => {
-    await openListed(ana.page, 'Rea Der');
+    await openFromList(ana.page, 'Rea Der');
     await send(ana.page, 'to be deleted');
-    const rows = await until(ana.page, (now) => areSettled(now) && now.length > 0);
+    const rows = await waitForRows(ana.page, (now) => areSettled(now) && now.length > 0);
     const { key = '', sequence = 0 } = rows.at(-1) ?? {};
     const script = await logIn(server.url, ana.username);
-    ana.device.proxy.cut();
+    ana.device.proxy.disconnect();
     await ana.page.locator(`[data-key="${key}"]`).click({ button: 'right' });
     await ana.page.getByRole('menuitem', { name: 'Edit' }).click();
-    await composer(ana.page).fill('edited too late');
+    await getComposer(ana.page).fill('edited too late');
     await ana.page.getByRole('button', { name: 'Save' }).click();
     await deleteMessage(script, await openId(ana.page), sequence);
-    await comeOnline(ana.device);
+    await goOnline(ana.device);
     const row = ana.page.locator(`[data-key="${key}"]`);
     await row.locator('.tick-failed').waitFor();
     await row.click({ button: 'right' });
@@ -248,15 +251,15 @@ describe('chatting in a browser', () => {
     await menu.getByText('Change not saved. The message has been deleted.').waitFor();
     await menu.getByRole('menuitem', { name: 'Discard' }).click();
     await row.locator('.tick-failed').waitFor({ state: 'detached' });
-    await openListed(ana.page, 'Bo Lind');
+    await openFromList(ana.page, 'Bo Lind');
   });
 
   it('marks rows as read while more keep arriving', async () => {
     const script = await logIn(server.url, ana.username);
     const id = await openId(ana.page);
-    await openListed(bo.page, 'Ana Ruiz');
+    await openFromList(bo.page, 'Ana Ruiz');
     await send(ana.page, 'flow begins');
-    await until(ana.page, (now) => now.at(-1)?.text === 'flow begins' && areSettled(now));
+    await waitForRows(ana.page, (now) => now.at(-1)?.text === 'flow begins' && areSettled(now));
     let isOver = false;
     const flow = (async () => {
       for (let i = 0; i < 40; i++) {
@@ -265,7 +268,7 @@ describe('chatting in a browser', () => {
       }
       isOver = true;
     })();
-    await until(ana.page, (now) =>
+    await waitForRows(ana.page, (now) =>
       now.some((row) => row.text === 'flow 0' && row.state === 'READ'),
     );
     assert.equal(isOver, false);
@@ -302,8 +305,8 @@ describe('chatting in a browser', () => {
     await ana.page.getByLabel(/^Group name/).fill('Crew');
     await ana.page.getByRole('button', { name: /^Create group \(/ }).click();
     await send(ana.page, 'welcome');
-    await openListed(bo.page, 'Crew');
-    await until(bo.page, (rows) => rows.at(-1)?.text === 'welcome');
+    await openFromList(bo.page, 'Crew');
+    await waitForRows(bo.page, (rows) => rows.at(-1)?.text === 'welcome');
     await ana.page.getByRole('button', { name: 'Members and details' }).click();
     await ana.page.getByRole('button', { name: 'Actions for Bo Lind' }).click();
     await ana.page.getByRole('menuitem', { name: 'Make admin' }).click();
@@ -318,8 +321,8 @@ describe('chatting in a browser', () => {
   });
 
   it('shows the offline banner with the number of waiting messages until the connection returns', async () => {
-    await openListed(ana.page, 'Bo Lind');
-    ana.device.proxy.cut();
+    await openFromList(ana.page, 'Bo Lind');
+    ana.device.proxy.disconnect();
     await send(ana.page, 'patience');
     const tab = ana.page.locator('[data-status="offline"]');
     await tab.waitFor();
@@ -327,9 +330,9 @@ describe('chatting in a browser', () => {
       (await tab.textContent())?.trim(),
       'Offline. 1 message will send when you reconnect.',
     );
-    await comeOnline(ana.device);
+    await goOnline(ana.device);
     await tab.waitFor({ state: 'detached' });
-    await until(ana.page, (rows) => rows.at(-1)?.text === 'patience' && areSettled(rows));
+    await waitForRows(ana.page, (rows) => rows.at(-1)?.text === 'patience' && areSettled(rows));
   });
 
   it('removes this device’s data on sign-out', async () => {
@@ -341,11 +344,11 @@ describe('chatting in a browser', () => {
   });
 
   it('makes no third-party requests and violates no policy (case 48)', () => {
-    assert.deepEqual(pageFaults, []);
+    assert.deepEqual(pageErrors, []);
   });
 
   it('finds an old message by one of its words and jumps to it on a click', async () => {
-    const person = await company.join('finder', 'Finn Der');
+    const person = await company.createUser('finder', 'Finn Der');
     const caller = await logIn(server.url, person.username);
     const direct = `direct:${(await logIn(server.url, bo.username)).userId}`;
     await sendTexts(caller, direct, ['the Känguru hops']);
@@ -384,12 +387,12 @@ async function openId(page: Page): Promise<string> {
 async function wheelUpTo(page: Page, text: string): Promise<number> {
   await page.mouse.move(700, 400);
   let most = 0;
-  for (let i = 0; i < 80 && !(await texts(page)).includes(text); i++) {
+  for (let i = 0; i < 80 && !(await readTexts(page)).includes(text); i++) {
     await page.mouse.wheel(0, -500);
     await page.waitForTimeout(40);
-    most = Math.max(most, (await seen(page)).length);
+    most = Math.max(most, (await readRows(page)).length);
   }
-  assert.ok((await texts(page)).includes(text), text);
+  assert.ok((await readTexts(page)).includes(text), text);
   return most;
 }
 

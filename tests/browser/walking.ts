@@ -1,8 +1,8 @@
 /** Steps shared by all walkthroughs, and assertions that must hold for all participants. */
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
-import type { Person } from './company.ts';
-import { areSettled, composer, type SeenRow, until } from './person.ts';
+import type { TestUser } from './company.ts';
+import { areSettled, getComposer, type RenderedRow, waitForRows } from './person.ts';
 
 const LATE_MS = 40_000;
 
@@ -10,17 +10,17 @@ const LATE_MS = 40_000;
  * Asserts that all users have the same rows at the same positions, that each text appears once, and that each user's
  * messages are in send order.
  */
-export async function agree(
-  people: readonly Person[],
+export async function assertSameRows(
+  people: readonly TestUser[],
   texts: readonly string[],
 ): Promise<string[]> {
   const orders: string[][] = [];
   for (const { page } of people) {
-    const rows = await until(page, (now) => now.length >= texts.length && areSettled(now), {
+    const rows = await waitForRows(page, (now) => now.length >= texts.length && areSettled(now), {
       ms: LATE_MS,
       what: `not ${texts.length} rows`,
     });
-    orders.push(rows.map(placeOf));
+    orders.push(rows.map(formatRow));
     assert.deepEqual(rows.map((row) => row.text).toSorted(), texts.toSorted());
     for (const each of people) {
       const own = (all: readonly string[]): string[] =>
@@ -32,7 +32,7 @@ export async function agree(
   return orders[0] ?? [];
 }
 
-export function placeOf(row: SeenRow): string {
+export function formatRow(row: RenderedRow): string {
   return `${row.sequence} ${row.key} ${row.text}`;
 }
 
@@ -56,12 +56,12 @@ export async function watchStates(page: Page): Promise<void> {
 }
 
 /** Returns the recorded states without duplicates. The stored state, used while no recipient is connected, counts as sent. */
-export async function watchedStates(page: Page): Promise<string[]> {
+export async function getWatchedStates(page: Page): Promise<string[]> {
   const states = await page.evaluate(() => (window as unknown as { states: string[] }).states);
   return [...new Set(states.map((state) => (state === 'STORED' ? 'SENT' : state)))];
 }
 
-export async function makeGroup(
+export async function createGroup(
   page: Page,
   name: string,
   members: readonly string[],
@@ -74,5 +74,5 @@ export async function makeGroup(
   }
   await page.getByLabel(/^Group name/).fill(name);
   await page.getByRole('button', { name: /^Create group \(/ }).click();
-  await composer(page).waitFor();
+  await getComposer(page).waitFor();
 }

@@ -1,6 +1,6 @@
 /** WebKitGTK on a virtual display, driven through W3C WebDriver: https://www.w3.org/TR/webdriver2/#endpoints */
 import assert from 'node:assert/strict';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import type { BrowserProcesses } from './browser-processes.ts';
 import { type Command, WebDriverPage } from './webdriver.ts';
 
@@ -12,7 +12,7 @@ const ENDPOINTS: Readonly<Record<Command, string>> = {
 };
 
 export async function openWebKit(processes: BrowserProcesses): Promise<WebDriverPage> {
-  const port = await freePort();
+  const port = await findFreePort();
   processes.start('WebKitWebDriver', [`--port=${port}`, '--host=127.0.0.1'], {
     DISPLAY: await startDisplay(processes),
     // There is no GPU, and emulating one is slow.

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { check, type Promised } from './chat-checker.ts';
+import { checkHistory, type ViolationKind } from './chat-checker.ts';
 import type {
-  Committed,
+  CommittedEvent,
   FinalRow,
   History,
   HistoryEvent,
-  Invoked,
-  Marked,
-  Seen,
+  InvokedEvent,
+  MarkerEvent,
+  SeenEvent,
 } from './history.ts';
 
 const C = 'cnv_1';
 
-function invoked(n: number, at: number, more: Partial<Invoked> = {}): Invoked {
+function invoked(n: number, at: number, more: Partial<InvokedEvent> = {}): InvokedEvent {
   return {
     is: 'invoked',
     at,
@@ -27,10 +27,10 @@ function invoked(n: number, at: number, more: Partial<Invoked> = {}): Invoked {
     ...more,
   };
 }
-function committed(n: number, at: number, more: Partial<Committed> = {}): Committed {
+function committed(n: number, at: number, more: Partial<CommittedEvent> = {}): CommittedEvent {
   return { is: 'committed', at, op: `op${n}`, sequence: n, timeMs: 1000 + n, ...more };
 }
-function seen(n: number, at: number, more: Partial<Seen> = {}): Seen {
+function seen(n: number, at: number, more: Partial<SeenEvent> = {}): SeenEvent {
   return {
     is: 'seen',
     at,
@@ -61,7 +61,7 @@ function row(n: number, more: Partial<FinalRow> = {}): FinalRow {
     ...more,
   };
 }
-function marked(at: number, delivered: number, read: number): Marked {
+function marked(at: number, delivered: number, read: number): MarkerEvent {
   return {
     is: 'marked',
     at,
@@ -89,51 +89,53 @@ const GOOD: HistoryEvent[] = [
 ];
 const ROWS = [row(1), row(2), row(3)];
 
-function judge(
+function findViolations(
   events: readonly HistoryEvent[],
   rows: readonly FinalRow[] = ROWS,
   more: History['finals'] = [],
-): Promised[] {
-  return check({ events, finals: [{ conversation: C, rows }, ...more] }).violations.map(
+): ViolationKind[] {
+  return checkHistory({ events, finals: [{ conversation: C, rows }, ...more] }).violations.map(
     ({ promise }) => promise,
   );
 }
 
 describe('the chat checker', () => {
   it('finds no violation in a valid history', () => {
-    assert.deepEqual(check({ events: GOOD, finals: [{ conversation: C, rows: ROWS }] }), {
+    assert.deepEqual(checkHistory({ events: GOOD, finals: [{ conversation: C, rows: ROWS }] }), {
       violations: [],
       counts: { invoked: 3, committed: 3, refused: 0, unknown: 0, seen: 3, rows: 3 },
     });
   });
   it('allows a send with an unknown outcome to appear once or not at all', () => {
-    assert.deepEqual(judge([...GOOD, invoked(4, 50)]), []);
-    assert.deepEqual(judge([...GOOD, invoked(4, 50)], [...ROWS, row(4)]), []);
+    assert.deepEqual(findViolations([...GOOD, invoked(4, 50)]), []);
+    assert.deepEqual(findViolations([...GOOD, invoked(4, 50)], [...ROWS, row(4)]), []);
   });
 
-  const cases: Partial<Record<Promised, () => Promised[]>> = {
-    lost: () => judge(GOOD, ROWS.slice(0, 2)).filter((promise) => promise !== 'phantom'),
-    'not-dense': () => judge([invoked(1, 1), invoked(3, 2)], [row(1), row(3)]),
+  const cases: Partial<Record<ViolationKind, () => ViolationKind[]>> = {
+    lost: () => findViolations(GOOD, ROWS.slice(0, 2)).filter((promise) => promise !== 'phantom'),
+    'not-dense': () => findViolations([invoked(1, 1), invoked(3, 2)], [row(1), row(3)]),
     duplicate: () =>
-      judge(
+      findViolations(
         [...GOOD, invoked(4, 50)],
         [...ROWS, row(4, { clientMessageId: 'm1', clientSeq: 4, content: 'text1' })],
       ),
-    phantom: () => judge(GOOD, [...ROWS, row(4)]),
-    altered: () => judge(GOOD, [row(1), row(2), row(3, { content: 'other' })]).slice(0, 1),
+    phantom: () => findViolations(GOOD, [...ROWS, row(4)]),
+    altered: () => findViolations(GOOD, [row(1), row(2), row(3, { content: 'other' })]).slice(0, 1),
     'refused-but-there': () =>
-      judge(
+      findViolations(
         [...GOOD, invoked(4, 50), { is: 'refused', at: 51, op: 'op4', reason: 'BLOCKED' }],
         [...ROWS, row(4)],
       ),
     'replicas-differ': () =>
-      judge(GOOD, ROWS, [{ conversation: C, rows: [row(1), row(2), row(3, { timeMs: 9 })] }]),
-    'reader-order': () => judge([...GOOD, seen(1, 50)]),
-    'reader-repeats': () => judge([...GOOD, seen(3, 50)]),
+      findViolations(GOOD, ROWS, [
+        { conversation: C, rows: [row(1), row(2), row(3, { timeMs: 9 })] },
+      ]),
+    'reader-order': () => findViolations([...GOOD, seen(1, 50)]),
+    'reader-repeats': () => findViolations([...GOOD, seen(3, 50)]),
     'reader-skips': () =>
-      judge(GOOD.filter((event) => event.is !== 'seen' || event.sequence !== 2)),
+      findViolations(GOOD.filter((event) => event.is !== 'seen' || event.sequence !== 2)),
     fifo: () =>
-      judge(
+      findViolations(
         [invoked(1, 1), invoked(2, 1)],
         [
           row(1, { clientMessageId: 'm2', clientSeq: 2, content: 'text2' }),
@@ -141,7 +143,7 @@ describe('the chat checker', () => {
         ],
       ),
     'real-time': () =>
-      judge(
+      findViolations(
         [
           invoked(1, 1, { outbox: 'a' }),
           committed(1, 5, { sequence: 2, timeMs: 1002 }),
@@ -153,19 +155,23 @@ describe('the chat checker', () => {
           row(2, { clientMessageId: 'm1', outbox: 'a', content: 'text1' }),
         ],
       ),
-    'stamp-falls': () => judge([invoked(1, 1), invoked(2, 1)], [row(1), row(2, { timeMs: 5 })]),
-    'two-answers': () => judge([...GOOD, committed(1, 60, { sequence: 2 })]),
+    'stamp-falls': () =>
+      findViolations([invoked(1, 1), invoked(2, 1)], [row(1), row(2, { timeMs: 5 })]),
+    'two-answers': () => findViolations([...GOOD, committed(1, 60, { sequence: 2 })]),
     'wrong-answer': () =>
-      judge(
+      findViolations(
         [invoked(1, 1), invoked(2, 1), committed(1, 3, { sequence: 2, timeMs: 1002 })],
         ROWS.slice(0, 2),
       ),
-    'mark-falls': () => judge([...GOOD, marked(50, 2, 2)]),
-    'mark-beyond': () => judge([...GOOD, marked(50, 4, 3)]),
+    'mark-falls': () => findViolations([...GOOD, marked(50, 2, 2)]),
+    'mark-beyond': () => findViolations([...GOOD, marked(50, 4, 3)]),
     'shown-after-removal': () =>
-      judge([...GOOD, { is: 'removed', at: 25, user: 'bo', conversation: C, sequence: 2 }]),
+      findViolations([
+        ...GOOD,
+        { is: 'removed', at: 25, user: 'bo', conversation: C, sequence: 2 },
+      ]),
     'deleted-served': () =>
-      judge([
+      findViolations([
         ...GOOD,
         { is: 'deleted', at: 50, conversation: C, sequence: 2 },
         seen(2, 60, { from: 'page' }),
@@ -178,10 +184,13 @@ describe('the chat checker', () => {
   it('restarts the order after a gap, and excludes fetched pages from the order', () => {
     const events = GOOD.filter((event) => event.is !== 'seen' || event.sequence !== 2);
     assert.deepEqual(
-      judge([...events, { is: 'jumped', at: 30.5, reader: 'bo-1', conversation: C, to: 3 }]),
+      findViolations([
+        ...events,
+        { is: 'jumped', at: 30.5, reader: 'bo-1', conversation: C, to: 3 },
+      ]),
       [],
     );
-    assert.deepEqual(judge([...GOOD, seen(1, 70, { from: 'page' })]), []);
+    assert.deepEqual(findViolations([...GOOD, seen(1, 70, { from: 'page' })]), []);
   });
   it('checks a hundred thousand events in well under a second of CPU time', () => {
     const events: HistoryEvent[] = [];
@@ -195,13 +204,13 @@ describe('the chat checker', () => {
       );
       rows.push(row(n));
     }
-    assert.deepEqual(judge(events, rows), []);
+    assert.deepEqual(findViolations(events, rows), []);
   });
 
   it('requires the same device to fetch a skipped row if pushes may be lost', () => {
     const skipped = GOOD.filter((event) => event.is !== 'seen' || event.sequence !== 2);
-    const judged = (events: readonly HistoryEvent[]): Promised[] =>
-      check({
+    const judged = (events: readonly HistoryEvent[]): ViolationKind[] =>
+      checkHistory({
         events,
         finals: [{ conversation: C, rows: ROWS }],
         mayLosePushes: true,

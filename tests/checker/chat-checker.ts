@@ -5,20 +5,20 @@
  * members, and no deleted message served again.
  */
 import { appendFileSync } from 'node:fs';
-import { STAMPS_FALL_MS_MIN } from '../../core/clock.ts';
+import { CLOCK_CORRECTION_MS_MIN } from '../../core/clock.ts';
 import type {
-  Committed,
+  CommittedEvent,
   FinalLog,
   FinalRow,
   History,
   HistoryEvent,
-  Invoked,
-  Joined,
-  Removed,
-  Seen,
+  InvokedEvent,
+  JoinedEvent,
+  RemovedEvent,
+  SeenEvent,
 } from './history.ts';
 
-export type Promised =
+export type ViolationKind =
   | 'lost'
   | 'not-dense'
   | 'duplicate'
@@ -40,7 +40,7 @@ export type Promised =
   | 'deleted-served';
 
 export interface Violation {
-  readonly promise: Promised;
+  readonly promise: ViolationKind;
   readonly text: string;
 }
 
@@ -58,7 +58,7 @@ export interface Verdict {
 
 const VIOLATIONS_MAX = 100;
 
-export function check(history: History): Verdict {
+export function checkHistory(history: History): Verdict {
   const verdict = new Checker(history).run();
   // The test runner detects violations through this file, and never reruns a test file after a violation.
   const file = process.env['VIOLATIONS_FILE'];
@@ -67,8 +67,8 @@ export function check(history: History): Verdict {
 }
 
 interface Op {
-  readonly invoked: Invoked;
-  committed: Committed | undefined;
+  readonly invoked: InvokedEvent;
+  committed: CommittedEvent | undefined;
   refused: boolean;
 }
 
@@ -76,7 +76,7 @@ class Checker {
   readonly #history: History;
   readonly #violations: Violation[] = [];
   /** Pushed rows that skipped a sequence. */
-  readonly #skips: { readonly event: Seen; readonly before: number }[] = [];
+  readonly #skips: { readonly event: SeenEvent; readonly before: number }[] = [];
   readonly #ops = new Map<string, Op>();
   readonly #byName = new Map<string, Op>();
   /** Maps each conversation to its rows by sequence, taken from its first final log. */
@@ -90,12 +90,12 @@ class Checker {
     const { events, finals } = this.#history;
     this.#readSends(events);
     for (const log of finals) this.#readLog(log);
-    for (const op of this.#ops.values()) this.#judgeSend(op);
-    this.#judgeFifo();
-    this.#judgeRealTime(events);
-    this.#judgeReaders(events);
-    this.#judgeSkips(events);
-    this.#judgeMarks(events);
+    for (const op of this.#ops.values()) this.#checkSend(op);
+    this.#checkFifo();
+    this.#checkRealTime(events);
+    this.#checkReaders(events);
+    this.#checkSkips(events);
+    this.#checkMarkers(events);
     const ops = [...this.#ops.values()];
     const committed = ops.filter((op) => op.committed !== undefined).length;
     const refused = ops.filter((op) => op.refused).length;
@@ -112,7 +112,7 @@ class Checker {
     };
   }
 
-  #broken(promise: Promised, text: string): void {
+  #broken(promise: ViolationKind, text: string): void {
     if (this.#violations.length < VIOLATIONS_MAX) this.#violations.push({ promise, text });
   }
 
@@ -131,7 +131,7 @@ class Checker {
     }
   }
 
-  #readCommit(event: Committed): void {
+  #readCommit(event: CommittedEvent): void {
     const op = this.#ops.get(event.op);
     if (op === undefined) return;
     const before = op.committed;
@@ -160,17 +160,17 @@ class Checker {
       if (row.sequence !== previous + 1)
         this.#broken('not-dense', `${log.conversation}: ${row.sequence} follows ${previous}`);
       // Timestamps may decrease by more than this threshold after a clock correction.
-      if (row.timeMs < stamp && stamp - row.timeMs <= STAMPS_FALL_MS_MIN)
+      if (row.timeMs < stamp && stamp - row.timeMs <= CLOCK_CORRECTION_MS_MIN)
         this.#broken('stamp-falls', `${log.conversation}: the stamp falls at ${row.sequence}`);
       previous = row.sequence;
       stamp = row.timeMs;
       rows.set(row.sequence, row);
-      if (!row.server) this.#judgeRow(log.conversation, row, names);
+      if (!row.server) this.#checkRow(log.conversation, row, names);
     }
     this.#logs.set(log.conversation, rows);
   }
 
-  #judgeRow(conversation: string, row: FinalRow, names: Map<string, number>): void {
+  #checkRow(conversation: string, row: FinalRow, names: Map<string, number>): void {
     for (const name of [
       row.clientMessageId,
       row.outbox === '' ? '' : `${row.outbox}/${row.clientSeq}`,
@@ -216,14 +216,14 @@ class Checker {
     }
   }
 
-  #judgeSend({ invoked, committed, refused }: Op): void {
+  #checkSend({ invoked, committed, refused }: Op): void {
     const rows = this.#logs.get(invoked.conversation);
     if (rows === undefined) {
       if (committed !== undefined) this.#broken('lost', `${invoked.op}: its conversation is gone`);
       return;
     }
     if (committed === undefined) {
-      if (refused && this.#standsIn(rows, invoked))
+      if (refused && this.#isInLog(rows, invoked))
         this.#broken(
           'refused-but-there',
           `${invoked.op} was refused for good and stands in the log`,
@@ -245,14 +245,14 @@ class Checker {
       this.#broken('wrong-answer', `${invoked.op}: its time changed after the acknowledgement`);
   }
 
-  #standsIn(rows: ReadonlyMap<number, FinalRow>, invoked: Invoked): boolean {
+  #isInLog(rows: ReadonlyMap<number, FinalRow>, invoked: InvokedEvent): boolean {
     for (const row of rows.values())
       if (row.clientMessageId === invoked.clientMessageId) return true;
     return false;
   }
 
   /** Within one outbox and conversation, client numbers increase with sequences. */
-  #judgeFifo(): void {
+  #checkFifo(): void {
     for (const [conversation, rows] of this.#logs) {
       const last = new Map<string, number>();
       for (const row of rows.values()) {
@@ -269,7 +269,7 @@ class Checker {
   }
 
   /** A send that starts after another send has committed must have a higher sequence (G4). */
-  #judgeRealTime(events: readonly HistoryEvent[]): void {
+  #checkRealTime(events: readonly HistoryEvent[]): void {
     const highest = new Map<string, { at: number; sequence: number; before: number }>();
     const floor = new Map<string, number>();
     for (const event of sorted(events)) {
@@ -299,14 +299,14 @@ class Checker {
     }
   }
 
-  #judgeReaders(events: readonly HistoryEvent[]): void {
+  #checkReaders(events: readonly HistoryEvent[]): void {
     const cursors = new Map<string, number>();
     const away = new Map<string, number>();
     const deleted = new Map<string, number>();
     for (const event of sorted(events)) {
       switch (event.is) {
         case 'seen':
-          this.#judgeSeen(event, cursors, away, deleted);
+          this.#checkSeen(event, cursors, away, deleted);
           break;
         case 'jumped':
           cursors.set(`${event.reader} ${event.conversation}`, event.to === 0 ? -1 : event.to - 1);
@@ -323,14 +323,14 @@ class Checker {
     }
   }
 
-  #moved(event: Removed | Joined, away: Map<string, number>): void {
+  #moved(event: RemovedEvent | JoinedEvent, away: Map<string, number>): void {
     const key = `${event.user} ${event.conversation}`;
     if (event.is === 'removed') away.set(key, event.sequence);
     else away.delete(key);
   }
 
   // biome-ignore format: one signature
-  #judgeSeen(event: Seen, cursors: Map<string, number>, away: ReadonlyMap<string, number>, deleted: ReadonlyMap<string, number>): void {
+  #checkSeen(event: SeenEvent, cursors: Map<string, number>, away: ReadonlyMap<string, number>, deleted: ReadonlyMap<string, number>): void {
     const place = `${event.conversation}/${event.sequence}`;
     const row = this.#logs.get(event.conversation)?.get(event.sequence);
     if (row === undefined) this.#broken('phantom', `${event.reader} saw ${place}, which is not in the log`);
@@ -352,7 +352,7 @@ class Checker {
   }
 
   /** A row that a device skipped on one connection may have been fetched on a later one. */
-  #judgeSkips(events: readonly HistoryEvent[]): void {
+  #checkSkips(events: readonly HistoryEvent[]): void {
     const got = new Set<string>();
     if (this.#history.mayLosePushes === true)
       for (const event of events) if (event.is === 'seen') got.add(seenBy(event, event.sequence));
@@ -366,7 +366,7 @@ class Checker {
     }
   }
 
-  #judgeMarks(events: readonly HistoryEvent[]): void {
+  #checkMarkers(events: readonly HistoryEvent[]): void {
     const last = new Map<string, { delivered: number; read: number }>();
     for (const event of sorted(events)) {
       if (event.is !== 'marked') continue;
@@ -391,7 +391,7 @@ const orders = new WeakMap<readonly HistoryEvent[], readonly HistoryEvent[]>();
 
 /** Sorted by time. Events with the same time keep their order. */
 /** A reader's name is the device name followed by its connection number. */
-function seenBy({ reader, conversation }: Seen, sequence: number): string {
+function seenBy({ reader, conversation }: SeenEvent, sequence: number): string {
   return `${reader.replace(/#.*$/, '')} ${conversation}/${sequence}`;
 }
 

@@ -5,7 +5,7 @@
  */
 
 /** A send was passed to a client or transmitted. `op` identifies the logical operation, not an individual retry. */
-export interface Invoked {
+export interface InvokedEvent {
   readonly is: 'invoked';
   readonly at: number;
   readonly op: string;
@@ -19,7 +19,7 @@ export interface Invoked {
   readonly content: string;
 }
 
-export interface Committed {
+export interface CommittedEvent {
   readonly is: 'committed';
   readonly at: number;
   readonly op: string;
@@ -36,7 +36,7 @@ export interface Refused {
 }
 
 /** A row reached a reader by push, page or sync. `from` specifies which. */
-export interface Seen {
+export interface SeenEvent {
   readonly is: 'seen';
   readonly at: number;
   /** Identifies a device's view, whose rows are checked for order and duplicates. */
@@ -64,7 +64,7 @@ export interface Jumped {
   readonly to: number;
 }
 
-export interface Removed {
+export interface RemovedEvent {
   readonly is: 'removed';
   readonly at: number;
   readonly user: string;
@@ -73,7 +73,7 @@ export interface Removed {
   readonly sequence: number;
 }
 
-export interface Joined {
+export interface JoinedEvent {
   readonly is: 'joined';
   readonly at: number;
   readonly user: string;
@@ -90,7 +90,7 @@ export interface Deleted {
 }
 
 /** A user's markers as seen by a reader. */
-export interface Marked {
+export interface MarkerEvent {
   readonly is: 'marked';
   readonly at: number;
   readonly reader: string;
@@ -102,15 +102,15 @@ export interface Marked {
 }
 
 export type HistoryEvent =
-  | Invoked
-  | Committed
+  | InvokedEvent
+  | CommittedEvent
   | Refused
-  | Seen
+  | SeenEvent
   | Jumped
-  | Removed
-  | Joined
+  | RemovedEvent
+  | JoinedEvent
   | Deleted
-  | Marked;
+  | MarkerEvent;
 
 /** All rows of a conversation, read at the end of the run, in order from the first row to the head. */
 export interface FinalLog {

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
-import { BackupKit } from '../system/backup-kit.ts';
-import { Sender } from '../system/media-kit.ts';
+import { BackupRunner } from '../system/backup-kit.ts';
+import { MediaClient } from '../system/media-kit.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 
 const SENT = 30;
@@ -23,13 +23,13 @@ describe('a backup of one of three nodes', () => {
   });
 
   it('contains the accounts and the messages that other nodes acknowledged, and can run standalone', async () => {
-    const ana = await Sender.signUp(cluster, 'ana');
-    const bob = await Sender.signUp(cluster, 'bob');
+    const ana = await MediaClient.signUp(cluster, 'ana');
+    const bob = await MediaClient.signUp(cluster, 'bob');
     for (let i = 0; i < SENT; i++)
-      await ana.get(`POST /v1/conversations/direct:${bob.userId}/messages`, {
+      await ana.requestOk(`POST /v1/conversations/direct:${bob.userId}/messages`, {
         body: { message: { text: { body: `message ${i}` } } },
       });
-    const kit = new BackupKit(server);
+    const kit = new BackupRunner(server);
     // As an operator would, pass only the node's directory and none of its other settings.
     const node = { PARLEY_DATA_DIR: join(cluster.dataDir, 'node-2'), PARLEY_NODE_ID: '1' };
     const made = await kit.run(['backup', 'to', kit.place], node);
@@ -38,8 +38,10 @@ describe('a backup of one of three nodes', () => {
     const restored = await kit.run(['restore', join(kit.place, 'node-2')]);
     assert.equal(restored.code, 0, restored.said);
     await server.start();
-    const here = bob.at(server);
-    const { messages } = await here.get(`GET /v1/conversations/direct:${ana.userId}/messages`);
+    const here = bob.withServer(server);
+    const { messages } = await here.requestOk(
+      `GET /v1/conversations/direct:${ana.userId}/messages`,
+    );
     assert.equal((messages as readonly unknown[]).length, SENT);
   });
 });

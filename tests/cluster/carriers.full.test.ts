@@ -6,25 +6,25 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
-import { metricOf } from '../../bench/fleet.ts';
+import { fetchMetric } from '../../bench/fleet.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { Talk } from './talking.ts';
+import { ChatTraffic } from './talking.ts';
 
 describe('three nodes and clients without WebSockets', () => {
   let cluster: ClusterProcess | undefined;
-  let talk: Talk | undefined;
+  let talk: ChatTraffic | undefined;
   before(async () => {
     cluster = await ClusterProcess.start();
   });
   after(async () => {
-    await talk?.leave();
+    await talk?.stop();
     await cluster?.remove();
   });
 
   async function overAll(name: string): Promise<number> {
     const nodes = cluster?.nodes ?? [];
-    const each = nodes.map(({ url }) => metricOf(url, `parley_gateway_${name}`));
+    const each = nodes.map(({ url }) => fetchMetric(url, `parley_gateway_${name}`));
     return (await Promise.all(each)).reduce((sum, value) => sum + value, 0);
   }
 
@@ -35,23 +35,28 @@ describe('three nodes and clients without WebSockets', () => {
       const isEmpty = async (): Promise<boolean> => (await overAll('connections')) === 0;
       await waitFor(isEmpty, 'earlier sessions to end', { timeoutMs: 90_000 });
       const closes = await overAll('closes_total');
-      talk = await Talk.begin(cluster.url, `ana-${transport}`, `bob-${transport}`, transport);
-      talk.write(100);
-      await talk.progress(20);
+      talk = await ChatTraffic.create(
+        cluster.url,
+        `ana-${transport}`,
+        `bob-${transport}`,
+        transport,
+      );
+      talk.startSending(100);
+      await talk.waitForAcks(20);
       assert.ok((await overAll('passed_on_total')) > 0, 'requests came to other nodes');
       assert.equal(await overAll('closes_total'), closes, 'and no session was lost by that');
       for (const node of cluster.nodes.slice(0, IS_SOAK ? 3 : 1)) {
         await cluster.kill(node);
-        await cluster.servesAgain(node);
-        await talk.progress(5);
+        await cluster.waitForRestart(node);
+        await talk.waitForAcks(5);
       }
-      await talk.end();
+      await talk.finish();
       const [ana, bob] = talk.sides;
       assert.deepEqual([...ana.wrong, ...bob.wrong], []);
       const accepted = new Map([...ana.accepted, ...bob.accepted]);
       assert.equal(accepted.size, ana.sent.length + bob.sent.length);
       for (const { seen } of talk.sides)
         for (const [sequence, text] of accepted) assert.equal(seen.get(sequence), text);
-      await talk.leave();
+      await talk.stop();
     });
 });

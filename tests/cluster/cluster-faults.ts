@@ -1,6 +1,6 @@
 /** Faults that can be injected into one of three nodes at any time without causing message loss. */
 import type { ClusterProcess } from '../../bench/cluster-process.ts';
-import { metricOf } from '../../bench/fleet.ts';
+import { fetchMetric } from '../../bench/fleet.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 
@@ -8,16 +8,16 @@ const FAULTS = ['killed', 'stopped', 'wiped'] as const;
 const STOPPED_MS_MAX = 6_000;
 const LEVEL_DEADLINE_MS = 300_000;
 const TAKE_OVER_DEADLINE_MS = 60_000;
-const LOOK_MS = 500;
+const POLL_INTERVAL_MS = 500;
 /** The shard count of a new cluster. */
 const SHARDS = 16;
-const ENTRIES_UNDER_WAY = 50;
+const IN_FLIGHT_ENTRIES = 50;
 
 /**
  * Injects a fault into one node and returns when all nodes have caught up, because losing two disks at once would mean
  * losing a majority.
  */
-export async function strike(cluster: ClusterProcess, random: () => number): Promise<string> {
+export async function injectFault(cluster: ClusterProcess, random: () => number): Promise<string> {
   const node = cluster.nodes[Math.floor(random() * cluster.nodes.length)];
   const fault = FAULTS[Math.floor(random() * FAULTS.length)];
   if (node === undefined) throw new TypeError('no node serves');
@@ -27,21 +27,23 @@ export async function strike(cluster: ClusterProcess, random: () => number): Pro
     process.kill(node.pid, 'SIGCONT');
   } else {
     await cluster.kill(node);
-    if (fault === 'wiped') cluster.loseDisk(node);
-    await cluster.servesAgain(node);
+    if (fault === 'wiped') cluster.wipeDisk(node);
+    await cluster.waitForRestart(node);
   }
-  await level(cluster);
+  await waitForCatchUp(cluster);
   return `node ${node.id} was ${fault}`;
 }
 
 /** Waits until every shard has a leader and all replicas have caught up, except for in-flight entries. */
-export async function level({
+export async function waitForCatchUp({
   nodes,
 }: {
   readonly nodes: readonly { readonly url: string }[];
 }): Promise<void> {
   const overAll = async (name: string): Promise<number> => {
-    const each = await Promise.all(nodes.map(({ url }) => metricOf(url, `parley_store_${name}`)));
+    const each = await Promise.all(
+      nodes.map(({ url }) => fetchMetric(url, `parley_store_${name}`)),
+    );
     return each.reduce((sum, value) => sum + value, 0);
   };
   // Require two consecutive checks, because a leader learns of a lost disk only from that node's next response.
@@ -55,26 +57,26 @@ export async function level({
     );
     // All reads go to leaders and a divergent follower repairs itself, so only this metric would reveal divergence.
     if (differences !== 0) throw new TypeError('replicas diverged after applying the same entry');
-    const isLevel = led === SHARDS && lacking === 0 && (lag ?? 0) <= ENTRIES_UNDER_WAY;
+    const isLevel = led === SHARDS && lacking === 0 && (lag ?? 0) <= IN_FLIGHT_ENTRIES;
     calm = isLevel ? calm + 1 : 0;
     state = `${led} shards led, ${lacking} lacking, lag ${lag}`;
     return calm >= 2;
   };
   await waitFor(isCalm, () => `all replicas to catch up: ${state}`, {
     timeoutMs: LEVEL_DEADLINE_MS,
-    intervalMs: LOOK_MS,
+    intervalMs: POLL_INTERVAL_MS,
   });
 }
 
 /** Waits until these nodes lead all shards. */
-export async function leadAll(nodes: readonly { readonly url: string }[]): Promise<void> {
+export async function waitForLeadership(nodes: readonly { readonly url: string }[]): Promise<void> {
   let each: number[] = [];
   await waitFor(
     async () => {
-      each = await Promise.all(nodes.map(({ url }) => metricOf(url, 'parley_store_shards_led')));
+      each = await Promise.all(nodes.map(({ url }) => fetchMetric(url, 'parley_store_shards_led')));
       return each.reduce((sum, led) => sum + led, 0) === SHARDS;
     },
     () => `the other nodes to take over: they lead ${each.join(' and ')} shards`,
-    { timeoutMs: TAKE_OVER_DEADLINE_MS, intervalMs: LOOK_MS },
+    { timeoutMs: TAKE_OVER_DEADLINE_MS, intervalMs: POLL_INTERVAL_MS },
   );
 }

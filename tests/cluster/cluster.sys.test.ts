@@ -6,19 +6,19 @@ import { after, before, describe, it } from 'mocha';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { Talk } from './talking.ts';
+import { ChatTraffic } from './talking.ts';
 
 describe('three nodes on one machine', () => {
   let cluster: ClusterProcess;
   let started: ClusterProcess | undefined;
-  let talk: Talk | undefined;
+  let talk: ChatTraffic | undefined;
 
   before(async () => {
     started = await ClusterProcess.start();
     cluster = started;
   });
   after(async () => {
-    await talk?.leave();
+    await talk?.stop();
     await started?.remove();
   });
 
@@ -38,29 +38,29 @@ describe('three nodes on one machine', () => {
   it('a client whose node is killed continues on another node', async () => {
     const [node] = cluster.nodes;
     assert.ok(node);
-    talk = await Talk.begin(node.url);
-    talk.write(100);
-    await talk.progress();
+    talk = await ChatTraffic.create(node.url);
+    talk.startSending(100);
+    await talk.waitForAcks();
     process.kill(node.pid, 'SIGKILL');
     await sleep(50);
-    talk.sides[0].write();
-    await talk.end();
+    talk.sides[0].startSending();
+    await talk.finish();
     assert.equal(cluster.nodes[0]?.pid, node.pid, 'it is not back yet');
     assert.deepEqual(talk.sides[0].wrong, []);
-    await talk.leave();
-    await cluster.servesAgain(node);
+    await talk.stop();
+    await cluster.waitForRestart(node);
   });
 
   it('two users receive each message once and in the same order while nodes are killed (R016)', async () => {
-    talk = await Talk.begin(cluster.url, 'cyn', 'dora');
-    talk.write(50);
+    talk = await ChatTraffic.create(cluster.url, 'cyn', 'dora');
+    talk.startSending(50);
     for (const node of cluster.nodes.slice(IS_SOAK ? 0 : 2)) {
-      await talk.progress();
+      await talk.waitForAcks();
       process.kill(node.pid, 'SIGKILL');
-      await cluster.servesAgain(node);
+      await cluster.waitForRestart(node);
     }
-    await talk.progress();
-    await talk.end();
+    await talk.waitForAcks();
+    await talk.finish();
     const [ana, bob] = talk.sides;
     assert.deepEqual([...ana.wrong, ...bob.wrong], []);
     const accepted = new Map([...ana.accepted, ...bob.accepted]);

@@ -8,16 +8,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { EmbeddedPostgres, postgresUrlOf } from '../../server/postgres/embedded-postgres.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
 import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
-import { Talk } from './talking.ts';
-import { leadAll } from './cluster-faults.ts';
-import { untilWell } from './well.ts';
+import { ChatTraffic } from './talking.ts';
+import { waitForLeadership } from './cluster-faults.ts';
+import { waitUntilHealthy } from './well.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const QUIET = '--disable-warning=ExperimentalWarning';
@@ -49,14 +49,14 @@ describe('adding and removing a cluster node', function () {
   const postgres = new EmbeddedPostgres({ dataDir: accounts });
   const nodes: ServerUnderTest[] = [];
   const added = new ServerUnderTest();
-  let talk: Talk | undefined;
+  let talk: ChatTraffic | undefined;
 
   before(async () => {
-    const url = postgresUrlOf(await postgres.start());
+    const url = formatPostgresUrl(await postgres.start());
     const keyFile = join(root, 'key');
     openKeyFile(keyFile, { isDataDirectoryNew: true, random: REAL_RANDOM });
     const addresses: string[] = [];
-    for (const node of [1, 2, 3]) addresses.push(`${node}=127.0.0.1:${await freePort()}`);
+    for (const node of [1, 2, 3]) addresses.push(`${node}=127.0.0.1:${await findFreePort()}`);
     for (const node of [1, 2, 3]) {
       const env = {
         PARLEY_NODE_ID: String(node),
@@ -70,7 +70,7 @@ describe('adding and removing a cluster node', function () {
     await Promise.all(nodes.map((node) => node.start({}, LEVEL_MS)));
   });
   after(async () => {
-    await talk?.leave();
+    await talk?.stop();
     await Promise.all([...nodes, added].map((node) => node.remove()));
     await postgres.stop();
     rmSync(root, { recursive: true, force: true });
@@ -96,11 +96,11 @@ describe('adding and removing a cluster node', function () {
   it('goes from three nodes to four and back without anyone missing a message', async () => {
     const [one, two] = nodes;
     assert.ok(one !== undefined && two !== undefined);
-    await untilWell(ask, 3);
-    talk = await Talk.begin([one.url, two.url]);
-    talk.write(500);
+    await waitUntilHealthy(ask, 3);
+    talk = await ChatTraffic.create([one.url, two.url]);
+    talk.startSending(500);
 
-    const place = `127.0.0.1:${await freePort()}`;
+    const place = `127.0.0.1:${await findFreePort()}`;
     const { out, said, status } = await ask('node', 'add', place);
     assert.equal(status, 0, said);
     assert.match(said, /It also gives access to PARLEY_POSTGRES_URL, including the password/);
@@ -120,7 +120,7 @@ describe('adding and removing a cluster node', function () {
     assert.match((await parley(elsewhere, 'join', code)).said, /the code has already been used/);
 
     await Promise.all([added.start({}, LEVEL_MS), restartInTurn(longer)]);
-    await untilWell(ask, 4);
+    await waitUntilHealthy(ask, 4);
     const { state, shardsHeld } = (
       JSON.parse((await ask('node', 'list', '--json')).out) as {
         readonly shardsHeld: number;
@@ -142,13 +142,13 @@ describe('adding and removing a cluster node', function () {
     assert.equal(`${shorter},4=${place}`, longer);
     // Node 4 still votes. Without it, most shards would have no majority during the last restart.
     await restartInTurn(shorter, (down) =>
-      leadAll([...nodes, added].filter((node) => node !== down)),
+      waitForLeadership([...nodes, added].filter((node) => node !== down)),
     );
-    await untilWell(ask, 3);
+    await waitUntilHealthy(ask, 3);
     assert.equal(await added.stop(), 0);
-    await untilWell(ask, 3);
+    await waitUntilHealthy(ask, 3);
 
-    await talk.end();
+    await talk.finish();
     const [ana, bob] = talk.sides;
     assert.deepEqual([...ana.wrong, ...bob.wrong], []);
     const accepted = new Map([...ana.accepted, ...bob.accepted]);

@@ -2,13 +2,13 @@
 import { rmSync } from 'node:fs';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
-import { leadAll, level } from './cluster-faults.ts';
-import type { Way } from './machine-network.ts';
+import { waitForLeadership, waitForCatchUp } from './cluster-faults.ts';
+import type { Direction } from './machine-network.ts';
 import type { Machine, Machines } from './machines.ts';
 
 /** Longer than an election, and often longer than the timeout for a silent connection. */
-const AWAY_MS_MIN = 1000;
-const AWAY_MS_MAX = 8000;
+const OUTAGE_MS_MIN = 1000;
+const OUTAGE_MS_MAX = 8000;
 
 interface Struck {
   readonly machines: Machines;
@@ -27,7 +27,11 @@ type Fault = (struck: Struck) => Promise<string>;
 const SHORT_FAULTS: readonly Fault[] = [
   ({ a, b, c, random }) => losePower([a, b, c], random),
   (struck) =>
-    part(struck, [...between(struck.a, struck.b), ...between(struck.a, struck.c)], awayAlone),
+    part(
+      struck,
+      [...between(struck.a, struck.b), ...between(struck.a, struck.c)],
+      waitOutSingleOutage,
+    ),
 ];
 
 const ALL_FAULTS: readonly Fault[] = [
@@ -41,7 +45,7 @@ const ALL_FAULTS: readonly Fault[] = [
   async (struck) => {
     const { a } = struck;
     process.kill(a.server.pid, 'SIGSTOP');
-    await awayAlone(struck);
+    await waitOutSingleOutage(struck);
     process.kill(a.server.pid, 'SIGCONT');
     return `node ${a.id} was stopped`;
   },
@@ -55,8 +59,8 @@ const ALL_FAULTS: readonly Fault[] = [
   },
   ({ a, random }) => losePower([a], random),
   ({ a, b, random }) => losePower([a, b], random),
-  (struck) => part(struck, between(struck.a, struck.b), away),
-  (struck) => part(struck, [way(struck.a, struck.b), way(struck.a, struck.c)], awayAlone),
+  (struck) => part(struck, between(struck.a, struck.b), waitOutOutage),
+  (struck) => part(struck, [way(struck.a, struck.b), way(struck.a, struck.c)], waitOutSingleOutage),
 ];
 
 const FAULTS = IS_SOAK ? ALL_FAULTS : SHORT_FAULTS;
@@ -75,14 +79,14 @@ export class MachineFaults {
   }
 
   /** Returns when all nodes have caught up, because losing two disks at once would mean losing a majority. */
-  async strike(served: () => Promise<void>): Promise<string> {
+  async inject(served: () => Promise<void>): Promise<string> {
     const machines = this.#machines;
     const random = this.#random;
     if (this.#next.length === 0) this.#next = shuffled(FAULTS, random);
     const [a, b, c] = shuffled(machines.nodes, random) as [Machine, Machine, Machine];
-    const goOn = (): Promise<void> => leadAll([b, c]).then(served);
+    const goOn = (): Promise<void> => waitForLeadership([b, c]).then(served);
     const what = await (this.#next.pop() as Fault)({ machines, random, a, b, c, goOn });
-    await level(machines);
+    await waitForCatchUp(machines);
     return what;
   }
 }
@@ -97,31 +101,35 @@ async function losePower(nodes: readonly Machine[], random: () => number): Promi
   return `the power of ${nodes.map(({ id }) => id).join(', ')} was cut, ${lost} writes were lost`;
 }
 
-async function part(struck: Struck, ways: readonly Way[], lasts: typeof away): Promise<string> {
+async function part(
+  struck: Struck,
+  ways: readonly Direction[],
+  lasts: typeof waitOutOutage,
+): Promise<string> {
   const { machines } = struck;
   for (const one of ways) machines.network.cut(one);
   await lasts(struck);
-  for (const one of ways) machines.network.mend(one);
+  for (const one of ways) machines.network.restore(one);
   return `nothing went from ${ways.map(({ from, to }) => `${from} to ${to}`).join(', ')}`;
 }
 
-function way(from: Machine, to: Machine): Way {
+function way(from: Machine, to: Machine): Direction {
   return { from: from.id, to: to.id };
 }
 
-function between(one: Machine, other: Machine): Way[] {
+function between(one: Machine, other: Machine): Direction[] {
   return [way(one, other), way(other, one)];
 }
 
 /** Half of these outages end after an arbitrary time. The others last until the cluster is serving without `a`. */
-async function awayAlone(struck: Struck): Promise<void> {
+async function waitOutSingleOutage(struck: Struck): Promise<void> {
   const isWaitedFor = struck.random() < 0.5;
-  await Promise.all([away(struck), isWaitedFor ? struck.goOn() : undefined]);
+  await Promise.all([waitOutOutage(struck), isWaitedFor ? struck.goOn() : undefined]);
 }
 
-function away({ random }: Struck): Promise<void> {
+function waitOutOutage({ random }: Struck): Promise<void> {
   return deliberatePause(
-    AWAY_MS_MIN + random() * (AWAY_MS_MAX - AWAY_MS_MIN),
+    OUTAGE_MS_MIN + random() * (OUTAGE_MS_MAX - OUTAGE_MS_MIN),
     'how long the fault lasts',
   );
 }

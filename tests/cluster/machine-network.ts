@@ -12,7 +12,7 @@ const OWN_HOST = 254;
 const NOWHERE = '02:00:00:00:00:00';
 
 /** Whether this process can create such networks, which requires root, `unshare`, `nsenter` and `ip`. */
-export function mayMakeNetworks(): boolean {
+export function canCreateNetworks(): boolean {
   const bridge = ['--net', 'nsenter', 'ip', 'link', 'add', BRIDGE, 'type', 'bridge'];
   return spawnSync('unshare', bridge, { stdio: 'ignore' }).status === 0;
 }
@@ -22,7 +22,7 @@ export function hasEmptyNetwork(): boolean {
   return execFileSync('ip', ['-o', 'link', 'show', 'up'], { encoding: 'utf8' }) === '';
 }
 
-export function addressOf(machine: number): string {
+export function getAddress(machine: number): string {
   return `10.77.0.${machine}`;
 }
 
@@ -34,7 +34,7 @@ export class MachineNetwork {
     if (!hasEmptyNetwork()) throw new TypeError('machines need a network namespace of their own');
     run('ip link set lo up');
     run(`ip link add ${BRIDGE} type bridge`);
-    run(`ip address add ${addressOf(OWN_HOST)}/24 dev ${BRIDGE}`);
+    run(`ip address add ${getAddress(OWN_HOST)}/24 dev ${BRIDGE}`);
     run(`ip link set ${BRIDGE} up`);
     for (const machine of machines) {
       const keeper = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec cat']);
@@ -43,23 +43,23 @@ export class MachineNetwork {
       run(`ip link add port${machine} type veth peer name eth0 netns ${keeper.pid}`);
       run(`ip link set port${machine} master ${BRIDGE} up`);
       this.#on(machine, 'ip link set lo up');
-      this.#on(machine, `ip address add ${addressOf(machine)}/24 dev eth0`);
+      this.#on(machine, `ip address add ${getAddress(machine)}/24 dev eth0`);
       this.#on(machine, 'ip link set eth0 up');
     }
   }
 
   /** Returns the command prefix for running a command on the machine. */
-  within(machine: number): readonly string[] {
+  getCommandPrefix(machine: number): readonly string[] {
     return ['nsenter', '--net', '--target', String(this.#keepers.get(machine)?.pid)];
   }
 
   /** Silently drops packets in this direction. */
-  cut({ from, to }: Way): void {
-    this.#on(from, `ip neighbour replace ${addressOf(to)} lladdr ${NOWHERE} dev eth0`);
+  cut({ from, to }: Direction): void {
+    this.#on(from, `ip neighbour replace ${getAddress(to)} lladdr ${NOWHERE} dev eth0`);
   }
 
-  mend({ from, to }: Way): void {
-    this.#on(from, `ip neighbour delete ${addressOf(to)} dev eth0`);
+  restore({ from, to }: Direction): void {
+    this.#on(from, `ip neighbour delete ${getAddress(to)} dev eth0`);
   }
 
   stop(): void {
@@ -67,11 +67,11 @@ export class MachineNetwork {
   }
 
   #on(machine: number, command: string): void {
-    run(`${this.within(machine).join(' ')} ${command}`);
+    run(`${this.getCommandPrefix(machine).join(' ')} ${command}`);
   }
 }
 
-export interface Way {
+export interface Direction {
   readonly from: number;
   readonly to: number;
 }

@@ -3,12 +3,12 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LOAD_SETTINGS } from '../../bench/server-process.ts';
-import { EmbeddedPostgres, postgresUrlOf } from '../../server/postgres/embedded-postgres.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
 import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { buildInterposer, type Interposer } from '../system/power-cut.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
-import { addressOf, MachineNetwork } from './machine-network.ts';
+import { getAddress, MachineNetwork } from './machine-network.ts';
 
 const NUMBERS = [1, 2, 3];
 const HTTP_PORT = 8080;
@@ -24,7 +24,7 @@ export class Machine {
 
   constructor(id: number, server: ServerUnderTest) {
     this.id = id;
-    this.url = `http://${addressOf(id)}:${HTTP_PORT}`;
+    this.url = `http://${getAddress(id)}:${HTTP_PORT}`;
     this.server = server;
     this.power = buildInterposer(server.dataDir, server.root);
   }
@@ -58,13 +58,13 @@ export class Machines {
       PARLEY_HOST: '0.0.0.0',
       PARLEY_HTTP_PORT: String(HTTP_PORT),
       PARLEY_KEY_FILE: keyFile,
-      PARLEY_POSTGRES_URL: postgresUrlOf(await this.#postgres.start()),
-      PARLEY_CLUSTER_NODES: NUMBERS.map((id) => `${id}=${addressOf(id)}:${NODE_PORT}`).join(','),
+      PARLEY_POSTGRES_URL: formatPostgresUrl(await this.#postgres.start()),
+      PARLEY_CLUSTER_NODES: NUMBERS.map((id) => `${id}=${getAddress(id)}:${NODE_PORT}`).join(','),
       ...env,
     };
     for (const id of NUMBERS) {
       const own = { ...all, PARLEY_NODE_ID: String(id) };
-      const server = new ServerUnderTest({ env: own, within: this.network.within(id) });
+      const server = new ServerUnderTest({ env: own, within: this.network.getCommandPrefix(id) });
       this.nodes.push(new Machine(id, server));
     }
     await Promise.all(this.nodes.map((node) => node.start()));

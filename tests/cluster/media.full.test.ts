@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ClusterProcess } from '../../bench/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { Sender, someBytes } from '../system/media-kit.ts';
+import { MediaClient, createRandomBytes } from '../system/media-kit.ts';
 import { useSharedCluster } from './shared-cluster.ts';
 
 const MIB = 1024 * 1024;
@@ -16,23 +16,23 @@ describe('files in a cluster', () => {
   it('can be read on a node other than the one that received them, even if that node is gone', async () => {
     const [first, second, third] = cluster.nodes;
     assert.ok(first !== undefined && second !== undefined && third !== undefined);
-    const ana = await Sender.signUp(first, 'uploader');
-    const bob = await Sender.signUp(second, 'downloader');
-    const bytes = someBytes(10 * MIB);
+    const ana = await MediaClient.signUp(first, 'uploader');
+    const bob = await MediaClient.signUp(second, 'downloader');
+    const bytes = createRandomBytes(10 * MIB);
     const { mediaId, parts, partBytes } = await ana.create(bytes);
     const nodes = [first, second];
     for (const [i, part] of parts.entries())
-      assert.equal(await ana.at(nodes[i] ?? third).put(part, bytes, partBytes), 204);
-    await ana.at(third).get(`POST /v1/media/${mediaId}:complete`, {});
-    await ana.at(second).send(`direct:${bob.userId}`, mediaId);
+      assert.equal(await ana.withServer(nodes[i] ?? third).putPart(part, bytes, partBytes), 204);
+    await ana.withServer(third).requestOk(`POST /v1/media/${mediaId}:complete`, {});
+    await ana.withServer(second).send(`direct:${bob.userId}`, mediaId);
     await cluster.kill(first);
     let url: unknown;
     await waitFor(async () => {
-      const { status, body } = await bob.ask(`GET /v1/media/${mediaId}`);
+      const { status, body } = await bob.request(`GET /v1/media/${mediaId}`);
       url = body['url'];
       return status === 200;
     }, 'other nodes to lead the conversation');
-    assert.ok((await bob.at(third).bytesAt(url)).equals(bytes));
-    await cluster.servesAgain(first);
+    assert.ok((await bob.withServer(third).download(url)).equals(bytes));
+    await cluster.waitForRestart(first);
   });
 });

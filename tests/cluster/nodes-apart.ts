@@ -2,8 +2,8 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../../core/testing/free-port.ts';
-import { EmbeddedPostgres, postgresUrlOf } from '../../server/postgres/embedded-postgres.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
 import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
@@ -18,7 +18,7 @@ interface NodesApartOptions {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-export class NodesApart {
+export class SeparateNodes {
   readonly #root: string = mkdtempSync(join(tmpdir(), 'parley-apart-'));
   readonly #postgres: EmbeddedPostgres;
   readonly brokers: ServerUnderTest[] = [];
@@ -36,13 +36,13 @@ export class NodesApart {
 
   /** Starts three brokers (nodes 1 to 3) and two gateways (nodes 4 and 5). */
   async start(): Promise<void> {
-    const url = postgresUrlOf(await this.#postgres.start());
+    const url = formatPostgresUrl(await this.#postgres.start());
     const keyFile = join(this.#root, 'key');
     openKeyFile(keyFile, { isDataDirectoryNew: true, random: REAL_RANDOM });
     const addresses: string[] = [];
     const { hasWorker = false, env = {} } = this.#options;
     for (const node of [1, 2, 3, 4, 5, ...(hasWorker ? [6] : [])])
-      addresses.push(`${node}=127.0.0.1:${await freePort()}`);
+      addresses.push(`${node}=127.0.0.1:${await findFreePort()}`);
     const all = {
       ...env,
       PARLEY_KEY_FILE: keyFile,
@@ -56,7 +56,7 @@ export class NodesApart {
         }),
       );
     for (const node of [4, 5]) {
-      const port = await freePort();
+      const port = await findFreePort();
       const own = {
         PARLEY_NODE_ID: String(node),
         PARLEY_ROLES: 'gateway',

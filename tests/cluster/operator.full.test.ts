@@ -11,12 +11,12 @@ import { type Client, createClient, memoryStore } from '@parley/sdk';
 import { createAuth } from '@parley/sdk/auth';
 import { nodeWebSocket } from '@parley/sdk/node';
 import WebSocket from 'ws';
-import { makeUsers } from '../../bench/accounts.ts';
+import { createUsers } from '../../bench/accounts.ts';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { CUT_OFF } from '../../server/monitoring/ops-page.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
-import { findingsOf, untilWell } from './well.ts';
+import { getFindings, waitUntilHealthy } from './well.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 /** A node starts in seconds, but takes much longer on a busy machine. */
@@ -103,7 +103,7 @@ describe('admin commands in a cluster', () => {
   };
 
   it('`status` and `doctor` cover all nodes', async () => {
-    await untilWell(parley, 3);
+    await waitUntilHealthy(parley, 3);
     const { out } = await parley('status');
     assert.match(out, /\nNODE .*STATE\n1 .* serving\n2 .* serving\n3 .* serving\n$/);
   });
@@ -133,7 +133,7 @@ describe('admin commands in a cluster', () => {
     assert.ok(!renewed());
     await certify();
     await waitFor(renewed, 'the links to reconnect', { timeoutMs: LEVEL_MS });
-    await untilWell(parley, 3);
+    await waitUntilHealthy(parley, 3);
   });
 
   it('a drained node leads no shard and accepts no clients until it is undrained', async () => {
@@ -142,7 +142,7 @@ describe('admin commands in a cluster', () => {
     await waitFor(async () => (await nodes())[1]?.shardsLed === 0, 'node 2 to lead nothing', {
       timeoutMs: LEVEL_MS,
     });
-    assert.match(await findingsOf(parley), /^node 2 is drained: .*undrain 2$/);
+    assert.match(await getFindings(parley), /^node 2 is drained: .*undrain 2$/);
     assert.match((await parley('node', 'drain', '2')).said, /already drained/);
     const refused = await parley('shard', 'transfer', '0', '2');
     assert.deepEqual([refused.status, refused.out], [1, '']);
@@ -169,7 +169,7 @@ describe('admin commands in a cluster', () => {
   it('a node that cannot reach any leader is not ready and turns clients away until the other nodes are back', async () => {
     const [own, ...others] = cluster.nodes;
     assert.ok(own !== undefined);
-    const [cyd] = await makeUsers(own.url, 'cyd', 1);
+    const [cyd] = await createUsers(own.url, 'cyd', 1);
     const socket = new WebSocket(own.webSocketUrl, 'parley.v1.json');
     let heard = '';
     socket.on('message', (frame: Buffer) => (heard += frame.toString()));
@@ -191,7 +191,7 @@ describe('admin commands in a cluster', () => {
     await waitFor(async () => (await ready(own.id)) === 200, 'it to be ready', {
       timeoutMs: LEVEL_MS,
     });
-    await untilWell(parley, 3);
+    await waitUntilHealthy(parley, 3);
   });
 
   it('a missing node is reported with instructions', async () => {
@@ -201,7 +201,7 @@ describe('admin commands in a cluster', () => {
     const { status, out } = await parley('doctor');
     assert.equal(status, 1);
     assert.match(out, /^node 3 is unreachable: no response from .*What to do: start it/m);
-    await cluster.servesAgain(killed);
+    await cluster.waitForRestart(killed);
   });
 
   it('a node that returns with an older backup is rejected with the reason until its disk is wiped', async () => {
@@ -210,10 +210,10 @@ describe('admin commands in a cluster', () => {
     const its = join(cluster.dataDir, 'node-3');
     await cluster.kill(node);
     cpSync(its, `${its}-backup`, { recursive: true });
-    const again = await cluster.servesAgain(node);
-    await untilWell(parley, 3);
+    const again = await cluster.waitForRestart(node);
+    await waitUntilHealthy(parley, 3);
     await cluster.kill(again);
-    cluster.loseDisk(again);
+    cluster.wipeDisk(again);
     renameSync(`${its}-backup`, its);
     const why =
       /^node 3 is rejected by node 1: its data directory is an older backup.*move its data/m;
@@ -221,7 +221,7 @@ describe('admin commands in a cluster', () => {
       timeoutMs: LEVEL_MS,
     });
     process.kill(pidIn(its), 'SIGKILL');
-    cluster.loseDisk(again);
-    await untilWell(parley, 3);
+    cluster.wipeDisk(again);
+    await waitUntilHealthy(parley, 3);
   });
 });

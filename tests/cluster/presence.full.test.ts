@@ -3,7 +3,7 @@
 import { describe, it } from 'mocha';
 import { call } from '../../bench/accounts.ts';
 import type { ClusterProcess } from '../../bench/cluster-process.ts';
-import { TestClient, type Down } from '../../gateways/testing/test-client.ts';
+import { TestClient, type ReceivedFrame } from '../../gateways/testing/test-client.ts';
 import { useSharedCluster } from './shared-cluster.ts';
 
 interface Person {
@@ -27,19 +27,19 @@ describe('presence across cluster nodes (R050, R053)', () => {
   it('each change on one node is visible on the others', async () => {
     const [ann, bob, cyd] = [await join(0, 'ann'), await join(1, 'bob'), await join(2, 'cyd')];
     for (const { client } of [bob, cyd]) {
-      await client.say(`direct:${ann.userId}`, 'hello');
-      await client.ask({ focus: { conversations: [], users: [ann.userId] } });
+      await client.sendText(`direct:${ann.userId}`, 'hello');
+      await client.request({ focus: { conversations: [], users: [ann.userId] } });
     }
-    const seen = (status: string) => (frame: Down) =>
+    const seen = (status: string) => (frame: ReceivedFrame) =>
       frame.presence?.users.some((one) => one.userId === ann.userId && one.status === status) ===
       true;
     const all = (status: string): Promise<unknown> =>
-      Promise.all([bob, cyd].map(({ client }) => client.until(seen(status))));
+      Promise.all([bob, cyd].map(({ client }) => client.waitFor(seen(status))));
     await all('online');
     const changes = [
       ['busy', () => ann.client.call('Presence.Set', { status: 'busy' })],
       ['away', () => ann.client.call('Presence.Set', { status: 'away' })],
-      ['offline', () => ann.client.tell({ bye: {} })],
+      ['offline', () => ann.client.sendFrame({ bye: {} })],
     ] as const;
     for (const [status, change] of changes) {
       await change();

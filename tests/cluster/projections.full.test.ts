@@ -5,7 +5,7 @@ import pg from 'pg';
 import { call } from '../../bench/accounts.ts';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { runningPostgres } from '../../server/postgres/embedded-postgres.ts';
+import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
@@ -20,7 +20,8 @@ describe('PostgreSQL projections in a cluster', () => {
 
   before(async () => {
     cluster = await ClusterProcess.start({ PARLEY_PROJECTIONS: 'on' });
-    const connection = runningPostgres(cluster.dataDir) ?? assert.fail('PostgreSQL does not run');
+    const connection =
+      findRunningPostgres(cluster.dataDir) ?? assert.fail('PostgreSQL does not run');
     database = new pg.Client({ ...connection, password: connection.password.reveal() });
     await database.connect();
     token = String((await post('/signup', 'ana'))['access_token']);

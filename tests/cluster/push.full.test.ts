@@ -8,16 +8,16 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { WebPushStandIn } from '../../services/push/testing/web-push-stand-in.ts';
-import { Somebody } from '../system/push-people.ts';
+import { FakeWebPush } from '../../services/push/testing/web-push-stand-in.ts';
+import { RestUser } from '../system/push-people.ts';
 import type { ServerUnderTest } from '../system/server-under-test.ts';
-import { NodesApart } from './nodes-apart.ts';
+import { SeparateNodes } from './nodes-apart.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 
 describe('a dedicated notification node', () => {
-  const service = new WebPushStandIn();
-  const nodes = new NodesApart({
+  const service = new FakeWebPush();
+  const nodes = new SeparateNodes({
     hasWorker: true,
     env: { PARLEY_PUSH_PRIVATE: 'on', PARLEY_WEBHOOK_PRIVATE: 'on' },
   });
@@ -51,13 +51,13 @@ describe('a dedicated notification node', () => {
   }
 
   /** Sets up a bot that receives events at a URL and a webhook that receives all messages. Returns the bot's user ID. */
-  async function listeners(asked: Somebody): Promise<string> {
+  async function listeners(asked: RestUser): Promise<string> {
     const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
     await parley('bot', 'add', 'echo');
     const token = await parley('bot', 'token', 'echo');
     await parley('bot', 'url', 'echo', `${url}/bot`);
     await parley('webhook', 'add', `${url}/all`, '--topic', 'message-events');
-    return String((await asked.ask('GET', '/v1/users/me', undefined, token))['userId']);
+    return String((await asked.request('GET', '/v1/users/me', undefined, token))['userId']);
   }
 
   /**
@@ -79,17 +79,17 @@ describe('a dedicated notification node', () => {
   it('sends all notifications, and other nodes take over within seconds when it dies', async () => {
     const [east, west] = nodes.gateways;
     assert.ok(east !== undefined && west !== undefined);
-    const ana = await new Somebody(east.url, 'ana').signUp();
-    const ben = await new Somebody(west.url, 'ben').signUp();
-    await ben.register(service.subscribe());
+    const ana = await new RestUser(east.url, 'ana').signUp();
+    const ben = await new RestUser(west.url, 'ben').signUp();
+    await ben.registerPush(service.subscribe());
     const bot = await listeners(ana);
     const told = async (body: string): Promise<void> => {
-      await ana.write(`direct:${ben.userId}`, body);
+      await ana.sendText(`direct:${ben.userId}`, body);
       await waitFor(
         () => service.taken.some(({ payload }) => payload['body'] === body),
         `a notification that says ${body}`,
       );
-      await ana.write(`direct:${bot}`, `bot, ${body}`);
+      await ana.sendText(`direct:${bot}`, `bot, ${body}`);
       const hears = (path: string): boolean =>
         heard.some((each) => each.startsWith(path) && each.includes(`bot, ${body}`));
       await waitFor(() => hears('/bot') && hears('/all'), `a bot that hears ${body}`);
@@ -105,26 +105,26 @@ describe('a dedicated notification node', () => {
   it('a bot and an incoming webhook created on one gateway can post on the other until the bot is removed', async () => {
     const [east, west] = nodes.gateways;
     assert.ok(east !== undefined && west !== undefined);
-    const cyd = await new Somebody(east.url, 'cyd').signUp();
+    const cyd = await new RestUser(east.url, 'cyd').signUp();
     await parley('bot', 'add', 'deploys');
-    const bot = new Somebody(west.url, 'deploys');
+    const bot = new RestUser(west.url, 'deploys');
     bot.token = await parley('bot', 'token', 'deploys');
-    const members = [(await bot.ask('GET', '/v1/users/me'))['userId']];
+    const members = [(await bot.request('GET', '/v1/users/me'))['userId']];
     const group = { requestId: randomUUID(), name: 'Builds', members };
-    const id = String((await cyd.ask('POST', '/v1/conversations', group))['conversationId']);
-    const hook = await cyd.ask('POST', `/v1/conversations/${id}/hooks`, { name: 'CI' });
+    const id = String((await cyd.request('POST', '/v1/conversations', group))['conversationId']);
+    const hook = await cyd.request('POST', `/v1/conversations/${id}/hooks`, { name: 'CI' });
     const body = JSON.stringify({ text: 'Build 7 passed' });
     const posted = await fetch(west.url + String(hook['path']), { method: 'POST', body });
     assert.equal(await posted.text(), 'ok');
-    await bot.write(id, 'Build 7 is out');
-    const history = JSON.stringify(await cyd.ask('GET', `/v1/conversations/${id}/messages`));
+    await bot.sendText(id, 'Build 7 is out');
+    const history = JSON.stringify(await cyd.request('GET', `/v1/conversations/${id}/messages`));
     assert.deepEqual(history.match(/Build 7 [a-z ]+/g)?.toSorted(), [
       'Build 7 is out',
       'Build 7 passed',
     ]);
     await parley('bot', 'remove', 'deploys');
     const isOut = async (): Promise<boolean> =>
-      (await bot.write(id, 'still here'))['status'] === 401;
+      (await bot.sendText(id, 'still here'))['status'] === 401;
     await waitFor(isOut, 'the other gateway to refuse its token');
   });
 });

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { BackupKit } from '../system/backup-kit.ts';
+import { BackupRunner } from '../system/backup-kit.ts';
 import type { ServerUnderTest } from '../system/server-under-test.ts';
-import { SHARDS, ThreeBrokers, WAIT_MS, started } from './three-brokers.ts';
+import { SHARDS, ThreeBrokers, WAIT_MS, startNodes } from './three-brokers.ts';
 
 const OLD_DATA = "this node's data is from before the cluster was recovered";
 
@@ -19,10 +19,11 @@ describe('cluster recovery', function () {
   const recover = (
     node: ServerUnderTest,
     ...flags: readonly string[]
-  ): ReturnType<BackupKit['run']> => new BackupKit(node).run(['recover', '--force', ...flags]);
+  ): ReturnType<BackupRunner['run']> =>
+    new BackupRunner(node).run(['recover', '--force', ...flags]);
 
   before(async () => {
-    [first, second, third] = await brokers.found();
+    [first, second, third] = await brokers.bootstrap();
     await Promise.all([first, second, third].map((one) => one.kill()));
   });
   after(() => brokers.remove());
@@ -45,10 +46,10 @@ describe('cluster recovery', function () {
       (await recover(first, ...survivors, '--epoch', epoch)).said,
       /has already started epoch \d+/,
     );
-    await started(first, second, third);
+    await startNodes(first, second, third);
     // Another survivor's shard is not reported as missing here until its leader has added this node.
     const holdsAll = async (): Promise<boolean> => {
-      const { out } = await new BackupKit(first).run(['node', 'list', '--json']);
+      const { out } = await new BackupRunner(first).run(['node', 'list', '--json']);
       return (JSON.parse(out) as { shardsHeld: number }[])[0]?.shardsHeld === SHARDS;
     };
     await waitFor(holdsAll, 'the first to get the shards of the others', { timeoutMs: WAIT_MS });
@@ -58,7 +59,7 @@ describe('cluster recovery', function () {
     await first.stop();
     const { code, said } = await recover(first);
     assert.equal(code, 0, said);
-    await started(first);
+    await startNodes(first);
     for (const old of [second, third]) {
       await waitFor(() => old.log.includes(OLD_DATA), 'the reason', { timeoutMs: WAIT_MS });
       await old.kill();

@@ -12,9 +12,9 @@ import { ShardMap } from '../../broker/placement/shard-map.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { ServerUnderTest } from '../system/server-under-test.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
-import { NodesApart } from './nodes-apart.ts';
-import { Talk } from './talking.ts';
-import { untilWell } from './well.ts';
+import { SeparateNodes } from './nodes-apart.ts';
+import { ChatTraffic } from './talking.ts';
+import { waitUntilHealthy } from './well.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const QUIET = '--disable-warning=ExperimentalWarning';
@@ -32,10 +32,10 @@ interface Gateway {
 }
 
 describe('nodes with one role each', () => {
-  const nodes = new NodesApart();
-  let talk: Talk | undefined;
+  const nodes = new SeparateNodes();
+  let talk: ChatTraffic | undefined;
   before(() => nodes.start());
-  afterEach(() => talk?.leave());
+  afterEach(() => talk?.stop());
   after(() => nodes.remove());
 
   /** Runs an operator command on this node. */
@@ -66,7 +66,7 @@ describe('nodes with one role each', () => {
 
   it('only brokers store conversations, and every node knows the roles of the others', async () => {
     const [broker, east] = parts();
-    await untilWell((...args) => parley(east, ...args), 5);
+    await waitUntilHealthy((...args) => parley(east, ...args), 5);
     const shards = JSON.parse((await parley(east, 'shard', 'list', '--json')).out) as Shard[];
     const holders = shards.flatMap(({ leader, followers }) => [
       leader,
@@ -164,7 +164,7 @@ describe('nodes with one role each', () => {
     const id = decodeId('cnv', conversations[0]?.conversationId ?? '');
     assert.ok(id !== undefined);
     const shards = JSON.parse((await parley(west, 'shard', 'list', '--json')).out) as Shard[];
-    const leads = shards[new ShardMap(shards.length).shardOf(id)]?.leader ?? 0;
+    const leads = shards[new ShardMap(shards.length).getShard(id)]?.leader ?? 0;
     const broker = nodes.brokers[leads - 1];
     assert.ok(broker !== undefined, 'nobody leads it');
     return broker;
@@ -172,14 +172,14 @@ describe('nodes with one role each', () => {
 
   it('two users on different gateways keep chatting while one gateway and the leader are killed (R016)', async () => {
     const [, east, west] = parts();
-    talk = await Talk.begin([east.url, west.url]);
-    talk.write(50);
-    await talk.progress();
+    talk = await ChatTraffic.create([east.url, west.url]);
+    talk.startSending(50);
+    await talk.waitForAcks();
     await east.kill();
-    await talk.progress();
+    await talk.waitForAcks();
     await (await leaderFor('bob')).kill();
-    await talk.progress();
-    await talk.end();
+    await talk.waitForAcks();
+    await talk.finish();
     const [ana, bob] = talk.sides;
     assert.deepEqual([...ana.wrong, ...bob.wrong], []);
     const accepted = new Map([...ana.accepted, ...bob.accepted]);

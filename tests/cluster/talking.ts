@@ -29,10 +29,10 @@ class Side {
     this.#person = person;
     this.#peer = peer;
     this.#timeline = person.client.direct(peer).timeline();
-    this.#timeline.subscribe(() => this.look());
+    this.#timeline.subscribe(() => this.recordRows());
   }
 
-  write(): void {
+  startSending(): void {
     const text = `${this.#name} ${this.sent.length}`;
     const { accepted } = this.#person.client.direct(this.#peer).send({ text: { body: text } });
     this.sent.push(
@@ -43,7 +43,7 @@ class Side {
     );
   }
 
-  look(): void {
+  recordRows(): void {
     for (const row of this.#timeline.get().rows)
       if (row.is === 'message' && row.sequence !== undefined)
         this.#note(this.seen, row.sequence, row.content?.text?.body ?? '');
@@ -57,7 +57,7 @@ class Side {
     for (const sequence of sequences) {
       if (this.seen.has(sequence)) continue;
       await this.#timeline.moveTo({ sequence });
-      this.look();
+      this.recordRows();
     }
   }
 
@@ -69,7 +69,7 @@ class Side {
   }
 }
 
-export class Talk {
+export class ChatTraffic {
   readonly #people: readonly Person[];
   readonly sides: readonly [Side, Side];
   #writing: NodeJS.Timeout | undefined;
@@ -80,25 +80,28 @@ export class Talk {
   }
 
   /** `url` is one URL for both users or one for each. Without a transport, both use WebSockets. */
-  static async begin(
+  static async create(
     url: string | readonly [string, string],
     one = 'ana',
     other = 'bob',
     transport?: RequestTransport,
-  ): Promise<Talk> {
+  ): Promise<ChatTraffic> {
     const [oneUrl, otherUrl] = typeof url === 'string' ? [url, url] : url;
-    return new Talk(await person(oneUrl, one, transport), await person(otherUrl, other, transport));
+    return new ChatTraffic(
+      await person(oneUrl, one, transport),
+      await person(otherUrl, other, transport),
+    );
   }
 
   /** Each user sends one message per period. */
-  write(periodMs: number): void {
+  startSending(periodMs: number): void {
     this.#writing = setInterval(() => {
-      for (const side of this.sides) side.write();
+      for (const side of this.sides) side.startSending();
     }, periodMs);
   }
 
   /** Waits until each side has had `count` more messages acknowledged. */
-  async progress(count = 10): Promise<void> {
+  async waitForAcks(count = 10): Promise<void> {
     const targets = this.sides.map(({ accepted }) => accepted.size + count);
     await waitFor(
       () => this.sides.every(({ accepted }, i) => accepted.size >= (targets[i] ?? 0)),
@@ -108,7 +111,7 @@ export class Talk {
   }
 
   /** Resolves when every message has been acknowledged or has failed, and both sides have scrolled through all of them. */
-  async end(): Promise<void> {
+  async finish(): Promise<void> {
     clearInterval(this.#writing);
     await Promise.all(this.sides.flatMap(({ sent }) => sent));
     const sequences = this.sides.flatMap(({ accepted }) => [...accepted.keys()]);
@@ -121,7 +124,7 @@ export class Talk {
     for (const side of this.sides) await side.scrollTo(sequences);
   }
 
-  async leave(): Promise<void> {
+  async stop(): Promise<void> {
     clearInterval(this.#writing);
     await Promise.all(this.#people.map(({ client }) => client.stop()));
   }

@@ -2,8 +2,8 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { metricOf } from '../../bench/fleet.ts';
-import { freePort } from '../../core/testing/free-port.ts';
+import { fetchMetric } from '../../bench/fleet.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
@@ -22,10 +22,10 @@ export class ThreeBrokers {
   };
 
   /** Resolves with nodes 1 to 3 once the cluster has been bootstrapped and each node holds all shards. */
-  async found(): Promise<readonly [ServerUnderTest, ServerUnderTest, ServerUnderTest]> {
+  async bootstrap(): Promise<readonly [ServerUnderTest, ServerUnderTest, ServerUnderTest]> {
     const { dataSettings } = this;
     openKeyFile(dataSettings.PARLEY_KEY_FILE, { isDataDirectoryNew: true, random: REAL_RANDOM });
-    const ports = [await freePort(), await freePort(), await freePort()];
+    const ports = [await findFreePort(), await findFreePort(), await findFreePort()];
     const all = {
       ...dataSettings,
       PARLEY_CLUSTER_NODES: ports.map((port, i) => `${i + 1}=127.0.0.1:${port}`).join(','),
@@ -35,7 +35,7 @@ export class ThreeBrokers {
       new ServerUnderTest({ env: { ...all, PARLEY_NODE_ID: String(id) } });
     const nodes = [node(1), node(2), node(3)] as const;
     this.#nodes.push(...nodes);
-    await started(...nodes);
+    await startNodes(...nodes);
     const isFounded = ({ dataDir }: ServerUnderTest): boolean =>
       !existsSync(join(dataDir, 'founding'));
     await waitFor(() => nodes.every(isFounded), 'the cluster to be founded', {
@@ -54,18 +54,18 @@ export class ThreeBrokers {
 }
 
 /** Starts the nodes, and waits until they lead all shards. */
-export async function started(...nodes: readonly ServerUnderTest[]): Promise<void> {
+export async function startNodes(...nodes: readonly ServerUnderTest[]): Promise<void> {
   await Promise.all(nodes.map((node) => node.start({}, WAIT_MS)));
-  await untilLed(...nodes);
+  await waitForLeaders(...nodes);
 }
 
-export function untilLed(...nodes: readonly ServerUnderTest[]): Promise<boolean> {
+export function waitForLeaders(...nodes: readonly ServerUnderTest[]): Promise<boolean> {
   const leadAll = async (): Promise<boolean> =>
     (await sumOf(nodes, 'parley_store_shards_led')) === SHARDS;
   return waitFor(leadAll, 'leaders of all shards', { timeoutMs: WAIT_MS });
 }
 
 async function sumOf(nodes: readonly ServerUnderTest[], metric: string): Promise<number> {
-  const each = await Promise.all(nodes.map(({ url }) => metricOf(url, metric)));
+  const each = await Promise.all(nodes.map(({ url }) => fetchMetric(url, metric)));
   return each.reduce((sum, value) => sum + value, 0);
 }

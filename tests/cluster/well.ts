@@ -2,13 +2,13 @@
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { Finding } from '../../cli/findings.ts';
 
-type Ask = (...args: string[]) => Promise<{ readonly out: string }>;
+type RunCli = (...args: string[]) => Promise<{ readonly out: string }>;
 
 /** Startups, elections and state transfers take seconds, and much longer on a busy machine. */
 const WELL_MS = 180_000;
 
 /** Returns one line per finding. */
-export async function findingsOf(ask: Ask): Promise<string> {
+export async function getFindings(ask: RunCli): Promise<string> {
   return (JSON.parse((await ask('doctor', '--json')).out) as readonly Finding[])
     .filter(({ what }) => !what.startsWith('has a slow disk'))
     .map(({ node, what, advice }) => `node ${node} ${what}: ${advice}`)
@@ -16,10 +16,10 @@ export async function findingsOf(ask: Ask): Promise<string> {
 }
 
 /** Waits until the cluster has this many nodes and no findings. */
-export async function untilWell(ask: Ask, nodes: number): Promise<void> {
+export async function waitUntilHealthy(ask: RunCli, nodes: number): Promise<void> {
   let wrong = '';
   const isWell = async (): Promise<boolean> => {
-    wrong = await findingsOf(ask);
+    wrong = await getFindings(ask);
     if (wrong !== '') return false;
     const { length } = JSON.parse((await ask('node', 'list', '--json')).out) as unknown[];
     wrong = `there are ${length} nodes`;

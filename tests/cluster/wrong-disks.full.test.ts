@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { metricOf } from '../../bench/fleet.ts';
-import { freePort } from '../../core/testing/free-port.ts';
+import { fetchMetric } from '../../bench/fleet.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
-import { ThreeBrokers, WAIT_MS, untilLed } from './three-brokers.ts';
+import { ThreeBrokers, WAIT_MS, waitForLeaders } from './three-brokers.ts';
 
 describe('a node with the wrong disk', function () {
   this.timeout(4 * WAIT_MS);
@@ -20,7 +20,7 @@ describe('a node with the wrong disk', function () {
   let third: ServerUnderTest;
 
   before(async () => {
-    [first, second, third] = await brokers.found();
+    [first, second, third] = await brokers.bootstrap();
   });
   after(async () => {
     await Promise.all([foreign.remove(), clone.remove()]);
@@ -34,7 +34,7 @@ describe('a node with the wrong disk', function () {
     await first.stop();
     await once(first.spawn({ PARLEY_DATA_DIR: foreign.dataDir }), 'close');
     assert.match(first.log, /this node's data belongs to a different cluster/);
-    await untilLed(second, third);
+    await waitForLeaders(second, third);
     await foreign.start({}, WAIT_MS);
     assert.equal(fileOf(foreign, 'cluster.json'), identity);
     await foreign.stop();
@@ -51,7 +51,7 @@ describe('a node with the wrong disk', function () {
       timeoutMs: WAIT_MS,
     });
     const { PARLEY_CLUSTER_NODES = '' } = first.settings;
-    const elsewhere = `1=127.0.0.1:${await freePort()}`;
+    const elsewhere = `1=127.0.0.1:${await findFreePort()}`;
     const cloned = {
       ...first.settings,
       PARLEY_DATA_DIR: clone.dataDir,
@@ -63,8 +63,8 @@ describe('a node with the wrong disk', function () {
     await waitFor(() => [second, third, clone].every(saysWhy), 'all three to say why', {
       timeoutMs: WAIT_MS,
     });
-    assert.equal(await metricOf(clone.url, 'parley_store_shards_led'), 0);
-    await untilLed(first, second, third);
+    assert.equal(await fetchMetric(clone.url, 'parley_store_shards_led'), 0);
+    await waitForLeaders(first, second, third);
   });
 });
 

@@ -6,11 +6,16 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { SdkDevice, exchangeMessages, releasedSdk, type EncryptedFixture } from './sdk-device.ts';
+import {
+  SdkDevice,
+  exchangeMessages,
+  loadReleasedSdk,
+  type EncryptedFixture,
+} from './sdk-device.ts';
 
 const [, , url = '', commit = ''] = process.argv;
 const folder = mkdtempSync(join(tmpdir(), 'parley-fill-'));
-const sdk = await releasedSdk(commit, folder);
+const sdk = await loadReleasedSdk(commit, folder);
 const gus = await new SdkDevice(sdk, url).signUp('released.gus');
 const hal = await new SdkDevice(sdk, url).signUp('released.hal');
 const recoveryCode = await gus.e2ee.newRecoveryCode();

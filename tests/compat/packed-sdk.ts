@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 
 const PACKAGES = fileURLToPath(new URL('../../node_modules', import.meta.url));
 
-export function releasedTarball(commit: string): string {
+export function getReleasedTarball(commit: string): string {
   return fileURLToPath(new URL(`sdk-${commit}.tgz`, import.meta.url));
 }
 

@@ -6,7 +6,7 @@ import type * as auth from '@parley/sdk/auth';
 import type * as e2ee from '@parley/sdk/e2ee';
 import type * as node from '@parley/sdk/node';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { installSdk, releasedTarball } from './packed-sdk.ts';
+import { installSdk, getReleasedTarball } from './packed-sdk.ts';
 
 export type Sdk = typeof main & typeof auth & typeof e2ee & typeof node;
 
@@ -33,13 +33,13 @@ const PASSWORD = 'correct horse 2026';
 const KEY_PACKAGES = 4;
 const WAIT = { timeoutMs: 60_000 };
 
-export async function currentSdk(): Promise<Sdk> {
+export async function loadCurrentSdk(): Promise<Sdk> {
   const modules = await Promise.all(ENTRY_POINTS.map((entry): Promise<object> => import(entry)));
   return Object.assign({}, ...modules) as Sdk;
 }
 
-export async function releasedSdk(commit: string, parent: string): Promise<Sdk> {
-  const file = join(await installSdk(releasedTarball(commit), parent), 'sdk.js');
+export async function loadReleasedSdk(commit: string, parent: string): Promise<Sdk> {
+  const file = join(await installSdk(getReleasedTarball(commit), parent), 'sdk.js');
   writeFileSync(file, ENTRY_POINTS.map((entry) => `export * from '${entry}';\n`).join(''));
   return (await import(file)) as Sdk;
 }

@@ -13,8 +13,8 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
-import { programVersion } from '../../server/monitoring/version.ts';
-import { RETRY, Machine, Talk } from './machine.ts';
+import { readProgramVersion } from '../../server/monitoring/version.ts';
+import { RETRY, Machine, ChatPair } from './machine.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const SERVER = 'http://127.0.0.1:8090';
@@ -30,7 +30,7 @@ describe('the Debian package', () => {
   let folder = '';
   let deb = '';
   let machine: Machine;
-  let talk: Talk;
+  let talk: ChatPair;
 
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'parley-debian-'));
@@ -40,7 +40,7 @@ describe('the Debian package', () => {
   });
 
   after(async () => {
-    await machine?.end();
+    await machine?.kill();
     rmSync(folder, { recursive: true, force: true });
   });
 
@@ -48,12 +48,14 @@ describe('the Debian package', () => {
     assert.match(await machine.sh(`dpkg -i ${deb}`), /systemctl enable --now parley/);
     assert.equal(await machine.sh('ls -A /var/lib/parley'), '');
     assert.equal(await machine.sh('stat -c "%U:%G %a" /etc/parley'), 'root:parley 750\n');
-    assert.ok(existsSync(machine.path('/usr/share/doc/parley/docs/reference/configuration.md')));
+    assert.ok(
+      existsSync(machine.toHostPath('/usr/share/doc/parley/docs/reference/configuration.md')),
+    );
   });
 
   it('shows its version to other users and tells them to use sudo for anything else', async () => {
-    assert.equal(await machine.sh(`${as('nobody')} parley --version`), `${programVersion()}\n`);
-    const { code, said } = await machine.attempt(`${as('nobody')} parley status`);
+    assert.equal(await machine.sh(`${as('nobody')} parley --version`), `${readProgramVersion()}\n`);
+    const { code, said } = await machine.tryShell(`${as('nobody')} parley status`);
     assert.equal(code, 1);
     assert.match(said, /use sudo parley status/);
   });
@@ -65,8 +67,8 @@ PARLEY_BACKUP_TO=/srv/backups
 PARLEY_WAL_RESERVE_BYTES=1048576
 END`);
     await serving(async () => {
-      talk = await Talk.begin(machine, SERVER);
-      await talk.write(SERVER, 'before the upgrade');
+      talk = await ChatPair.create(machine, SERVER);
+      await talk.send(SERVER, 'before the upgrade');
       assert.match(await machine.sh('cd /root; parley user list'), /ana[\s\S]*bob/);
       // The server runs its own backup after startup and rejects a second backup until that one finishes.
       await waitForSuccess(() => machine.sh('cd /root; parley backup to'), RETRY);
@@ -84,17 +86,17 @@ END`);
   it('lets root restore a lost disk from the backup and the key file', async () => {
     await machine.sh(`cp ${KEY} /root/saved.key; rm -r /var/lib/parley/*`);
     await machine.sh(`cd /root; install -o parley -m 600 saved.key ${KEY}; parley restore`);
-    await serving(() => talk.isWholeAt(SERVER));
+    await serving(() => talk.assertComplete(SERVER));
   });
 
   it('stops the old server on upgrade, starts the new one, and keeps settings and messages', async () => {
     // Relabel the installed package as the older version, because building a second package would double the time.
     await machine.sh(`sed -i '/^Package: parley$/,/^$/s/^Version: .*/Version: 0.0.1/' /var/lib/dpkg/status
       : >/usr/lib/parley/README.md; mkdir -p /run/systemd/system`);
-    writeFileSync(machine.path('/usr/local/bin/systemctl'), SYSTEMCTL, { mode: 0o755 });
+    writeFileSync(machine.toHostPath('/usr/local/bin/systemctl'), SYSTEMCTL, { mode: 0o755 });
     assert.match(await machine.sh(`dpkg -i ${deb}`), /over \(0\.0\.1\)/);
     assert.deepEqual(asked(), ['stop old', 'start new']);
-    await serving(() => talk.isWholeAt(SERVER));
+    await serving(() => talk.assertComplete(SERVER));
   });
 
   it('keeps the data and the key on remove and purge, and says so', async () => {
@@ -102,42 +104,42 @@ END`);
     const kept = await machine.sh(files);
     assert.match(await machine.sh('dpkg --remove parley'), /in \/var\/lib\/parley .* were kept/);
     assert.deepEqual(asked(), ['stop new']);
-    assert.ok(existsSync(machine.path(SETTINGS)));
+    assert.ok(existsSync(machine.toHostPath(SETTINGS)));
     assert.match(await machine.sh('dpkg --purge parley'), /in \/var\/lib\/parley .* were kept/);
     for (const gone of ['/etc/parley', '/usr/lib/parley', '/usr/bin/parley'])
-      assert.ok(!existsSync(machine.path(gone)), gone);
+      assert.ok(!existsSync(machine.toHostPath(gone)), gone);
     assert.equal(await machine.sh(files), kept);
   });
 
   it('still has all messages after a reinstall', async () => {
     await machine.sh(`dpkg -i ${deb}; echo PARLEY_HTTP_PORT=8090 >>${SETTINGS}`);
-    await serving(() => talk.isWholeAt(SERVER));
+    await serving(() => talk.assertComplete(SERVER));
   });
 
   async function serving(work: () => Promise<void>): Promise<void> {
-    const unit = readFileSync(machine.path('/lib/systemd/system/parley.service'), 'utf8');
+    const unit = readFileSync(machine.toHostPath('/lib/systemd/system/parley.service'), 'utf8');
     const line = (name: string): string => new RegExp(`^${name}=(.*)$`, 'm').exec(unit)?.[1] ?? '';
     const start = `cd ${line('WorkingDirectory')}; exec ${as(line('User'))} ${line('ExecStart')}`;
     const server = machine.spawn(['sh', '-ec', start]);
     await waitFor(
-      () => /Parley is ready/.test(server.said()) || server.hasEnded(),
-      () => `the server to start: ${server.said()}`,
+      () => /Parley is ready/.test(server.getOutput()) || server.hasExited(),
+      () => `the server to start: ${server.getOutput()}`,
       RETRY,
     );
-    assert.match(server.said(), /Parley is ready/);
+    assert.match(server.getOutput(), /Parley is ready/);
     try {
       await work();
     } finally {
       server.signal('SIGTERM');
       await server.ended;
     }
-    assert.equal((await server.ended).code, 0, server.said());
+    assert.equal((await server.ended).code, 0, server.getOutput());
   }
 
   /** Returns the systemctl calls since the last invocation. */
   function asked(): string[] {
-    const lines = readFileSync(machine.path('/run/asked'), 'utf8').trim().split('\n');
-    rmSync(machine.path('/run/asked'));
+    const lines = readFileSync(machine.toHostPath('/run/asked'), 'utf8').trim().split('\n');
+    rmSync(machine.toHostPath('/run/asked'));
     return lines.filter((line) => !line.startsWith('daemon-reload'));
   }
 });

@@ -11,10 +11,10 @@ import { after, afterEach, before, describe, it } from 'mocha';
 import { parseAllDocuments } from 'yaml';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
-import { EmbeddedPostgres, postgresUrlOf } from '../../server/postgres/embedded-postgres.ts';
-import { programVersion } from '../../server/monitoring/version.ts';
-import { RETRY, Machine, Talk } from './machine.ts';
-import { HUB_ADDRESS, imageEnvironment, Pods, type StatefulSet } from './pods.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
+import { readProgramVersion } from '../../server/monitoring/version.ts';
+import { RETRY, Machine, ChatPair } from './machine.ts';
+import { HUB_ADDRESS, readImageEnv, Pods, type StatefulSet } from './pods.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const CHART = join(ROOT, 'deploy/helm/parley');
@@ -48,7 +48,7 @@ describe('the Helm chart', () => {
   });
 
   it('has the same version as the program', () => {
-    const image = `image: "registry.example.org/parley:${programVersion()}"`;
+    const image = `image: "registry.example.org/parley:${readProgramVersion()}"`;
     assert.ok(helm(['template', 'parley', CHART], ONE).stdout.includes(image));
   });
 
@@ -69,8 +69,9 @@ describe('the Helm chart', () => {
   });
 
   it('reports all invalid values at once', () => {
-    const refusal = (values: string): string => helm(['template', 'parley', CHART], values).stderr;
-    const said = refusal(
+    const rejection = (values: string): string =>
+      helm(['template', 'parley', CHART], values).stderr;
+    const said = rejection(
       '{ nodes: 2, ingress: { enabled: true }, settings: { PARLEY_NODE_ID: 1 } }',
     );
     for (const name of [
@@ -82,7 +83,7 @@ describe('the Helm chart', () => {
       'settings.PARLEY_NODE_ID',
     ])
       assert.ok(said.includes(`- ${name} is `), `${name}: ${said}`);
-    assert.match(refusal(`${ONE}replicas: 3`), /replicas.* not allowed/);
+    assert.match(rejection(`${ONE}replicas: 3`), /replicas.* not allowed/);
   });
 });
 
@@ -99,7 +100,7 @@ describe('pods of the Helm chart', () => {
     const [installed = '', dataDir = ''] = ['image', 'accounts'].map((name) => join(folder, name));
     for (const made of [installed, dataDir]) mkdirSync(made);
     execFileSync('npm', ['pack', '--silent', '--pack-destination', folder], { cwd: ROOT });
-    const packed = join(folder, `parley-${programVersion()}.tgz`);
+    const packed = join(folder, `parley-${readProgramVersion()}.tgz`);
     execFileSync('npm', ['install', '--silent', '--prefer-offline', '--prefix', installed, packed]);
     const keyFile = join(folder, 'parley.key');
     const create = [join(installed, 'node_modules/.bin/parley'), 'key', 'create', keyFile];
@@ -115,11 +116,11 @@ describe('pods of the Helm chart', () => {
     ];
     const secrets = {
       'parley-key/parley.key': readFileSync(keyFile, 'utf8'),
-      'parley-postgres/url': postgresUrlOf({ ...connection, host: HUB_ADDRESS, port: 5432 }),
+      'parley-postgres/url': formatPostgresUrl({ ...connection, host: HUB_ADDRESS, port: 5432 }),
     };
-    const image = { mounts, env: imageEnvironment(join(ROOT, 'Dockerfile')) };
+    const image = { mounts, env: readImageEnv(join(ROOT, 'Dockerfile')) };
     pods = new Pods({ folder, hub, secrets, image });
-    await pods.wire();
+    await pods.createNetwork();
     const socket = join(connection.host, `.s.PGSQL.${connection.port}`);
     const relaying = [process.execPath, '-e', RELAY, socket, HUB_ADDRESS];
     relay = spawn('nsenter', ['--target', `${hub.pid}`, '--net', ...relaying]);
@@ -129,7 +130,7 @@ describe('pods of the Helm chart', () => {
 
   after(async () => {
     relay?.kill();
-    await hub?.end();
+    await hub?.kill();
     await postgres?.stop();
     rmSync(folder, { recursive: true, force: true });
   });
@@ -137,15 +138,15 @@ describe('pods of the Helm chart', () => {
   it('one node keeps its messages when its pod is killed, and can be restored in maintenance mode', async () => {
     const set = statefulSet('one', ONE);
     await pods.apply(set);
-    const talk = await Talk.begin(hub, pods.url(1));
-    await talk.write(pods.url(1), 'alone');
+    const talk = await ChatPair.create(hub, pods.getUrl(1));
+    await talk.send(pods.getUrl(1), 'alone');
     assert.match(
       await pods.exec(1, ['parley', 'settings', 'list']),
       /PARLEY_RATE_LIMITS +environment +off/,
     );
     await pods.kill(1);
     await pods.apply(set);
-    await talk.isWholeAt(pods.url(1));
+    await talk.assertComplete(pods.getUrl(1));
     await waitForSuccess(() => pods.exec(1, ['parley', 'backup', 'to']), RETRY);
     assert.equal((await pods.terminate(1)).code, 0);
 
@@ -154,13 +155,13 @@ describe('pods of the Helm chart', () => {
     await pods.exec(1, ['parley', 'restore']);
     await pods.terminate(1);
     await pods.apply(set);
-    await talk.isWholeAt(pods.url(1));
+    await talk.assertComplete(pods.getUrl(1));
   });
 
   it('three nodes find each other by name and can be replaced at new addresses', async () => {
     const set = statefulSet('parley', THREE);
     await pods.apply(set);
-    const talk = await Talk.begin(hub, pods.url(1));
+    const talk = await ChatPair.create(hub, pods.getUrl(1));
     for (const number of IS_SOAK ? [3, 2, 1] : [1]) {
       const other = (number % 3) + 1;
       await waitForSuccess(async () => {
@@ -168,15 +169,15 @@ describe('pods of the Helm chart', () => {
         assert.equal(list.match(/ 16 +0 .* serving$/gm)?.length, 3, list);
       }, RETRY);
       assert.match(await pods.preStop(number), new RegExp(`Node ${number} is drained`));
-      assert.match(await hub.sh(`curl -si ${pods.url(number)}/readyz`), /^HTTP\S+ 503/);
+      assert.match(await hub.sh(`curl -si ${pods.getUrl(number)}/readyz`), /^HTTP\S+ 503/);
       const { code, said } = await pods.terminate(number);
       assert.equal(code, 0, said);
-      await talk.write(pods.url(other), `without ${number}`);
+      await talk.send(pods.getUrl(other), `without ${number}`);
       await pods.start(set, number);
-      await pods.ready(number);
+      await pods.waitUntilReady(number);
     }
     for (const number of [1, 2, 3])
-      await waitForSuccess(() => talk.isWholeAt(pods.url(number)), RETRY);
+      await waitForSuccess(() => talk.assertComplete(pods.getUrl(number)), RETRY);
   });
 });
 

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
 
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
-const SAID_CHARS_MAX = 64 * 1024;
+const OUTPUT_CHARS_MAX = 64 * 1024;
 
 export interface Mount {
   readonly from: string;
@@ -19,17 +19,17 @@ export interface Mount {
   readonly isReadOnly?: boolean;
 }
 
-export interface Ended {
+export interface ExitResult {
   readonly code: number | null;
   readonly out: string;
   /** Combined stdout and stderr. */
   readonly said: string;
 }
 
-export interface Started {
-  readonly ended: Promise<Ended>;
-  readonly said: () => string;
-  readonly hasEnded: () => boolean;
+export interface RunningProcess {
+  readonly ended: Promise<ExitResult>;
+  readonly getOutput: () => string;
+  readonly hasExited: () => boolean;
   readonly signal: (name: NodeJS.Signals) => void;
 }
 
@@ -71,12 +71,12 @@ export class Machine {
   }
 
   /** Returns the host path of a file inside the machine. */
-  path(inside: string): string {
+  toHostPath(inside: string): string {
     return `/proc/${this.pid}/root${inside}`;
   }
 
   /** Runs a command as root with only these environment variables. */
-  spawn(command: readonly string[], env: Readonly<Record<string, string>> = {}): Started {
+  spawn(command: readonly string[], env: Readonly<Record<string, string>> = {}): RunningProcess {
     const enter = [
       '--target',
       `${this.pid}`,
@@ -92,13 +92,13 @@ export class Machine {
     return watched(spawn('nsenter', program, { stdio: ['ignore', 'pipe', 'pipe'] }));
   }
 
-  attempt(script: string): Promise<Ended> {
+  tryShell(script: string): Promise<ExitResult> {
     return this.spawn(['sh', '-ec', script]).ended;
   }
 
   /** Returns the script's output. The script must succeed. */
   async sh(script: string): Promise<string> {
-    const { code, said } = await this.attempt(script);
+    const { code, said } = await this.tryShell(script);
     assert.equal(code, 0, `${script}\n${said}`);
     return said;
   }
@@ -118,7 +118,7 @@ export class Machine {
   }
 
   /** Stops the machine abruptly, like a power failure, except that data in the kernel's page cache survives. */
-  async end(): Promise<void> {
+  async kill(): Promise<void> {
     if (this.#holder.exitCode !== null || this.#holder.signalCode !== null) return;
     const exited = once(this.#holder, 'exit');
     process.kill(this.pid, 'SIGKILL');
@@ -131,7 +131,7 @@ export class Machine {
 export const RETRY = { timeoutMs: 180_000, intervalMs: 1000 };
 
 /** Two users who message each other through the plain API. */
-export class Talk {
+export class ChatPair {
   readonly #machine: Machine;
   readonly #ana: Record<string, string>;
   readonly #bob: Record<string, string>;
@@ -143,14 +143,14 @@ export class Talk {
     this.#bob = bob;
   }
 
-  static async begin(machine: Machine, url: string): Promise<Talk> {
+  static async create(machine: Machine, url: string): Promise<ChatPair> {
     const signUp = (username: string): Promise<Record<string, string>> =>
       machine.call(`${url}/signup`, { username, password: 'correct horse' });
-    return new Talk(machine, await signUp('ana'), await signUp('bob'));
+    return new ChatPair(machine, await signUp('ana'), await signUp('bob'));
   }
 
   /** Retries until the message is accepted, as clients do during shard leader changes. */
-  async write(url: string, content: string): Promise<void> {
+  async send(url: string, content: string): Promise<void> {
     const message = { receiver_id: this.#bob['user_id'], content };
     const key = `idempotency-key: message-${this.#written.length}`;
     await waitForSuccess(
@@ -162,7 +162,7 @@ export class Talk {
   }
 
   /** Checks that the other user can sign in again and see all messages. */
-  async isWholeAt(url: string): Promise<void> {
+  async assertComplete(url: string): Promise<void> {
     const path = `${url}/get-chat-history?user_id=${this.#ana['user_id']}`;
     const bob = await this.#signedIn(url, 'bob');
     const history = JSON.stringify(await this.#machine.call(path, undefined, [bob]));
@@ -176,20 +176,20 @@ export class Talk {
   }
 }
 
-function watched(child: ChildProcess): Started {
+function watched(child: ChildProcess): RunningProcess {
   let out = '';
   let said = '';
   child.stdout?.setEncoding('utf8').on('data', (text: string) => {
-    out = (out + text).slice(-SAID_CHARS_MAX);
+    out = (out + text).slice(-OUTPUT_CHARS_MAX);
   });
   for (const stream of [child.stdout, child.stderr])
     stream?.setEncoding('utf8').on('data', (text: string) => {
-      said = (said + text).slice(-SAID_CHARS_MAX);
+      said = (said + text).slice(-OUTPUT_CHARS_MAX);
     });
   return {
     ended: once(child, 'close').then(() => ({ code: child.exitCode, out, said })),
-    said: () => said,
-    hasEnded: () => child.stderr?.readableEnded === true,
+    getOutput: () => said,
+    hasExited: () => child.stderr?.readableEnded === true,
     signal: (name) => process.kill(childOf(child), name),
   };
 }

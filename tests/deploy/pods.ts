@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { chownSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { RETRY, Machine, type Ended, type Mount, type Started } from './machine.ts';
+import { RETRY, Machine, type ExitResult, type Mount, type RunningProcess } from './machine.ts';
 
 /** From the address range reserved for network testing. The network exists only between these machines. */
 const NETWORK = '198.18.0';
@@ -91,7 +91,7 @@ interface Pod {
   readonly host: string;
   readonly address: string;
   readonly machine: Machine;
-  readonly process: Started;
+  readonly process: RunningProcess;
 }
 
 export class Pods {
@@ -103,7 +103,7 @@ export class Pods {
     this.#options = options;
   }
 
-  async wire(): Promise<void> {
+  async createNetwork(): Promise<void> {
     const bridge = `ip link add pods type bridge; ip address add ${HUB_ADDRESS}/24 dev pods`;
     await this.#options.hub.sh(`${bridge}; ip link set pods up`);
     this.#publish();
@@ -114,7 +114,7 @@ export class Pods {
     const { replicas, ordinals } = set.spec;
     const numbers = Array.from({ length: replicas }, (_, i) => ordinals.start + i);
     for (const number of numbers) await this.start(set, number);
-    for (const number of numbers) await this.ready(number);
+    for (const number of numbers) await this.waitUntilReady(number);
   }
 
   /** Starts the pod with its previous volumes and a new address. */
@@ -149,7 +149,7 @@ export class Pods {
     this.#publish();
   }
 
-  async ready(number: number): Promise<void> {
+  async waitUntilReady(number: number): Promise<void> {
     const { set, process } = this.#pod(number);
     const [{ startupProbe, livenessProbe, readinessProbe }] = set.spec.template.spec.containers;
     for (const { httpGet } of [startupProbe, livenessProbe, readinessProbe].filter(
@@ -157,17 +157,17 @@ export class Pods {
     ))
       await waitFor(
         async () => {
-          const url = `${this.url(number, httpGet.port)}${httpGet.path}`;
-          const { code } = await this.#options.hub.attempt(`curl -fs -m 5 ${url}`);
-          assert.ok(code === 0 || !process.hasEnded(), `${url}\n${process.said()}`);
+          const url = `${this.getUrl(number, httpGet.port)}${httpGet.path}`;
+          const { code } = await this.#options.hub.tryShell(`curl -fs -m 5 ${url}`);
+          assert.ok(code === 0 || !process.hasExited(), `${url}\n${process.getOutput()}`);
           return code === 0;
         },
-        () => `${httpGet.path} of pod ${number}\n${process.said()}`,
+        () => `${httpGet.path} of pod ${number}\n${process.getOutput()}`,
         RETRY,
       );
   }
 
-  url(number: number, port = 'http'): string {
+  getUrl(number: number, port = 'http'): string {
     const { set, address } = this.#pod(number);
     const [{ ports }] = set.spec.template.spec.containers;
     return `http://${address}:${ports.find(({ name }) => name === port)?.containerPort}`;
@@ -188,7 +188,7 @@ export class Pods {
     return this.exec(number, lifecycle.preStop.exec.command);
   }
 
-  async terminate(number: number): Promise<Ended> {
+  async terminate(number: number): Promise<ExitResult> {
     const { process } = this.#pod(number);
     process.signal('SIGTERM');
     const ended = await process.ended;
@@ -197,7 +197,7 @@ export class Pods {
   }
 
   async kill(number: number): Promise<void> {
-    await this.#pod(number).machine.end();
+    await this.#pod(number).machine.kill();
     this.#pods.delete(number);
     this.#publish();
   }
@@ -252,7 +252,7 @@ export class Pods {
 }
 
 /** Returns the variables of a Dockerfile's last stage, merged over those of the Node image. */
-export function imageEnvironment(dockerfile: string): Record<string, string> {
+export function readImageEnv(dockerfile: string): Record<string, string> {
   const stage =
     readFileSync(dockerfile, 'utf8')
       .split(/^FROM /m)

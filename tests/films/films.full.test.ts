@@ -16,7 +16,7 @@ import {
   pngChunk,
 } from '../../core/testing/geotagged.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { Sender, type Json } from '../system/media-kit.ts';
+import { MediaClient, type Json } from '../system/media-kit.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 
 const made = (...args: string[]): Buffer =>
@@ -37,11 +37,11 @@ const blank = (width: number, height: number): ReturnType<typeof sharp> =>
 
 describe('video renditions (R069)', () => {
   const server = new ServerUnderTest();
-  let ana: Sender;
+  let ana: MediaClient;
 
   before(async () => {
     await server.start();
-    ana = await Sender.signUp(server, 'ana');
+    ana = await MediaClient.signUp(server, 'ana');
   });
   after(() => server.remove());
 
@@ -50,7 +50,7 @@ describe('video renditions (R069)', () => {
     let found: Json[] = [];
     await waitFor(
       async () => {
-        found = ((await ana.get(`GET /v1/media/${mediaId}`))['renditions'] ?? []) as Json[];
+        found = ((await ana.requestOk(`GET /v1/media/${mediaId}`))['renditions'] ?? []) as Json[];
         return found.length === count;
       },
       `${count} versions`,
@@ -61,8 +61,8 @@ describe('video renditions (R069)', () => {
 
   it('a video gets a poster and two qualities', async () => {
     const form = ['-movflags', 'frag_keyframe+empty_moov', '-f', 'mp4'];
-    const film = made('-i', 'testsrc=duration=1:size=1920x1080:rate=10', ...form);
-    const found = await versions(film, 'video/mp4', 3);
+    const video = made('-i', 'testsrc=duration=1:size=1920x1080:rate=10', ...form);
+    const found = await versions(video, 'video/mp4', 3);
     assert.deepEqual(
       found.map(({ name, width, height }) => [name, width, height]),
       [
@@ -71,7 +71,7 @@ describe('video renditions (R069)', () => {
         ['720p', 1280, 720],
       ],
     );
-    const small = await ana.bytesAt(found[1]?.['url']);
+    const small = await ana.download(found[1]?.['url']);
     assert.equal(small.subarray(4, 8).toString(), 'ftyp');
   });
 
@@ -95,11 +95,11 @@ describe('video renditions (R069)', () => {
     record('hdr.mp4', `${source('128x72')} -vf format=yuv420p10le,${hdr} -c:v libx264`);
     const rotate = `-display_rotation 90 -i ${join(server.root, 'hdr.mp4')} -c copy`;
     const [poster, playable] = await versions(record('upright.mov', rotate), 'video/quicktime', 2);
-    const { width, height } = await sharp(await ana.bytesAt(poster?.['url'])).metadata();
+    const { width, height } = await sharp(await ana.download(poster?.['url'])).metadata();
     assert.deepEqual([width, height, poster?.['width'], poster?.['height']], [72, 128, 72, 128]);
     const entries = 'profile,width,height,sample_aspect_ratio,pix_fmt,color_transfer';
     assert.equal(
-      probe(await ana.bytesAt(playable?.['url']), entries),
+      probe(await ana.download(playable?.['url']), entries),
       'High,72,128,1:1,yuv420p,bt709',
     );
   });
@@ -109,7 +109,7 @@ describe('video renditions (R069)', () => {
     const video = record('square.mkv', `${source('51x101')} -vf setsar=2 -c:v ffv1`);
     const [, playable] = await versions(video, 'video/x-matroska', 2);
     const entries = 'width,height,sample_aspect_ratio';
-    assert.equal(probe(await ana.bytesAt(playable?.['url']), entries), '102,102,1:1');
+    assert.equal(probe(await ana.download(playable?.['url']), entries), '102,102,1:1');
   });
 
   it('a video loses its location and keeps every frame', async () => {
@@ -125,7 +125,9 @@ describe('video renditions (R069)', () => {
       const options = `${source('64x48')} -pix_fmt yuv420p -metadata location=${ISO_POSITION}${flags}`;
       const video = record(name, options);
       assert.ok(video.includes(ISO_POSITION), name);
-      const delivered = await ana.bytesAt((await ana.shown(await ana.upload(video)))['url']);
+      const delivered = await ana.download(
+        (await ana.waitForProcessed(await ana.upload(video)))['url'],
+      );
       assert.ok(!delivered.includes(ISO_POSITION) && !delivered.includes('loci'), name);
       assert.match(frames(delivered), /^0, /m);
       assert.equal(frames(delivered), frames(video), name);
@@ -137,12 +139,15 @@ describe('video renditions (R069)', () => {
     await waitFor(() => new RegExp(`${mediaId}.*ffprobe failed`).test(server.log), 'the cause', {
       timeoutMs: CONVERTED_MS_MAX,
     });
-    assert.equal(String(await ana.bytesAt((await ana.shown(mediaId))['url'])), 'not a video');
+    assert.equal(
+      String(await ana.download((await ana.waitForProcessed(mediaId))['url'])),
+      'not a video',
+    );
   });
 
   async function deliver(bytes: Buffer, mimeType: string): Promise<[unknown, Buffer]> {
-    const media = await ana.shown(await ana.upload(bytes, { mimeType }));
-    return [media['kind'], await ana.bytesAt(media['url'])];
+    const media = await ana.waitForProcessed(await ana.upload(bytes, { mimeType }));
+    return [media['kind'], await ana.download(media['url'])];
   }
 
   it('animations and documents keep all frames and pages', async () => {
@@ -208,7 +213,7 @@ describe('video renditions (R069)', () => {
   it('an audio file gets a waveform', async () => {
     const sound = made('-i', 'sine=duration=2', '-f', 'ogg');
     const [wave] = await versions(sound, 'audio/ogg', 1);
-    const values = await ana.bytesAt(wave?.['url']);
+    const values = await ana.download(wave?.['url']);
     assert.equal(values.length, 20);
     assert.equal(Math.max(...values), 255);
   });

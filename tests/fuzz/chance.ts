@@ -19,7 +19,7 @@ const EDGES: readonly number[] = [
 ];
 const CHANGES_MAX = 4;
 
-export class Chance {
+export class FuzzRandom {
   readonly #random: Random;
 
   constructor(seed: number, number: number) {
@@ -27,20 +27,20 @@ export class Chance {
   }
 
   /** Returns an integer from 0 to `below` - 1. */
-  count(below: number): number {
+  int(below: number): number {
     return Math.floor(this.#random.unit() * below);
   }
 
-  isIn(share: number): boolean {
+  chance(share: number): boolean {
     return this.#random.unit() < share;
   }
 
-  one<T>(of: readonly T[]): T {
-    return of[this.count(of.length)] as T;
+  pick<T>(of: readonly T[]): T {
+    return of[this.int(of.length)] as T;
   }
 
-  edge(): number {
-    return this.isIn(0.5) ? this.one(EDGES) : this.count(2 ** 32);
+  edgeValue(): number {
+    return this.chance(0.5) ? this.pick(EDGES) : this.int(2 ** 32);
   }
 
   bytes(count: number): Uint8Array {
@@ -48,24 +48,24 @@ export class Chance {
   }
 
   /** Returns the sample with a few mutations: changed bits or numbers, and removed, repeated or inserted parts. */
-  changed(sample: Uint8Array): Uint8Array {
+  mutate(sample: Uint8Array): Uint8Array {
     let bytes: Buffer = Buffer.from(sample);
-    for (let left = 1 + this.count(CHANGES_MAX); left > 0; left--) bytes = this.#change(bytes);
+    for (let left = 1 + this.int(CHANGES_MAX); left > 0; left--) bytes = this.#change(bytes);
     return Uint8Array.from(bytes);
   }
 
   #change(bytes: Buffer): Buffer {
-    const at = this.count(bytes.length + 1);
-    const end = Math.min(bytes.length, at + this.count(16));
-    switch (this.count(7)) {
+    const at = this.int(bytes.length + 1);
+    const end = Math.min(bytes.length, at + this.int(16));
+    switch (this.int(7)) {
       case 0:
-        if (at < bytes.length) bytes[at] = (bytes[at] ?? 0) ^ (1 << this.count(8));
+        if (at < bytes.length) bytes[at] = (bytes[at] ?? 0) ^ (1 << this.int(8));
         return bytes;
       case 1:
-        if (at < bytes.length) bytes[at] = this.edge();
+        if (at < bytes.length) bytes[at] = this.edgeValue();
         return bytes;
       case 2:
-        if (at + 4 <= bytes.length) bytes.writeUInt32LE(this.edge(), at);
+        if (at + 4 <= bytes.length) bytes.writeUInt32LE(this.edgeValue(), at);
         return bytes;
       case 3:
         return bytes.subarray(0, at);
@@ -76,7 +76,7 @@ export class Chance {
       default:
         return Buffer.concat([
           bytes.subarray(0, at),
-          this.bytes(1 + this.count(8)),
+          this.bytes(1 + this.int(8)),
           bytes.subarray(at),
         ]);
     }

@@ -10,43 +10,43 @@ import { ParleyError } from '../../core/errors.ts';
 import { decodeId, decodeUuid, newRawId } from '../../core/ids.ts';
 import { encodePageToken, decodePageToken } from '../../broker/service/page-token.ts';
 import { ClientAddresses } from '../../gateways/client-addresses.ts';
-import { Passage } from '../../gateways/connect/passage.ts';
+import { RequestState } from '../../gateways/connect/passage.ts';
 import type { HttpExchange } from '../../gateways/http/exchange.ts';
-import { protocolOf } from '../../gateways/http/first-bytes.ts';
-import { jsonObjectOf } from '../../gateways/http/json-body.ts';
-import { METHOD_TABLE, methodNamed } from '../../gateways/methods.ts';
+import { detectProtocol } from '../../gateways/http/first-bytes.ts';
+import { decodeJsonObject } from '../../gateways/http/json-body.ts';
+import { METHOD_TABLE, getMethod } from '../../gateways/methods.ts';
 import { parseAddress } from '../../gateways/api/address.ts';
 import type { MethodName } from '../../gateways/api/method-names.ts';
 import { decodeSyncToken, encodeSyncToken } from '../../gateways/api/sync-token.ts';
 import { readRequest } from '../../gateways/request-codecs.ts';
-import { etagsIn } from '../../gateways/rest/etags.ts';
+import { parseEtags } from '../../gateways/rest/etags.ts';
 import {
-  conversationOf,
-  countField,
-  onlyFields,
-  PLACE_FIELDS,
-  textField,
+  requireConversation,
+  readCountField,
+  assertKnownFields,
+  TARGET_FIELDS,
+  readTextField,
 } from '../../gateways/rest/plain/fields.ts';
 import { readQuery, type Fields } from '../../gateways/rest/request-input.ts';
 import { RouteTable } from '../../gateways/rest/routes.ts';
 import {
-  openRequestIn,
-  pollRequestIn,
-  submitRequestIn,
+  parseOpenRequest,
+  parsePollRequest,
+  parseSubmitRequest,
 } from '../../gateways/sessions/session-messages.ts';
 import { readFrames, readMessage, type Format, type FrameReader } from '../../gateways/wire.ts';
-import { codecOf, type Codec } from '../../proto/codec.ts';
+import { getCodec, type Codec } from '../../proto/codec.ts';
 import {
   ClientFrameSchema,
   OpenRequestSchema,
   PollRequestSchema,
   SubmitRequestSchema,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
-import { configNames, envNameOf, loadConfig } from '../../server/config/config.ts';
+import { listConfigNames, toEnvName, loadConfig } from '../../server/config/config.ts';
 import { RefreshTokens } from '../../services/identity/refresh-tokens.ts';
-import type { Chance } from './chance.ts';
+import type { FuzzRandom } from './chance.ts';
 import type { Decoder } from './fuzz.ts';
-import { messageOf, oddJson } from './messages.ts';
+import { generateMessage, mutateJson } from './messages.ts';
 
 const USER = newRawId(1, (count) => new Uint8Array(count));
 const METHODS: readonly MethodName[] = [...METHOD_TABLE.keys()];
@@ -62,40 +62,41 @@ const READER: FrameReader = {
     if (call !== undefined && METHODS.some((name) => name === call.method))
       readRequest(call.method as MethodName, call.request);
   },
-  unreadable: (error) => {
+  onUnreadable: (error) => {
     throw error;
   },
 };
 
 /** Accepts any reason except the one for server bugs. */
-function isRefusal(error: unknown): boolean {
+function isRejection(error: unknown): boolean {
   return error instanceof ParleyError && error.reason !== 'INVARIANT';
 }
 
 /** Returns a malformed message of this type in one of its encodings. */
-function wrongMessage(desc: DescMessage, format: Format, chance: Chance): Uint8Array {
-  const value = desc === ClientFrameSchema ? frameOf(format, chance) : messageOf(desc, chance);
+function wrongMessage(desc: DescMessage, format: Format, random: FuzzRandom): Uint8Array {
+  const value =
+    desc === ClientFrameSchema ? frameOf(format, random) : generateMessage(desc, random);
   if (format === 'json') {
-    if (chance.isIn(0.5)) return Buffer.from(JSON.stringify(oddJson(value, chance)));
-    return chance.changed(Buffer.from(JSON.stringify(value)));
+    if (random.chance(0.5)) return Buffer.from(JSON.stringify(mutateJson(value, random)));
+    return random.mutate(Buffer.from(JSON.stringify(value)));
   }
-  return chance.changed(toBinary(desc, fromJson(desc, value as JsonObject)));
+  return random.mutate(toBinary(desc, fromJson(desc, value as JsonObject)));
 }
 
 /** Half of the frames contain a call, whose request is a separate message. */
-function frameOf(format: Format, chance: Chance): JsonObject {
-  const frame = messageOf(ClientFrameSchema, chance) as JsonObject;
-  if (chance.isIn(0.5)) return { ...frame, call: {} };
-  const method = chance.one(METHODS);
-  const { input } = methodNamed(method).descriptor;
-  const request = messageOf(input, chance) as JsonObject;
+function frameOf(format: Format, random: FuzzRandom): JsonObject {
+  const frame = generateMessage(ClientFrameSchema, random) as JsonObject;
+  if (random.chance(0.5)) return { ...frame, call: {} };
+  const method = random.pick(METHODS);
+  const { input } = getMethod(method).descriptor;
+  const request = generateMessage(input, random) as JsonObject;
   const bytes = (): string =>
     Buffer.from(toBinary(input, fromJson(input, request))).toString('base64');
   return { id: 1, call: { method, request: format === 'json' ? request : bytes() } };
 }
 
-function wrongText(sample: string, chance: Chance): string {
-  return Buffer.from(chance.changed(Buffer.from(sample))).toString('utf8');
+function wrongText(sample: string, random: FuzzRandom): string {
+  return Buffer.from(random.mutate(Buffer.from(sample))).toString('utf8');
 }
 
 function delimited(frame: Uint8Array): Buffer {
@@ -104,17 +105,17 @@ function delimited(frame: Uint8Array): Buffer {
 }
 
 function given(format: Format, bytes: Uint8Array): { format: Format; message: unknown } {
-  return { format, message: format === 'json' ? jsonObjectOf(bytes) : bytes };
+  return { format, message: format === 'json' ? decodeJsonObject(bytes) : bytes };
 }
 
-async function readByConnect(chance: Chance): Promise<void> {
-  const codec = codecOf(ClientFrameSchema) as unknown as Codec<Message>;
-  const format = chance.one(FORMATS);
-  const message = wrongMessage(ClientFrameSchema, format, chance);
+async function readByConnect(random: FuzzRandom): Promise<void> {
+  const codec = getCodec(ClientFrameSchema) as unknown as Codec<Message>;
+  const format = random.pick(FORMATS);
+  const message = wrongMessage(ClientFrameSchema, format, random);
   const head = Buffer.alloc(5);
-  head[0] = chance.count(3);
-  head.writeUInt32BE(chance.isIn(0.5) ? message.length : chance.edge(), 1);
-  const kind = chance.one(['application/', 'application/connect+', 'application/grpc+']);
+  head[0] = random.int(3);
+  head.writeUInt32BE(random.chance(0.5) ? message.length : random.edgeValue(), 1);
+  const kind = random.pick(['application/', 'application/connect+', 'application/grpc+']);
   const isPlain = kind === 'application/';
   const exchange = {
     verb: 'POST',
@@ -125,41 +126,42 @@ async function readByConnect(chance: Chance): Promise<void> {
       query: new URLSearchParams(),
       headers: {
         'content-type': `${kind}${format}`,
-        'content-encoding': chance.one(['', 'gzip', 'br']),
+        'content-encoding': random.pick(['', 'gzip', 'br']),
       },
       body: (async function* body() {
         yield await Promise.resolve(isPlain ? message : Buffer.concat([head, message]));
       })(),
     },
   };
-  const passage = new Passage(exchange as unknown as HttpExchange);
-  for await (const _ of passage.body());
-  const fault = passage.fault(codec);
+  const state = new RequestState(exchange as unknown as HttpExchange);
+  for await (const _ of state.readBody());
+  const fault = state.diagnose(codec);
   if (fault !== undefined) throw fault;
 }
 
-function readPlainFields(chance: Chance): void {
+function readPlainFields(random: FuzzRandom): void {
   const fields: Fields = {};
-  for (const name of PLACE_FIELDS) if (chance.isIn(0.3)) fields[name] = oddJson({ a: 'b' }, chance);
-  countField({ limit: oddJson({}, chance) }, 'limit');
-  textField({ content: oddJson({}, chance) }, 'content');
-  onlyFields(fields, PLACE_FIELDS);
-  conversationOf(fields);
+  for (const name of TARGET_FIELDS)
+    if (random.chance(0.3)) fields[name] = mutateJson({ a: 'b' }, random);
+  readCountField({ limit: mutateJson({}, random) }, 'limit');
+  readTextField({ content: mutateJson({}, random) }, 'content');
+  assertKnownFields(fields, TARGET_FIELDS);
+  requireConversation(fields);
 }
 
-const SETTINGS: readonly string[] = configNames().map(envNameOf);
+const SETTINGS: readonly string[] = listConfigNames().map(toEnvName);
 const SETTING_TEXTS = ['8080', '127.0.0.1:1,[::1]:2', '10.0.0.0/8', 'https://a.example', 'a=b;c'];
 
-function readSettings(chance: Chance): unknown {
+function readSettings(random: FuzzRandom): unknown {
   const each = (): [string, string] => [
-    chance.one(SETTINGS),
-    wrongText(chance.one(SETTING_TEXTS), chance),
+    random.pick(SETTINGS),
+    wrongText(random.pick(SETTING_TEXTS), random),
   ];
   const env = Object.fromEntries([each(), each(), each()]);
   return loadConfig({ flags: [], env, workingDir: '/', readText: () => '' });
 }
 
-const READS: Readonly<Record<string, (chance: Chance) => unknown>> = {
+const READS: Readonly<Record<string, (random: FuzzRandom) => unknown>> = {
   'settings of the server': readSettings,
   'frames of a WebSocket, JSON': (chance) =>
     readMessage('json', Buffer.from(wrongMessage(ClientFrameSchema, 'json', chance)), READER),
@@ -168,48 +170,48 @@ const READS: Readonly<Record<string, (chance: Chance) => unknown>> = {
   'frames that came apart': (chance) =>
     readFrames('proto', [wrongMessage(ClientFrameSchema, 'proto', chance)], READER),
   'requests of all methods': (chance) => {
-    const method = chance.one(METHODS);
-    const desc = methodNamed(method).descriptor.input;
-    const format = chance.one(FORMATS);
+    const method = chance.pick(METHODS);
+    const desc = getMethod(method).descriptor.input;
+    const format = chance.pick(FORMATS);
     const { message } = given(format, wrongMessage(desc, format, chance));
     return readRequest(method, message);
   },
   'sessions without a WebSocket': (chance) => {
-    const format = chance.one(FORMATS);
+    const format = chance.pick(FORMATS);
     const input = (desc: DescMessage) => given(format, wrongMessage(desc, format, chance));
     const reads = [
-      () => openRequestIn(input(OpenRequestSchema)),
-      () => pollRequestIn(input(PollRequestSchema)),
-      () => readFrames(format, submitRequestIn(input(SubmitRequestSchema)).frames, READER),
+      () => parseOpenRequest(input(OpenRequestSchema)),
+      () => parsePollRequest(input(PollRequestSchema)),
+      () => readFrames(format, parseSubmitRequest(input(SubmitRequestSchema)).frames, READER),
     ];
-    return chance.one(reads)();
+    return chance.pick(reads)();
   },
   'messages by Connect and gRPC': readByConnect,
   'first bytes of a connection': (chance) =>
-    protocolOf(chance.changed(Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'))),
+    detectProtocol(chance.mutate(Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'))),
   'paths and queries': (chance) => {
     const url = wrongText('/v1/conversations/direct:usr_x/messages?cursor.epoch=1&a=1&a=2', chance);
     const [path = '', query = ''] = url.split('?');
-    const match = ROUTES.match(chance.one(['GET', 'POST', 'PATCH', 'DELETE']), path);
+    const match = ROUTES.match(chance.pick(['GET', 'POST', 'PATCH', 'DELETE']), path);
     const fields = { ...readQuery(new URLSearchParams(query)), ...match?.path };
-    return match?.route.shape(fields);
+    return match?.route.toRequest(fields);
   },
   'fields of the plain API': readPlainFields,
   'etags and forwarded addresses': (chance) => {
-    etagsIn(wrongText('W/"v1", "v2", *', chance));
-    return ADDRESSES.of('10.0.0.1', wrongText('2001:db8::1, 10.1.1.1', chance));
+    parseEtags(wrongText('W/"v1", "v2", *', chance));
+    return ADDRESSES.resolve('10.0.0.1', wrongText('2001:db8::1, 10.1.1.1', chance));
   },
   ids: (chance) => {
     const text = wrongText('usr_01maf0stjwe0dte19esd9zsdc9', chance);
     decodeId('usr', text);
     decodeUuid(wrongText('e96192a1-0000-4000-8000-000000000000', chance));
-    return parseAddress(chance.isIn(0.5) ? text : `direct:${text}`, USER, 'to');
+    return parseAddress(chance.chance(0.5) ? text : `direct:${text}`, USER, 'to');
   },
   'sync tokens': (chance) => {
     const position = { accountSequence: 7, indexes: [1, 0, 2 ** 40] };
     const token = encodeSyncToken({ epoch: 1, timeMs: 2, position }, USER);
-    const bytes = chance.changed(Buffer.from(token, 'base64url'));
-    const isText = chance.isIn(0.2);
+    const bytes = chance.mutate(Buffer.from(token, 'base64url'));
+    const isText = chance.chance(0.2);
     return decodeSyncToken(
       isText ? wrongText(token, chance) : Buffer.from(bytes).toString('base64url'),
       USER,
@@ -221,12 +223,12 @@ const READS: Readonly<Record<string, (chance: Chance) => unknown>> = {
   },
   'refresh tokens': (chance) =>
     REFRESH.parse(
-      chance.isIn(0.1) ? oddJson({}, chance) : wrongText(`prt_${'A'.repeat(70)}`, chance),
+      chance.chance(0.1) ? mutateJson({}, chance) : wrongText(`prt_${'A'.repeat(70)}`, chance),
     ),
 };
 
 export const CLIENT_DECODERS: readonly Decoder[] = Object.entries(READS).map(([name, read]) => ({
   name,
   read,
-  refuses: isRefusal,
+  isRejection,
 }));

@@ -4,12 +4,12 @@ import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { CLIENT_DECODERS } from './client-decoders.ts';
 import { fuzz, type Decoder } from './fuzz.ts';
-import { INNER_DECODERS } from './inner-decoders.ts';
+import { INTERNAL_DECODERS } from './inner-decoders.ts';
 
 const INPUTS = 100;
 
 describe('decoders with invalid input', () => {
-  for (const decoder of [...CLIENT_DECODERS, ...INNER_DECODERS])
+  for (const decoder of [...CLIENT_DECODERS, ...INTERNAL_DECODERS])
     it(`${decoder.name}: parses or rejects each input`, async () => {
       assert.deepEqual(await fuzz(decoder, { seed: 1, from: 0, to: INPUTS }), []);
     });
@@ -17,7 +17,7 @@ describe('decoders with invalid input', () => {
   it('a decoder that throws, or allocates more memory than its input justifies, is reported', async () => {
     const of = (read: Decoder['read']): Promise<string[]> =>
       fuzz(
-        { name: 'it', read, refuses: (error) => error instanceof ParleyError },
+        { name: 'it', read, isRejection: (error) => error instanceof ParleyError },
         { seed: 1, from: 0, to: 64 },
       );
     const [thrown = ''] = await of(() => JSON.parse('{'));

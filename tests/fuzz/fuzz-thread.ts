@@ -1,8 +1,8 @@
 /** Runs one decoder for `npm run fuzz` in its own thread, so that a hang can be detected. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { CLIENT_DECODERS } from './client-decoders.ts';
-import { collected, fuzz } from './fuzz.ts';
-import { INNER_DECODERS } from './inner-decoders.ts';
+import { measureLiveMemory, fuzz } from './fuzz.ts';
+import { INTERNAL_DECODERS } from './inner-decoders.ts';
 
 export interface FuzzTask {
   readonly decoder: string;
@@ -21,17 +21,17 @@ const STEP = 5000;
 const GROWTH_MIB_MAX = 16;
 
 async function work({ decoder: name, seed, inputs }: FuzzTask): Promise<void> {
-  const decoder = [...CLIENT_DECODERS, ...INNER_DECODERS].find((one) => one.name === name);
+  const decoder = [...CLIENT_DECODERS, ...INTERNAL_DECODERS].find((one) => one.name === name);
   if (decoder === undefined) throw new TypeError(`no decoder ${name}`);
   const tell = (progress: FuzzProgress): void => parentPort?.postMessage(progress);
   let before = 0;
   for (let from = 0; from < inputs; from += STEP) {
     const to = Math.min(inputs, from + STEP);
     const faults = await fuzz(decoder, { seed, from, to });
-    if (from === 0) before = await collected();
+    if (from === 0) before = await measureLiveMemory();
     tell({ done: to, faults });
   }
-  const grown = Math.round((await collected()) - before);
+  const grown = Math.round((await measureLiveMemory()) - before);
   if (grown > GROWTH_MIB_MAX)
     tell({ done: inputs, faults: [`${name}, seed ${seed}: holds ${grown} MiB more at the end`] });
 }

@@ -4,14 +4,14 @@
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { Chance } from './chance.ts';
+import { FuzzRandom } from './chance.ts';
 
 export interface Decoder {
   readonly name: string;
   /** Generates an input and decodes it. */
-  readonly read: (chance: Chance) => unknown;
+  readonly read: (random: FuzzRandom) => unknown;
   /** Returns true if the error is a normal rejection for this decoder. */
-  readonly refuses: (error: unknown) => boolean;
+  readonly isRejection: (error: unknown) => boolean;
 }
 
 export interface Span {
@@ -23,7 +23,7 @@ export interface Span {
 /** Far more than it takes to decode a few hundred bytes. */
 const SLOW_MS = 250;
 /** The number of inputs between memory checks. A check takes longer than decoding most inputs. */
-const LOOK_EVERY = 64;
+const MEMORY_CHECK_INTERVAL = 64;
 /** The amount of garbage that can accumulate before the most recent inputs are measured individually. */
 const BUFFERS_BYTES_MAX = 64 * 2 ** 20;
 /** More than the decoded size of the largest body that a client may send. */
@@ -37,9 +37,9 @@ export async function fuzz(decoder: Decoder, { seed, from, to }: Span): Promise<
   for (let number = from; number < to && faults.length < FAULTS_MAX; number++) {
     const fault = await faultOf(decoder, seed, number);
     if (fault !== '') faults.push(`${decoder.name}, seed ${seed}, input ${number}: ${fault}`);
-    if ((number + 1) % LOOK_EVERY !== 0) continue;
+    if ((number + 1) % MEMORY_CHECK_INTERVAL !== 0) continue;
     if (process.memoryUsage().arrayBuffers > BUFFERS_BYTES_MAX) {
-      await collected();
+      await measureLiveMemory();
       for (let again = looked; again <= number; again++) {
         const mib = await mibOf(decoder, seed, again);
         if (mib > INPUT_MIB_MAX)
@@ -57,9 +57,9 @@ async function faultOf(decoder: Decoder, seed: number, number: number): Promise<
   for (let again = 0; again < 3; again++) {
     const before = process.cpuUsage();
     try {
-      await decoder.read(new Chance(seed, number));
+      await decoder.read(new FuzzRandom(seed, number));
     } catch (error) {
-      if (!decoder.refuses(error))
+      if (!decoder.isRejection(error))
         return String(error instanceof Error ? (error.stack ?? error) : error);
     }
     const { user, system } = process.cpuUsage(before);
@@ -72,7 +72,7 @@ async function faultOf(decoder: Decoder, seed: number, number: number): Promise<
 async function mibOf(decoder: Decoder, seed: number, number: number): Promise<number> {
   const before = process.memoryUsage().arrayBuffers;
   try {
-    await decoder.read(new Chance(seed, number));
+    await decoder.read(new FuzzRandom(seed, number));
   } catch {
     // The error was already checked earlier.
   }
@@ -80,7 +80,7 @@ async function mibOf(decoder: Decoder, seed: number, number: number): Promise<nu
 }
 
 /** Returns the MiB of buffers and objects that are still in use. */
-export async function collected(): Promise<number> {
+export async function measureLiveMemory(): Promise<number> {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   collect();

@@ -16,7 +16,14 @@ import {
   encodeError,
   encodeReceipts,
 } from '../../core/link-payload.ts';
-import { eachRecord, payloadAt, RECORD, Slab, SLAB_BYTES, SlabWriter } from '../../core/record.ts';
+import {
+  forEachRecord,
+  payloadAt,
+  RECORD,
+  Slab,
+  SLAB_BYTES,
+  SlabWriter,
+} from '../../core/record.ts';
 import { BODY_KIND, encodeRow, RowView } from '../../core/row.ts';
 import { decodeConfiguration, encodeConfiguration } from '../../broker/consensus/configuration.ts';
 import { decodeMessage, encodeMessage } from '../../broker/consensus/message-codec.ts';
@@ -24,10 +31,10 @@ import { decodeOverlay, encodeOverlay, NO_OVERLAY } from '../../broker/conversat
 import {
   decodeShardSettings,
   encodeShardSettings,
-  SETTINGS_AT_FIRST,
+  DEFAULT_SETTINGS,
 } from '../../broker/conversation/shard-settings.ts';
-import { readStoredHeader, sendersBeside } from '../../broker/conversation/stored-header.ts';
-import { idOf, Shard } from '../../broker/conversation/test-kit.ts';
+import { readStoredHeader, listSeparateSenders } from '../../broker/conversation/stored-header.ts';
+import { testId, Shard } from '../../broker/conversation/test-kit.ts';
 import {
   decodeApplied,
   decodeCouriers,
@@ -52,16 +59,16 @@ import {
   encodePoll,
   encodeSubmit,
 } from '../../gateways/sessions/passed-on.ts';
-import { FramedLink, type FrameCarrier } from '../../server/links/framed-link.ts';
+import { FramedLink, type FrameTransport } from '../../server/links/framed-link.ts';
 import { decodeBlock, encodeBlock } from '../../storage-engine/block.ts';
 import { decodeSparse, encodeSparse } from '../../storage-engine/sparse.ts';
-import { frameBody, FrameWriter, readRecords } from '../../storage-engine/wal/frame.ts';
+import { getFrameBody, FrameWriter, readRecords } from '../../storage-engine/wal/frame.ts';
 import { findFrameAfter, isFrameAt } from '../../storage-engine/wal/sealed-frame.ts';
-import { decodeSegmentHead, encodeSegmentHead } from '../../storage-engine/wal/segment.ts';
-import type { Chance } from './chance.ts';
+import { decodeSegmentHeader, encodeSegmentHeader } from '../../storage-engine/wal/segment.ts';
+import type { FuzzRandom } from './chance.ts';
 import type { Decoder } from './fuzz.ts';
 
-const [ANN, BOB] = [idOf(1), idOf(2)];
+const [ANN, BOB] = [testId(1), testId(2)];
 const ID = new Uint8Array(16).fill(7);
 const [INDEX, TERM] = [9 as Index, 2 as Term];
 const MEMBERS = [1, 2, 3] as ReplicaId[];
@@ -130,7 +137,7 @@ function receipts(): Uint8Array {
 function walFrame(): Uint8Array {
   const writer = new FrameWriter(1024);
   for (const command of COMMANDS) writer.add(1, 3, { term: 1, index: 2 }, command);
-  return frameBody(writer.take());
+  return getFrameBody(writer.take());
 }
 
 /** Returns a slab with two records, as it is sent between nodes. */
@@ -151,7 +158,7 @@ const ARRIVING = new Slab(new ArrayBuffer(SLAB_BYTES));
 /** Delivers a frame to a link as its transport would, and reads what the link emits. */
 function arrive(frame: Uint8Array): void {
   const bytes = Math.min(frame.length, SLAB_BYTES);
-  const carrier: FrameCarrier = {
+  const transport: FrameTransport = {
     write: () => undefined,
     end: () => undefined,
     recycle: () => undefined,
@@ -161,9 +168,9 @@ function arrive(frame: Uint8Array): void {
       arrived(ARRIVING, bytes);
     },
   };
-  new FramedLink(carrier).listen({
-    slab: (whole) => eachRecord(whole, (at) => payloadAt(whole, at).length),
-    writable: () => undefined,
+  new FramedLink(transport).listen({
+    onSlab: (whole) => forEachRecord(whole, (at) => payloadAt(whole, at).length),
+    onWritable: () => undefined,
     closed: () => undefined,
   });
 }
@@ -199,7 +206,7 @@ const READS: Reads = {
   'frames of the write-ahead log': [[walFrame()], (bytes) => [...readRecords(aligned(bytes))]],
   'heads of log segments': [
     [
-      encodeSegmentHead({
+      encodeSegmentHeader({
         id: 1,
         keyNumber: 1,
         createdMs: 5,
@@ -208,7 +215,7 @@ const READS: Reads = {
       }),
     ],
     (bytes) => {
-      decodeSegmentHead(bytes);
+      decodeSegmentHeader(bytes);
       return isFrameAt(bytes, 0, 1) ? 0 : findFrameAfter(bytes, 0, 1);
     },
   ],
@@ -217,7 +224,7 @@ const READS: Reads = {
   'values without zeros': [[encodeSparse(ROW), encodeSparse(new Uint8Array(5000))], decodeSparse],
   'stored conversations': [
     [storedHeader()],
-    (bytes) => [readStoredHeader(bytes), sendersBeside(bytes)],
+    (bytes) => [readStoredHeader(bytes), listSeparateSenders(bytes)],
   ],
   'changes of rows': [
     [encodeOverlay({ ...NO_OVERLAY, editCount: 2, editSequences: [2, 3], body: BODY })],
@@ -228,7 +235,7 @@ const READS: Reads = {
     decodeStoredOverlay,
   ],
   'settings of shards': [
-    [encodeShardSettings({ ...SETTINGS_AT_FIRST, hashKey: new Uint8Array(32) })],
+    [encodeShardSettings({ ...DEFAULT_SETTINGS, hashKey: new Uint8Array(32) })],
     decodeShardSettings,
   ],
   journals: [[journal()], decodeJournal],
@@ -265,10 +272,10 @@ function isOrderly(error: unknown): boolean {
   return error instanceof Error && !/allocation|array length|call stack/i.test(error.message);
 }
 
-export const INNER_DECODERS: readonly Decoder[] = Object.entries(READS).map(
+export const INTERNAL_DECODERS: readonly Decoder[] = Object.entries(READS).map(
   ([name, [samples, read]]) => ({
     name,
-    read: (chance: Chance) => read(chance.changed(chance.one(samples))),
-    refuses: isOrderly,
+    read: (random: FuzzRandom) => read(random.mutate(random.pick(samples))),
+    isRejection: isOrderly,
   }),
 );

@@ -6,7 +6,7 @@ import { Worker } from 'node:worker_threads';
 import { Command, InvalidArgumentError } from 'commander';
 import { CLIENT_DECODERS } from './client-decoders.ts';
 import type { FuzzProgress, FuzzTask } from './fuzz-thread.ts';
-import { INNER_DECODERS } from './inner-decoders.ts';
+import { INTERNAL_DECODERS } from './inner-decoders.ts';
 
 const THREAD = new URL('./fuzz-thread.ts', import.meta.url);
 /** Several times longer than one batch of inputs takes on a busy machine. */
@@ -31,7 +31,7 @@ async function main(): Promise<void> {
     .option('--decoder <text>', 'only those with this in their names', '')
     .parse()
     .opts<Options>();
-  const names = [...CLIENT_DECODERS, ...INNER_DECODERS]
+  const names = [...CLIENT_DECODERS, ...INTERNAL_DECODERS]
     .map(({ name }) => name)
     .filter((name) => name.includes(decoder));
   if (names.length === 0) throw new TypeError(`no decoder has ${decoder} in its name`);

@@ -1,7 +1,7 @@
 /** Generates valid API messages from their descriptors, and malformed JSON values. */
 import { ScalarType, type DescField, type DescMessage } from '@bufbuild/protobuf';
 import { newId } from '../../core/ids.ts';
-import type { Chance } from './chance.ts';
+import type { FuzzRandom } from './chance.ts';
 
 const ID = newId('usr', 1, (count) => new Uint8Array(count));
 const TEXTS: readonly string[] = [
@@ -21,40 +21,39 @@ const DEPTH_MAX = 6;
 type Json = Readonly<Record<string, unknown>>;
 
 /** Generates a message in the API's JSON format. Mutually exclusive fields may both be set. */
-export function messageOf(desc: DescMessage, chance: Chance, depth = 0): Json {
+export function generateMessage(desc: DescMessage, random: FuzzRandom, depth = 0): Json {
   const message: Record<string, unknown> = {};
   const share = depth === 0 ? 0.6 : 0.4;
   for (const field of desc.fields)
-    if (chance.isIn(share)) message[field.jsonName] = valueOf(field, chance, depth);
+    if (random.chance(share)) message[field.jsonName] = valueOf(field, random, depth);
   return message;
 }
 
-function valueOf(field: DescField, chance: Chance, depth: number): unknown {
+function valueOf(field: DescField, random: FuzzRandom, depth: number): unknown {
   switch (field.fieldKind) {
     case 'message':
-      return depth > DEPTH_MAX ? {} : messageOf(field.message, chance, depth + 1);
+      return depth > DEPTH_MAX ? {} : generateMessage(field.message, random, depth + 1);
     case 'list': {
       const each = (): unknown =>
         field.listKind === 'message'
-          ? messageOf(field.message, chance, depth + 1)
-          : scalarOf(field.listKind === 'scalar' ? field.scalar : ScalarType.INT32, chance);
-      return depth > DEPTH_MAX ? [] : Array.from({ length: chance.count(3) }, each);
+          ? generateMessage(field.message, random, depth + 1)
+          : scalarOf(field.listKind === 'scalar' ? field.scalar : ScalarType.INT32, random);
+      return depth > DEPTH_MAX ? [] : Array.from({ length: random.int(3) }, each);
     }
     case 'map':
-      return { [chance.one(TEXTS)]: chance.one(TEXTS) };
+      return { [random.pick(TEXTS)]: random.pick(TEXTS) };
     case 'scalar':
-      return scalarOf(field.scalar, chance);
+      return scalarOf(field.scalar, random);
     case 'enum':
-      return chance.count(3);
+      return random.int(3);
   }
 }
 
-function scalarOf(type: ScalarType, chance: Chance): unknown {
-  if (type === ScalarType.STRING) return chance.one(TEXTS);
-  if (type === ScalarType.BOOL) return chance.isIn(0.5);
-  if (type === ScalarType.BYTES)
-    return Buffer.from(chance.bytes(chance.count(9))).toString('base64');
-  return chance.one(NUMBERS);
+function scalarOf(type: ScalarType, random: FuzzRandom): unknown {
+  if (type === ScalarType.STRING) return random.pick(TEXTS);
+  if (type === ScalarType.BOOL) return random.chance(0.5);
+  if (type === ScalarType.BYTES) return Buffer.from(random.bytes(random.int(9))).toString('base64');
+  return random.pick(NUMBERS);
 }
 
 const ODD: readonly unknown[] = [
@@ -74,13 +73,13 @@ const ODD: readonly unknown[] = [
 ];
 
 /** Returns the value with one of its parts replaced, removed or nested. */
-export function oddJson(value: unknown, chance: Chance): unknown {
-  if (typeof value !== 'object' || value === null || chance.isIn(0.2)) return chance.one(ODD);
+export function mutateJson(value: unknown, random: FuzzRandom): unknown {
+  if (typeof value !== 'object' || value === null || random.chance(0.2)) return random.pick(ODD);
   const entries = Object.entries(value as Json);
-  if (entries.length === 0) return { [chance.one(['id', '__proto__', 'x'])]: chance.one(ODD) };
-  const [key] = chance.one(entries);
+  if (entries.length === 0) return { [random.pick(['id', '__proto__', 'x'])]: random.pick(ODD) };
+  const [key] = random.pick(entries);
   const changed = entries.map(
-    ([name, part]) => [name, name === key ? oddJson(part, chance) : part] as const,
+    ([name, part]) => [name, name === key ? mutateJson(part, random) : part] as const,
   );
   return Array.isArray(value)
     ? changed.map(([, part]) => part)

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import { networkSettings, talksAndSurvivesKill } from './running.ts';
+import { getNetworkSettings, assertChatSurvivesKill } from './running.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /**
@@ -33,7 +33,7 @@ describe('npm start in a fresh clone', () => {
       // npm installs the same packages for every version of Node, so only the first run downloads them.
       execFileSync('git', ['-C', clone, 'clean', '-fdxq', '--exclude=node_modules']);
       const env = { PATH: `${nodeOf(version)}:${String(process.env['PATH'])}`, ...plainSettings() };
-      const [first, second] = await talksAndSurvivesKill({
+      const [first, second] = await assertChatSurvivesKill({
         command: 'exec npm start',
         cwd: clone,
         env,
@@ -61,7 +61,7 @@ function plainSettings(): Record<string, string> {
   const { HOME = '' } = process.env;
   return {
     HOME,
-    ...networkSettings(),
+    ...getNetworkSettings(),
     PARLEY_HTTP_PORT: '0',
     PARLEY_WS_PORT: '0',
     PARLEY_GRPC_PORT: '0',

@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import { talksAndSurvivesKill } from './running.ts';
+import { assertChatSurvivesKill } from './running.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const FREE_PORTS = { PARLEY_HTTP_PORT: '0', PARLEY_WS_PORT: '0', PARLEY_GRPC_PORT: '0' };
@@ -97,7 +97,7 @@ describe('the packed server', () => {
 
   async function startsTwice(start: string, env: Record<string, string>): Promise<void> {
     const { HOME = '', PATH = '' } = process.env;
-    await talksAndSurvivesKill({
+    await assertChatSurvivesKill({
       command: `exec ${start}`,
       cwd: join(folder, 'opt/parley'),
       env: { HOME, PATH, ...env, ...LOOPBACK, ...FREE_PORTS },

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { readyUrl } from '../../bench/server-process.ts';
+import { waitForReadyUrl } from '../../bench/server-process.ts';
 
 /** The first start installs and compiles. */
 const READY_DEADLINE_MS = 5 * 60_000;
-const SAID_CHARS_MAX = 64 * 1024;
+const OUTPUT_CHARS_MAX = 64 * 1024;
 
 /** This machine's network settings. Without them, a command could not install anything. */
 const NETWORK = [
@@ -14,7 +14,7 @@ const NETWORK = [
   ...['NODE_EXTRA_CA_CERTS', 'SSL_CERT_FILE', 'SSL_CERT_DIR', 'npm_config_registry'],
 ] as const;
 
-export function networkSettings(): Record<string, string> {
+export function getNetworkSettings(): Record<string, string> {
   return Object.fromEntries(
     NETWORK.flatMap((name) => {
       const value = process.env[name];
@@ -33,12 +33,12 @@ export interface Command {
 class RunningCommand {
   readonly url: string;
   readonly #child: ChildProcess;
-  readonly #said: () => string;
+  readonly #getOutput: () => string;
 
   private constructor(child: ChildProcess, url: string, said: () => string) {
     this.#child = child;
     this.url = url;
-    this.#said = said;
+    this.#getOutput = said;
   }
 
   /** Runs the command in its own shell and process group, and waits for the ready line. */
@@ -46,10 +46,10 @@ class RunningCommand {
     const child = spawn('sh', ['-c', command], { cwd, env, detached: true });
     let said = '';
     child.stderr.on('data', (bytes: Buffer) => {
-      said = (said + bytes.toString()).slice(-SAID_CHARS_MAX);
+      said = (said + bytes.toString()).slice(-OUTPUT_CHARS_MAX);
     });
     try {
-      return new RunningCommand(child, await readyUrl(child, READY_DEADLINE_MS), () => said);
+      return new RunningCommand(child, await waitForReadyUrl(child, READY_DEADLINE_MS), () => said);
     } catch (thrown) {
       throw new TypeError(`${command}: ${String(thrown)}\n${said}`);
     }
@@ -57,7 +57,7 @@ class RunningCommand {
 
   /** The command's stderr output. */
   get said(): string {
-    return this.#said();
+    return this.#getOutput();
   }
 
   /** Signals the command and all of its child processes at once. */
@@ -72,7 +72,7 @@ class RunningCommand {
 }
 
 /** Starts the server, has two users chat, kills and restarts the server, and reads the messages back. Returns the output of both runs. */
-export async function talksAndSurvivesKill(command: Command): Promise<readonly [string, string]> {
+export async function assertChatSurvivesKill(command: Command): Promise<readonly [string, string]> {
   const first = await RunningCommand.start(command);
   let again: (url: string) => Promise<void>;
   try {

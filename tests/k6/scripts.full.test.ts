@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { K6_SCRIPTS } from '../../bench/k6-scripts.ts';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -36,7 +36,7 @@ describe('k6', () => {
   let settings: Readonly<Record<string, string>> = {};
 
   before(async () => {
-    const grpcPort = String(await freePort());
+    const grpcPort = String(await findFreePort());
     await server.start({ PARLEY_GRPC_PORT: grpcPort });
     const args = [PARLEY, 'token', 'create', '--name', 'k6', '--scope', 'broker,act_as'];
     const env = { ...process.env, ...server.settings };

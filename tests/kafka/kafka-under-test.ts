@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { JVM_OPTIONS, MAVEN_ENV } from '../jvm-options.ts';
 
@@ -21,7 +21,7 @@ export class KafkaUnderTest {
   readonly #file = join(this.#directory, 'server.properties');
   #classpath = '';
   #child: ChildProcess | undefined;
-  #said = '';
+  #output = '';
   #ports = { open: 0, secured: 0, controller: 0 };
 
   /** The address for the test. */
@@ -44,9 +44,9 @@ export class KafkaUnderTest {
     this.#classpath = readFileSync(join(directory, 'classpath'), 'utf8').trim();
     this.#makeKeys();
     this.#ports = {
-      open: await freePort(),
-      secured: await freePort(),
-      controller: await freePort(),
+      open: await findFreePort(),
+      secured: await findFreePort(),
+      controller: await findFreePort(),
     };
     writeFileSync(this.#file, this.#properties() + properties);
     const id = randomBytes(16).toString('base64url');
@@ -68,12 +68,12 @@ export class KafkaUnderTest {
       stdio: ['ignore', 'ignore', 'pipe'],
     });
     this.#child = child;
-    this.#said = '';
-    child.stderr?.on('data', (bytes: Buffer) => (this.#said += bytes.toString()));
+    this.#output = '';
+    child.stderr?.on('data', (bytes: Buffer) => (this.#output += bytes.toString()));
     const isReady = (): boolean =>
-      / started \(kafka\.server\.KafkaRaftServer\)|Kafka Server started/.test(this.#said);
+      / started \(kafka\.server\.KafkaRaftServer\)|Kafka Server started/.test(this.#output);
     await waitFor(isReady, 'Kafka', { timeoutMs: START_MS_MAX }).catch((error: unknown) => {
-      throw new Error(this.#said.slice(-4000), { cause: error });
+      throw new Error(this.#output.slice(-4000), { cause: error });
     });
   }
 

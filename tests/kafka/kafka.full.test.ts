@@ -4,12 +4,12 @@
 import assert from 'node:assert/strict';
 import { Consumer, stringDeserializers } from '@platformatic/kafka';
 import { after, before, describe, it } from 'mocha';
-import { metricOf } from '../../bench/fleet.ts';
+import { fetchMetric } from '../../bench/fleet.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { kafkaTargetIn } from '../../services/kafka/kafka-url.ts';
+import { parseKafkaUrl } from '../../services/kafka/kafka-url.ts';
 import { checkKafka } from '../../services/kafka/tcp-producer.ts';
-import { KILLED_SETTINGS, KILLS, KILLS_MS_MAX, KillsUnderLoad } from '../system/events-kills.ts';
-import { Somebody } from '../system/push-people.ts';
+import { KILL_TEST_SETTINGS, KILLS, KILLS_MS_MAX, KillsUnderLoad } from '../system/events-kills.ts';
+import { RestUser } from '../system/push-people.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { KafkaUnderTest } from './kafka-under-test.ts';
 
@@ -30,23 +30,23 @@ describe('events in Kafka', function () {
   this.timeout(500_000);
   const kafka = new KafkaUnderTest();
   let server: ServerUnderTest;
-  let [ana, bob] = [new Somebody('', ''), new Somebody('', '')];
+  let [ana, bob] = [new RestUser('', ''), new RestUser('', '')];
 
   before(async () => {
     // Disable auto-creation, as Amazon MSK does, so that Parley has to create its topics.
     await kafka.prepare('auto.create.topics.enable=false');
     await kafka.start();
-    server = new ServerUnderTest({ env: { ...KILLED_SETTINGS, PARLEY_KAFKA_URL: kafka.url } });
+    server = new ServerUnderTest({ env: { ...KILL_TEST_SETTINGS, PARLEY_KAFKA_URL: kafka.url } });
     await server.start({}, START_MS_MAX);
-    ana = await new Somebody(server.url, 'ana').signUp();
-    bob = await new Somebody(server.url, 'bob').signUp();
+    ana = await new RestUser(server.url, 'ana').signUp();
+    bob = await new RestUser(server.url, 'bob').signUp();
     // The first event shows that Parley is reading its topics. Earlier events are not copied.
     let sent = 0;
     await waitFor(
       async () => {
-        await ana.write(`direct:${bob.userId}`, `hello ${++sent}`);
+        await ana.sendText(`direct:${bob.userId}`, `hello ${++sent}`);
         return (
-          (await metricOf(server.url, 'parley_kafka_events_total')) > 0 &&
+          (await fetchMetric(server.url, 'parley_kafka_events_total')) > 0 &&
           (await everything().catch(() => [])).length > 0
         );
       },
@@ -96,7 +96,7 @@ describe('events in Kafka', function () {
     let doing: Promise<void> | undefined;
     for (let i = 0; i < count; i++) {
       if (i === count / 2) doing = meanwhile();
-      const { messageId } = await ana.write(`direct:${bob.userId}`, `number ${i}`);
+      const { messageId } = await ana.sendText(`direct:${bob.userId}`, `number ${i}`);
       ids.push(String(messageId));
     }
     await doing;
@@ -143,7 +143,7 @@ describe('events in Kafka', function () {
 
   it('the connection check reports what is wrong with a URL', async () => {
     const check = async (url: string): Promise<string> =>
-      Object.values((await checkKafka(kafkaTargetIn(url), WAIT_MS)) ?? ['ok']).join('; ');
+      Object.values((await checkKafka(parseKafkaUrl(url), WAIT_MS)) ?? ['ok']).join('; ');
     const cases: [string, RegExp][] = [
       [kafka.url, /^ok$/],
       [kafka.url.replace('s%40cret', 'wrong'), /invalid credentials.*check the user, password/],
@@ -166,13 +166,13 @@ describe('events in Kafka', function () {
     this.timeout(KILLS_MS_MAX);
     const messages = await new KillsUnderLoad(server, {
       name: 'Kafka',
-      isAtWork: async () => (await metricOf(server.url, 'parley_kafka_events_total')) > 0,
-      meanwhile: async (kill) => {
+      isConsuming: async () => (await fetchMetric(server.url, 'parley_kafka_events_total')) > 0,
+      whileDown: async (kill) => {
         if ((kill + 1) % KAFKA_KILLED_EACH !== 0) return;
         await kafka.kill();
         await kafka.start();
       },
-      all: async () =>
+      listEvents: async () =>
         (await everything()).map(({ key, value: data, headers }) => {
           const { ce_id: eventId = '', ce_type: type = '' } = headers;
           return { eventId, type: type.replace('parley.message-events.', ''), key, data };

@@ -48,7 +48,7 @@ export class Example {
   }
 
   /** Returns the command in the example's README that starts with this prefix. */
-  shown(beginning: string): string {
+  findCommand(beginning: string): string {
     const readme = readFileSync(join(this.folder, 'README.md'), 'utf8');
     const command = readme.split('\n').find((line) => line.startsWith(beginning));
     assert.ok(command !== undefined, `no ${beginning} in the README`);
@@ -62,9 +62,9 @@ export class Example {
   }
 
   /** Runs the README's commands for `ana` and `bob` until Bob has sent a message. Both commands start with `program`. */
-  async talksAsShown(server: ServerUnderTest, program: string, setup = ''): Promise<void> {
+  async runReadmeChat(server: ServerUnderTest, program: string, setup = ''): Promise<void> {
     const runUntil = async (user: string, pattern: RegExp, anaId = ''): Promise<string> => {
-      const command = this.shown(`${program} 127.0.0.1:8080 ${user} `)
+      const command = this.findCommand(`${program} 127.0.0.1:8080 ${user} `)
         .replace('127.0.0.1:8080', new URL(server.url).host)
         .replace('usr_…', anaId);
       // Use a separate process group, because `go run` starts the program as a child process.
@@ -91,7 +91,7 @@ export class Example {
   }
 
   /** Checks that the example signs in, sends, and then receives every message exactly once and in order. */
-  async follows(
+  async assertReceivesAll(
     server: ServerUnderTest,
     [program = '', ...args]: readonly string[],
   ): Promise<void> {
@@ -112,7 +112,7 @@ export class Example {
       // Messages from before the example's first connection are not delivered to it, so keep sending until it receives
       // one.
       const hears = async (): Promise<boolean> => {
-        await writer.say(id, 'Are you there?');
+        await writer.send(id, 'Are you there?');
         return out.includes(': Are you there?');
       };
       await waitFor(hears, 'its first connection', {
@@ -162,14 +162,14 @@ class Writer {
     const end = performance.now() + WRITING_MS;
     let count = 0;
     while (performance.now() < end) {
-      await this.say(user, String(++count));
+      await this.send(user, String(++count));
       await sleep(PAUSE_MS);
     }
     return count;
   }
 
   /** The writer's token is just as short-lived and may expire while a request is in flight. */
-  async say(user: string, text: string): Promise<void> {
+  async send(user: string, text: string): Promise<void> {
     const path = `/v1/conversations/direct:${user}/messages`;
     const body = { message: { text: { body: text } } };
     while ((await this.#post(path, { body })).reason === 'TOKEN_EXPIRED') await this.signIn();

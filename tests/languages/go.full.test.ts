@@ -13,9 +13,9 @@ describe('the Go client', () => {
   });
 
   it('signs in, sends and follows messages across every disconnect', async () => {
-    await example.run(example.shown('go tool'));
+    await example.run(example.findCommand('go tool'));
     await example.run('go build -o chat .');
-    await example.talksAsShown(server, 'go run .');
-    await example.follows(server, ['./chat']);
+    await example.runReadmeChat(server, 'go run .');
+    await example.assertReceivesAll(server, ['./chat']);
   });
 });

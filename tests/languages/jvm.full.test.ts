@@ -19,7 +19,12 @@ describe('JVM clients', () => {
       try {
         await example.run(`mvn -q -B compile ${CLASSPATH} -Dmdep.outputFile=classpath`);
         const path = await example.run('cat classpath');
-        await example.follows(server, ['java', '-cp', `target/classes:${path.trim()}`, main]);
+        await example.assertReceivesAll(server, [
+          'java',
+          '-cp',
+          `target/classes:${path.trim()}`,
+          main,
+        ]);
       } finally {
         example.remove();
       }

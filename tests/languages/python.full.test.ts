@@ -14,8 +14,8 @@ describe('the Python client', () => {
 
   it('signs in, sends and follows messages across every disconnect', async () => {
     await example.run('python3 -m venv venv && venv/bin/pip install --quiet -r requirements.txt');
-    await example.run(`PATH=venv/bin:$PATH; ${example.shown('python -m grpc_tools')}`);
-    await example.talksAsShown(server, 'python chat.py', 'PATH=venv/bin:$PATH');
-    await example.follows(server, ['venv/bin/python', 'chat.py']);
+    await example.run(`PATH=venv/bin:$PATH; ${example.findCommand('python -m grpc_tools')}`);
+    await example.runReadmeChat(server, 'python chat.py', 'PATH=venv/bin:$PATH');
+    await example.assertReceivesAll(server, ['venv/bin/python', 'chat.py']);
   });
 });

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { Admin } from '@platformatic/kafka';
 import { KafkaUnderTest } from '../kafka/kafka-under-test.ts';
-import { PostgresUnderTest, urlOf } from './postgres-under-test.ts';
+import { PostgresUnderTest, buildUrl } from './postgres-under-test.ts';
 
 const BENCH = fileURLToPath(new URL('../../bench/main.ts', import.meta.url));
 /** The shard count of a new cluster. */
@@ -14,7 +14,7 @@ const started: { remove(): Promise<void> }[] = [];
 
 function postgres(servers: readonly PostgresUnderTest[]): string {
   started.push(...servers);
-  return urlOf(servers);
+  return buildUrl(servers);
 }
 
 async function kafka(isSynced: boolean): Promise<string> {
@@ -31,8 +31,8 @@ async function kafka(isSynced: boolean): Promise<string> {
 }
 
 const ENGINES: Readonly<Record<string, () => Promise<string>>> = {
-  postgres: async () => postgres([await PostgresUnderTest.primary()]),
-  'postgres-standby': async () => postgres(await PostgresUnderTest.pair()),
+  postgres: async () => postgres([await PostgresUnderTest.createPrimary()]),
+  'postgres-standby': async () => postgres(await PostgresUnderTest.createPair()),
   kafka: () => kafka(true),
   'kafka-unsynced': () => kafka(false),
 };

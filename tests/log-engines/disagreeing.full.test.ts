@@ -6,14 +6,14 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { BackupKit } from '../system/backup-kit.ts';
-import { refusedStart } from '../system/life-kit.ts';
+import { BackupRunner } from '../system/backup-kit.ts';
+import { assertStartFails } from '../system/life-kit.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
-import { PostgresUnderTest, urlOf } from './postgres-under-test.ts';
+import { PostgresUnderTest, buildUrl } from './postgres-under-test.ts';
 import { START_MS, WAIT_MS } from './snapshot-kit.ts';
 
 const OLD_DATA = "this node's data is from before the cluster was recovered";
@@ -27,13 +27,13 @@ describe('a node that disagrees with its cluster about the log engine', () => {
   let onEngine: { readonly PARLEY_LOG_URL: string };
 
   before(async () => {
-    postgres = await PostgresUnderTest.primary();
-    onEngine = { PARLEY_LOG_URL: urlOf([postgres]) };
+    postgres = await PostgresUnderTest.createPrimary();
+    onEngine = { PARLEY_LOG_URL: buildUrl([postgres]) };
     const keyFile = join(root, 'key');
     openKeyFile(keyFile, { isDataDirectoryNew: true, random: REAL_RANDOM });
     const all = {
       PARLEY_KEY_FILE: keyFile,
-      PARLEY_CLUSTER_NODES: `1=127.0.0.1:${await freePort()},2=127.0.0.1:${await freePort()}`,
+      PARLEY_CLUSTER_NODES: `1=127.0.0.1:${await findFreePort()},2=127.0.0.1:${await findFreePort()}`,
       PARLEY_MEDIA_DIR: join(root, 'media'),
       PARLEY_ROLES: 'broker',
       PARLEY_SHARDS: '2',
@@ -53,7 +53,7 @@ describe('a node that disagrees with its cluster about the log engine', () => {
     await waitFor(() => first.log.includes('waiting for the others'), 'the founder', {
       timeoutMs: WAIT_MS,
     });
-    await refusedStart(second, [/created with PARLEY_LOG_URL, which is not set on this node/]);
+    await assertStartFails(second, [/created with PARLEY_LOG_URL, which is not set on this node/]);
     await first.kill();
     await Promise.all([first, second].map((node) => node.start(onEngine, START_MS)));
     const isFounded = ({ dataDir }: ServerUnderTest): boolean =>
@@ -65,7 +65,7 @@ describe('a node that disagrees with its cluster about the log engine', () => {
 
   it('exits if its data predates a recovery, both when the recovered node appears and on every later start', async () => {
     await first.stop();
-    const recovered = await new BackupKit(first).run(['recover', '--force']);
+    const recovered = await new BackupRunner(first).run(['recover', '--force']);
     assert.equal(recovered.code, 0, recovered.said);
     await first.start({}, START_MS);
     await waitFor(() => second.log.includes(OLD_DATA), 'the reason', { timeoutMs: WAIT_MS });

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { check } from '../checker/chat-checker.ts';
-import { beginLoad, NEMESIS_ENV, seeded } from '../system/nemesis-run.ts';
+import { checkHistory } from '../checker/chat-checker.ts';
+import { startLoad, NEMESIS_ENV, createRandom } from '../system/nemesis-run.ts';
 
 const EVERY_MS = 30;
 /** The number of sends acknowledged before each fault and after the last one. */
@@ -30,11 +30,11 @@ export class EngineCluster {
   }
 
   /** Each fault receives `goesOn`, which waits for further acknowledgements. The chat checker validates the whole run. */
-  async survives(
+  async assertSurvives(
     faults: readonly ((goesOn: () => Promise<unknown>) => Promise<void>)[],
   ): Promise<void> {
-    const options = { server: this.cluster, random: seeded(1), everyMs: EVERY_MS };
-    const load = await beginLoad(options, `load${this.#loads++}x`);
+    const options = { server: this.cluster, random: createRandom(1), everyMs: EVERY_MS };
+    const load = await startLoad(options, `load${this.#loads++}x`);
     const count = (what: string): number => load.events.filter(({ is }) => is === what).length;
     const goesOn = (): Promise<boolean> => {
       const wanted = count('committed') + COMMITS_BETWEEN;
@@ -53,7 +53,11 @@ export class EngineCluster {
       unanswered = await load.stop();
     }
     const finals = await load.readAll();
-    const { violations, counts } = check({ events: load.events, finals, mayLosePushes: true });
+    const { violations, counts } = checkHistory({
+      events: load.events,
+      finals,
+      mayLosePushes: true,
+    });
     assert.deepEqual([violations, load.broken, unanswered], [[], [], 0]);
     const sentAt = new Map<string, number>();
     let longestMs = 0;

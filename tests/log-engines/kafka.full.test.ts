@@ -10,10 +10,10 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { openLogEngine } from '../../server/storage/open-log-engine.ts';
 import type { Durability } from '../../storage-engine/log-engines/contract.ts';
 import {
-  isRefusal,
+  matchesError,
   LOGS,
-  logEngineContract,
-  surely,
+  testLogEngineContract,
+  withRetry,
 } from '../../storage-engine/log-engines/testing/log-engine-contract.ts';
 import { KafkaUnderTest } from '../kafka/kafka-under-test.ts';
 import { EngineCluster } from './engine-cluster.ts';
@@ -33,22 +33,22 @@ describe('logs in Apache Kafka', () => {
   async function durabilityOf(url: string): Promise<Durability> {
     const engine = await openLogEngine(url);
     try {
-      return await surely(() => engine.open(LOGS));
+      return await withRetry(() => engine.open(LOGS));
     } finally {
       await engine.close();
     }
   }
 
   describe('the contract', () => {
-    logEngineContract(() => {
+    testLogEngineContract(() => {
       const url = urlOf(`contract${prefixes++}`);
       return {
         connect: () => openLogEngine(url),
-        until: async (holds, what) => {
+        waitUntil: async (holds, what) => {
           await waitFor(holds, what, { timeoutMs: WAIT_MS_MAX });
         },
 
-        without: async (meanwhile) => {
+        withOutage: async (meanwhile) => {
           await kafka.kill();
           try {
             await meanwhile();
@@ -74,7 +74,10 @@ describe('logs in Apache Kafka', () => {
       plain.warnings.join('\n'),
       /flush.messages=1\n.*one replica.*\n.*retention.ms=-1$/,
     );
-    await assert.rejects(durabilityOf(urlOf('narrow')), isRefusal('BAD_FIELD', /has 2 partitions/));
+    await assert.rejects(
+      durabilityOf(urlOf('narrow')),
+      matchesError('BAD_FIELD', /has 2 partitions/),
+    );
   });
 
   if (IS_SOAK)
@@ -83,7 +86,7 @@ describe('logs in Apache Kafka', () => {
       const admin = new Admin({ clientId: 'test', bootstrapBrokers: [kafka.address] });
       try {
         await nodes.start(urlOf('cluster'));
-        await nodes.survives([
+        await nodes.assertSurvives([
           async () => {
             await kafka.kill();
             await kafka.start();
@@ -109,7 +112,7 @@ describe('logs in Apache Kafka', () => {
     ];
     for (const [url, words] of wrong) {
       const thrown: unknown = await durabilityOf(url).catch((error: unknown) => error);
-      assert.ok(isRefusal('BAD_FIELD', words)(thrown), inspect(thrown));
+      assert.ok(matchesError('BAD_FIELD', words)(thrown), inspect(thrown));
       assert.doesNotMatch(inspect(thrown, { depth: 20, showHidden: true }), /cret/);
     }
   });

@@ -3,18 +3,18 @@
 /** Tests `parley log move` between the nodes' own logs and a real PostgreSQL while users send messages. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { call, makeUsers, type Account, type Called } from '../../bench/accounts.ts';
+import { call, createUsers, type Account, type ApiResponse } from '../../bench/accounts.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { BackupKit } from '../system/backup-kit.ts';
+import { BackupRunner } from '../system/backup-kit.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { EngineCluster } from './engine-cluster.ts';
-import { PASSWORD, PostgresUnderTest, urlOf } from './postgres-under-test.ts';
+import { PASSWORD, PostgresUnderTest, buildUrl } from './postgres-under-test.ts';
 
 const WAIT_MS_MAX = 120_000;
 
 async function recordsIn(postgres: PostgresUnderTest): Promise<number> {
-  const rows = await postgres.ask('select sum(last)::int as records from parley_log.heads');
+  const rows = await postgres.query('select sum(last)::int as records from parley_log.heads');
   return Number(rows[0]?.['records']);
 }
 
@@ -23,7 +23,7 @@ if (IS_SOAK)
     const nodes = new EngineCluster();
     let postgres: PostgresUnderTest;
     before(async () => {
-      postgres = await PostgresUnderTest.primary();
+      postgres = await PostgresUnderTest.createPrimary();
       await nodes.start('');
     });
     after(async () => {
@@ -34,13 +34,13 @@ if (IS_SOAK)
     const move = (to: string): Promise<void> => {
       const [first] = nodes.cluster.nodes;
       assert.ok(first);
-      return nodes.cluster.operate(first, ['log', 'move', '--to', to]);
+      return nodes.cluster.runCommand(first, ['log', 'move', '--to', to]);
     };
 
     it('to PostgreSQL and back keeps devices and tokens working and delivers each message once (R016)', async () => {
-      await nodes.survives([
+      await nodes.assertSurvives([
         async (goesOn) => {
-          await move(urlOf([postgres]));
+          await move(buildUrl([postgres]));
           const before = await recordsIn(postgres);
           await goesOn();
           assert.ok((await recordsIn(postgres)) > before);
@@ -58,7 +58,7 @@ if (IS_SOAK)
       const { cluster } = nodes;
       const [, second, third] = cluster.nodes;
       assert.ok(second && third);
-      await nodes.survives([
+      await nodes.assertSurvives([
         async () => {
           const before = await recordsIn(postgres);
           const killing = waitFor(
@@ -66,13 +66,13 @@ if (IS_SOAK)
             'the first claim',
             { timeoutMs: WAIT_MS_MAX },
           ).then(() => cluster.kill(second));
-          await Promise.all([move(urlOf([postgres])), killing]);
-          await cluster.servesAgain(second);
+          await Promise.all([move(buildUrl([postgres])), killing]);
+          await cluster.waitForRestart(second);
         },
         async () => {
           await cluster.kill(third);
           await move('own');
-          await cluster.servesAgain(third);
+          await cluster.waitForRestart(third);
         },
       ]);
     });
@@ -80,21 +80,21 @@ if (IS_SOAK)
 
 describe('the migrated logs of a single server', () => {
   const server = new ServerUnderTest();
-  const parley = new BackupKit(server);
+  const parley = new BackupRunner(server);
   let postgres: PostgresUnderTest;
   let users: Account[] = [];
   let said = 0;
   before(async () => {
-    postgres = await PostgresUnderTest.primary();
+    postgres = await PostgresUnderTest.createPrimary();
     await server.start({}, WAIT_MS_MAX);
-    users = await makeUsers(server.url, 'mover', 2);
+    users = await createUsers(server.url, 'mover', 2);
   });
   after(async () => {
     await server.remove();
     await postgres.remove();
   });
 
-  function send(): Promise<Called> {
+  function send(): Promise<ApiResponse> {
     const [ana, bo] = users;
     assert.ok(ana && bo);
     return call(server.url, 'POST', `/v1/conversations/direct:${bo.userId}/messages`, {
@@ -113,7 +113,7 @@ describe('the migrated logs of a single server', () => {
 
   it('stay in place if the address is unusable, and the cause is reported', async () => {
     await goesOn();
-    const wrong = urlOf([postgres]).replace(encodeURIComponent(PASSWORD), 'not-this-one');
+    const wrong = buildUrl([postgres]).replace(encodeURIComponent(PASSWORD), 'not-this-one');
     for (const [to, cause] of [
       ['db.example/chat', /must be own, postgres:/],
       [' ', /--to is empty/],
@@ -129,7 +129,7 @@ describe('the migrated logs of a single server', () => {
 
   it('are found again after SIGKILL without any setting, and durability risks are reported', async () => {
     const { code, said: told } = await parley.run(['log', 'move', '--to', 'setting'], {
-      PARLEY_LOG_URL: urlOf([postgres]),
+      PARLEY_LOG_URL: buildUrl([postgres]),
     });
     assert.equal(code, 0, told);
     assert.match(
@@ -147,7 +147,7 @@ describe('the migrated logs of a single server', () => {
   });
 
   it('are backed up, and the backup test does not touch the engine', async () => {
-    await parley.make();
+    await parley.create();
     const { code, said: told } = await parley.run(['backup', 'test', parley.place]);
     assert.equal(code, 0, told);
     assert.doesNotMatch(server.log, /becomes follower/);

@@ -5,14 +5,14 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { EngineCluster } from './engine-cluster.ts';
-import { PostgresUnderTest, urlOf } from './postgres-under-test.ts';
+import { PostgresUnderTest, buildUrl } from './postgres-under-test.ts';
 
 describe('three nodes with their logs in PostgreSQL', () => {
   const nodes = new EngineCluster();
   let servers: PostgresUnderTest[] = [];
   before(async () => {
-    servers = await PostgresUnderTest.pair();
-    await nodes.start(urlOf(servers));
+    servers = await PostgresUnderTest.createPair();
+    await nodes.start(buildUrl(servers));
   });
   after(async () => {
     await nodes.remove();
@@ -21,7 +21,7 @@ describe('three nodes with their logs in PostgreSQL', () => {
 
   /** Returns the total number of records ever appended to the primary. */
   async function appended(): Promise<number> {
-    const rows = await servers[0]?.ask('select sum(last)::int as records from parley_log.heads');
+    const rows = await servers[0]?.query('select sum(last)::int as records from parley_log.heads');
     return Number(rows?.[0]?.['records']);
   }
 
@@ -30,10 +30,10 @@ describe('three nodes with their logs in PostgreSQL', () => {
     const [first, second, third] = cluster.nodes;
     assert.ok(first && second && third);
     const before = await appended();
-    const faults: Parameters<typeof nodes.survives>[0] = [
+    const faults: Parameters<typeof nodes.assertSurvives>[0] = [
       async () => {
         await cluster.kill(first);
-        await cluster.servesAgain(first);
+        await cluster.waitForRestart(first);
       },
       // When the node resumes, it believes that it still owns shards that other nodes have since claimed.
       async (goesOn) => {
@@ -46,16 +46,16 @@ describe('three nodes with their logs in PostgreSQL', () => {
       },
       async () => {
         await cluster.kill(third);
-        cluster.loseDisk(third);
-        await cluster.servesAgain(third);
+        cluster.wipeDisk(third);
+        await cluster.waitForRestart(third);
       },
       async () => {
         const killed = cluster.nodes;
         await Promise.all(killed.map((node) => cluster.kill(node)));
-        await Promise.all(killed.map((node) => cluster.servesAgain(node)));
+        await Promise.all(killed.map((node) => cluster.waitForRestart(node)));
       },
     ];
-    await nodes.survives(IS_SOAK ? faults : faults.slice(1, 3));
+    await nodes.assertSurvives(IS_SOAK ? faults : faults.slice(1, 3));
     assert.ok((await appended()) > before + 100, 'the messages went through the engine');
   });
 
@@ -69,7 +69,7 @@ describe('three nodes with their logs in PostgreSQL', () => {
       servers = [standby, primary];
     };
     const before = await appended();
-    await nodes.survives(IS_SOAK ? [failOver, failOver] : [failOver]);
+    await nodes.assertSurvives(IS_SOAK ? [failOver, failOver] : [failOver]);
     assert.ok((await appended()) > before + 50, 'the messages went through the engine');
   });
 });

@@ -5,19 +5,19 @@ import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { accountFor, giveTo } from '../../server/postgres/postgres-account.ts';
-import { installedBinaries, runnableBinaries } from '../../server/postgres/postgres-binaries.ts';
-import { clusterSpawn, makeCluster } from '../../server/postgres/postgres-cluster.ts';
-import { postgresProcessesOn, removeTraces } from '../../server/postgres/postmaster.ts';
+import { resolveAccount, chownRecursive } from '../../server/postgres/postgres-account.ts';
+import { findInstalledBinaries, prepareBinaries } from '../../server/postgres/postgres-binaries.ts';
+import { getSpawnSettings, createCluster } from '../../server/postgres/postgres-cluster.ts';
+import { findPostgresProcesses, removeStaleFiles } from '../../server/postgres/postmaster.ts';
 
 export const PASSWORD = 'pass@word-of-the-log';
 const WAIT_MS_MAX = 120_000;
 /** Files to exclude from a copy. A standby receives its WAL from the primary. */
 const NOT_COPIED = /^(postmaster\.|backup_label|pg_internal\.init$|mmap\.|[0-9A-F]{24})/;
 
-export function urlOf(servers: readonly PostgresUnderTest[], schema = 'parley_log'): string {
+export function buildUrl(servers: readonly PostgresUnderTest[], schema = 'parley_log'): string {
   const hosts = servers.map(({ port }) => `127.0.0.1:${port}`).join(',');
   return `postgres://parley:${encodeURIComponent(PASSWORD)}@${hosts}/postgres?sslmode=disable&schema=${schema}`;
 }
@@ -26,8 +26,8 @@ export class PostgresUnderTest {
   readonly port: number;
   readonly #directory = mkdtempSync(join(tmpdir(), 'parley-log-postgres-'));
   readonly #data = join(this.#directory, 'data');
-  readonly #runAs = accountFor(undefined);
-  readonly #binaries = runnableBinaries(installedBinaries(), this.#runAs, this.#directory);
+  readonly #runAs = resolveAccount(undefined);
+  readonly #binaries = prepareBinaries(findInstalledBinaries(), this.#runAs, this.#directory);
   #child: ChildProcess | undefined;
   #primaryPort: number | undefined;
 
@@ -35,10 +35,10 @@ export class PostgresUnderTest {
     this.port = port;
   }
 
-  static async primary(): Promise<PostgresUnderTest> {
-    const server = new PostgresUnderTest(await freePort());
+  static async createPrimary(): Promise<PostgresUnderTest> {
+    const server = new PostgresUnderTest(await findFreePort());
     const { initdb } = server.#binaries;
-    await makeCluster({
+    await createCluster({
       initdb,
       clusterDir: server.#data,
       password: PASSWORD,
@@ -55,11 +55,11 @@ export class PostgresUnderTest {
   }
 
   /** Creates a pair in which the current primary acknowledges a commit only after the other server has synced it. */
-  static async pair(): Promise<[PostgresUnderTest, PostgresUnderTest]> {
-    const primary = await PostgresUnderTest.primary();
-    await primary.ask("alter system set synchronous_standby_names = '*'");
-    await primary.ask('select pg_reload_conf()');
-    const standby = new PostgresUnderTest(await freePort());
+  static async createPair(): Promise<[PostgresUnderTest, PostgresUnderTest]> {
+    const primary = await PostgresUnderTest.createPrimary();
+    await primary.query("alter system set synchronous_standby_names = '*'");
+    await primary.query('select pg_reload_conf()');
+    const standby = new PostgresUnderTest(await findFreePort());
     await standby.follow(primary);
     return [primary, standby];
   }
@@ -76,7 +76,7 @@ export class PostgresUnderTest {
     };
     const flags = Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
     const child = spawn(this.#binaries.postgres, ['-D', '/proc/self/cwd', ...flags], {
-      ...clusterSpawn(this.#data, this.#runAs),
+      ...getSpawnSettings(this.#data, this.#runAs),
       stdio: ['ignore', 'ignore', 'pipe'],
     });
     this.#child = child;
@@ -91,16 +91,16 @@ export class PostgresUnderTest {
   async kill(): Promise<void> {
     this.#child = undefined;
     const areGone = (): boolean => {
-      const left = postgresProcessesOn(this.#data);
+      const left = findPostgresProcesses(this.#data);
       for (const pid of left) signal(pid, 'SIGKILL');
       return left.length === 0;
     };
     await waitFor(areGone, 'the end of PostgreSQL', { timeoutMs: WAIT_MS_MAX });
-    removeTraces(this.#data);
+    removeStaleFiles(this.#data);
   }
 
   async promote(): Promise<void> {
-    await this.ask('select pg_promote(true, 100)');
+    await this.query('select pg_promote(true, 100)');
   }
 
   /** Discards all data and becomes a standby of `primary`, which keeps running in the meantime. */
@@ -115,11 +115,11 @@ export class PostgresUnderTest {
     await client.end();
     writeFileSync(join(this.#data, 'backup_label'), rows[0]?.labelfile ?? '');
     writeFileSync(join(this.#data, 'standby.signal'), '');
-    if (this.#runAs !== undefined) giveTo(this.#data, this.#runAs);
+    if (this.#runAs !== undefined) chownRecursive(this.#data, this.#runAs);
     this.#primaryPort = primary.port;
     await this.start();
     const isInSync = async (): Promise<boolean> =>
-      (await primary.ask("select from pg_stat_replication where sync_state = 'sync'")).length > 0;
+      (await primary.query("select from pg_stat_replication where sync_state = 'sync'")).length > 0;
     await waitFor(isInSync, 'a synchronous standby', { timeoutMs: WAIT_MS_MAX });
   }
 
@@ -133,7 +133,7 @@ export class PostgresUnderTest {
     return client;
   }
 
-  async ask(text: string): Promise<Record<string, unknown>[]> {
+  async query(text: string): Promise<Record<string, unknown>[]> {
     const client = await this.connect();
     try {
       return (await client.query<Record<string, unknown>>(text)).rows;

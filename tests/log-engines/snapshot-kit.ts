@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { Sender } from '../system/media-kit.ts';
+import { MediaClient } from '../system/media-kit.ts';
 import type { ServerUnderTest } from '../system/server-under-test.ts';
 import type { PostgresUnderTest } from './postgres-under-test.ts';
 
 export const WAIT_MS = 180_000;
 export const START_MS = 180_000;
-export const OFTEN = {
+export const FREQUENT_SNAPSHOTS = {
   PARLEY_SHARDS: '2',
   PARLEY_SNAPSHOT_BYTES_MIN: '1024',
   PARLEY_SNAPSHOT_KEPT_MS: '0',
@@ -17,7 +17,7 @@ export const OFTEN = {
 
 /** The threshold exceeds a shard's initial records, so the trimmed records include messages. */
 export async function isTrimmed(postgres: PostgresUnderTest, schema: string): Promise<boolean> {
-  return (await postgres.ask(`select from ${schema}.heads where trimmed > 10`)).length > 0;
+  return (await postgres.query(`select from ${schema}.heads where trimmed > 10`)).length > 0;
 }
 
 /** Kills the server with SIGKILL and deletes its data directory. */
@@ -26,45 +26,48 @@ export async function loseDisk(server: ServerUnderTest): Promise<void> {
   rmSync(server.dataDir, { recursive: true, force: true });
 }
 
-export class Talk {
-  readonly #ana: Sender;
+export class ChatPair {
+  readonly #ana: MediaClient;
   readonly #path: string;
-  #said = 0;
+  #sent = 0;
 
-  private constructor(ana: Sender, bo: Sender) {
+  private constructor(ana: MediaClient, bo: MediaClient) {
     this.#ana = ana;
     this.#path = `/v1/conversations/direct:${bo.userId}/messages`;
   }
 
-  static async begun(server: ServerUnderTest): Promise<Talk> {
-    return new Talk(await Sender.signUp(server, 'ana'), await Sender.signUp(server, 'bob'));
+  static async create(server: ServerUnderTest): Promise<ChatPair> {
+    return new ChatPair(
+      await MediaClient.signUp(server, 'ana'),
+      await MediaClient.signUp(server, 'bob'),
+    );
   }
 
   /** Sends until the condition holds, then sends one more message that is unlikely to be in any snapshot. */
-  async sayUntil(isSo: () => boolean | Promise<boolean>): Promise<void> {
-    await waitFor(() => this.#say().then(isSo), 'what Ana writes for', { timeoutMs: WAIT_MS });
-    await this.#say();
+  async sendUntil(isSo: () => boolean | Promise<boolean>): Promise<void> {
+    await waitFor(() => this.#send().then(isSo), 'what Ana writes for', { timeoutMs: WAIT_MS });
+    await this.#send();
   }
 
   /** Checks that Ana's next message is accepted and that all earlier messages are present. */
-  async goesOn(): Promise<void> {
-    await this.#say();
+  async assertContinues(): Promise<void> {
+    await this.#send();
     const texts: string[] = [];
     for (let page = ['']; page.length > 0; texts.push(...page)) {
-      const answer = await this.#ana.get(`GET ${this.#path}?after=${texts.length}&limit=100`);
+      const answer = await this.#ana.requestOk(`GET ${this.#path}?after=${texts.length}&limit=100`);
       page = JSON.stringify(answer).match(/message \d+/g) ?? [];
     }
     assert.deepEqual(
       texts,
-      Array.from({ length: this.#said }, (_, i) => `message ${i + 1}`),
+      Array.from({ length: this.#sent }, (_, i) => `message ${i + 1}`),
     );
   }
 
-  async #say(): Promise<void> {
-    const text = { body: `message ${++this.#said}` };
+  async #send(): Promise<void> {
+    const text = { body: `message ${++this.#sent}` };
     const body = { clientMessageId: randomUUID(), body: { message: { text } } };
     const status = (): Promise<number> =>
-      this.#ana.ask(`POST ${this.#path}`, body).then(
+      this.#ana.request(`POST ${this.#path}`, body).then(
         (answer) => answer.status,
         () => 503,
       );

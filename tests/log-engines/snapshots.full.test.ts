@@ -7,17 +7,24 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { BackupKit } from '../system/backup-kit.ts';
-import { refusedStart } from '../system/life-kit.ts';
+import { BackupRunner } from '../system/backup-kit.ts';
+import { assertStartFails } from '../system/life-kit.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { EngineCluster } from './engine-cluster.ts';
-import { PostgresUnderTest, urlOf } from './postgres-under-test.ts';
-import { OFTEN, Talk, START_MS, WAIT_MS, isTrimmed, loseDisk } from './snapshot-kit.ts';
+import { PostgresUnderTest, buildUrl } from './postgres-under-test.ts';
+import {
+  FREQUENT_SNAPSHOTS,
+  ChatPair,
+  START_MS,
+  WAIT_MS,
+  isTrimmed,
+  loseDisk,
+} from './snapshot-kit.ts';
 
 describe('snapshots of logs in PostgreSQL', () => {
   let postgres: PostgresUnderTest;
   before(async () => {
-    postgres = await PostgresUnderTest.primary();
+    postgres = await PostgresUnderTest.createPrimary();
   });
   after(() => postgres.remove());
 
@@ -25,9 +32,9 @@ describe('snapshots of logs in PostgreSQL', () => {
     it('deliver each message once and in order when three nodes lose their disks at once while users write', async () => {
       const nodes = new EngineCluster();
       try {
-        await nodes.start(urlOf([postgres], 'three'), OFTEN);
+        await nodes.start(buildUrl([postgres], 'three'), FREQUENT_SNAPSHOTS);
         const { cluster } = nodes;
-        await nodes.survives([
+        await nodes.assertSurvives([
           async () => {
             await waitFor(() => isTrimmed(postgres, 'three'), 'a trimmed engine', {
               timeoutMs: WAIT_MS,
@@ -35,10 +42,10 @@ describe('snapshots of logs in PostgreSQL', () => {
             const killed = cluster.nodes;
             const lose = async (node: (typeof killed)[number]): Promise<void> => {
               await cluster.kill(node);
-              cluster.loseDisk(node);
+              cluster.wipeDisk(node);
             };
             await Promise.all(killed.map(lose));
-            await Promise.all(killed.map((node) => cluster.servesAgain(node)));
+            await Promise.all(killed.map((node) => cluster.waitForRestart(node)));
           },
         ]);
       } finally {
@@ -48,25 +55,25 @@ describe('snapshots of logs in PostgreSQL', () => {
 
   describe('on a single node', () => {
     let server: ServerUnderTest;
-    let talk: Talk;
+    let talk: ChatPair;
     let folder: string;
     let withMedia: Readonly<Record<string, string>>;
     const files = (): string[] =>
       readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => /\./.test(name));
 
     before(async () => {
-      const accounts = urlOf([postgres]).replace(/&schema=.*/, '');
+      const accounts = buildUrl([postgres]).replace(/&schema=.*/, '');
       const env = {
-        ...OFTEN,
-        PARLEY_LOG_URL: urlOf([postgres], 'one'),
+        ...FREQUENT_SNAPSHOTS,
+        PARLEY_LOG_URL: buildUrl([postgres], 'one'),
         PARLEY_POSTGRES_URL: accounts,
       };
       server = new ServerUnderTest({ env });
       withMedia = { PARLEY_MEDIA_DIR: join(server.root, 'media') };
       folder = join(server.root, 'media', 'snapshots');
       await server.start(withMedia, START_MS);
-      talk = await Talk.begun(server);
-      await talk.sayUntil(() => isTrimmed(postgres, 'one'));
+      talk = await ChatPair.create(server);
+      await talk.sendUntil(() => isTrimmed(postgres, 'one'));
     });
     after(() => server.remove());
 
@@ -75,14 +82,14 @@ describe('snapshots of logs in PostgreSQL', () => {
       assert.ok(files().length >= 4);
       for (const name of files()) assert.ok(!readFileSync(join(folder, name)).includes('message '));
       await server.start(withMedia, START_MS);
-      await talk.goesOn();
+      await talk.assertContinues();
       assert.match(server.log, /restored a shard from its snapshot/);
     });
 
     it('reject a node with another key file, which does not bootstrap a second cluster', async () => {
       await loseDisk(server);
       const words = [/snapshots\/cluster was encrypted with a different key file/];
-      await refusedStart(server, words, {
+      await assertStartFails(server, words, {
         ...withMedia,
         PARLEY_KEY_FILE: join(server.root, 'other.key'),
       });
@@ -108,11 +115,11 @@ describe('snapshots of logs in PostgreSQL', () => {
       );
       assert.match(server.log, /snapshots\/0\/\S+ is damaged/);
       for (const part of parts) renameSync(`${part}.sound`, part);
-      await talk.goesOn();
+      await talk.assertContinues();
     });
 
     it('are excluded from a backup, which is restored to local logs', async () => {
-      const kit = new BackupKit(server);
+      const kit = new BackupRunner(server);
       const made = await kit.run(['backup', 'to', kit.place], withMedia);
       assert.equal(made.code, 0, made.said);
       await server.stop();
@@ -126,10 +133,11 @@ describe('snapshots of logs in PostgreSQL', () => {
       rmSync(folder, { recursive: true });
       const restored = await kit.run(['restore', kit.place], own);
       assert.equal(restored.code, 0, restored.said);
-      const heads = (): Promise<unknown> => postgres.ask('select * from one.heads order by shard');
+      const heads = (): Promise<unknown> =>
+        postgres.query('select * from one.heads order by shard');
       const left = await heads();
       await server.start(own, START_MS);
-      await talk.goesOn();
+      await talk.assertContinues();
       assert.deepEqual(await heads(), left);
       assert.ok(!existsSync(folder));
     });

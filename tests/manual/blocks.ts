@@ -24,10 +24,10 @@ export function isShell({ language }: Block): boolean {
 }
 
 /** All blocks of all pages, in reading order. */
-export function manualBlocks(folder = ''): Block[] {
+export function readManualBlocks(folder = ''): Block[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
     const path = join(folder, entry.name);
-    if (entry.isDirectory()) return SKIPPED.test(entry.name) ? [] : manualBlocks(path);
+    if (entry.isDirectory()) return SKIPPED.test(entry.name) ? [] : readManualBlocks(path);
     return path.endsWith('.md') ? parseBlocks(path, readFileSync(join(ROOT, path), 'utf8')) : [];
   });
 }

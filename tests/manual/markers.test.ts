@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, it } from 'mocha';
-import { configNames, envNameOf } from '../../server/config/config.ts';
-import { isShell, manualBlocks, parseBlocks, ROOT, type Block } from './blocks.ts';
+import { listConfigNames, toEnvName } from '../../server/config/config.ts';
+import { isShell, readManualBlocks, parseBlocks, ROOT, type Block } from './blocks.ts';
 
 const COMMAND =
   /^(\$ |PARLEY_\w+=|(sudo|parley|npm|npx|node|curl|docker|kubectl|helm|openssl) [a-z$-])/;
@@ -12,7 +12,7 @@ const COMMAND =
 describe('the code blocks of the manual', () => {
   let blocks: Block[] = [];
   before(() => {
-    blocks = manualBlocks();
+    blocks = readManualBlocks();
   });
 
   it('are found in lists and transcripts, each with only its own marker', () => {
@@ -47,7 +47,7 @@ describe('the code blocks of the manual', () => {
   });
 
   it('set only settings that exist', () => {
-    const known = new Set(configNames().map(envNameOf));
+    const known = new Set(listConfigNames().map(toEnvName));
     const unknown = blocks
       .filter((block) => isShell(block) || block.language === 'dotenv')
       .flatMap(({ code }) => code.match(/\bPARLEY_\w+/g) ?? [])

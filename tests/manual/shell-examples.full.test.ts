@@ -22,15 +22,15 @@ import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { ZipFile } from 'yazl';
 import { call, type Account } from '../../bench/accounts.ts';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { loadCommands } from '../compat/public-names/cli-names.ts';
 import { Inbox } from '../system/inbox.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
-import { isShell, manualBlocks, ROOT } from './blocks.ts';
+import { isShell, readManualBlocks, ROOT } from './blocks.ts';
 
 const COMMANDS = readFileSync(new URL('commands.sh', import.meta.url), 'utf8');
-const BLOCKS = manualBlocks().filter(isShell);
+const BLOCKS = readManualBlocks().filter(isShell);
 const SLACK_EXPORT = {
   'users.json': [{ id: 'U1', name: 'mira', profile: { real_name: 'Mira' } }],
   'channels.json': [{ id: 'C1', name: 'general', created: 1_400_000_000, members: ['U1'] }],
@@ -53,7 +53,7 @@ describe('the shell examples of the manual', () => {
     await Promise.all([inbox.start(), once(receiver.listen(0, '127.0.0.1'), 'listening')]);
     receiverUrl = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
     mkdirSync(backups);
-    const port = String(await freePort());
+    const port = String(await findFreePort());
     await server.start({
       ...inbox.settings,
       PARLEY_HTTP_PORT: port,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { trace } from '@opentelemetry/api';
 import { describe, it } from 'mocha';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { withSilentListener } from '../../core/testing/silent-listener.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { openRedis } from '../../server/redis/redis-connection.ts';
@@ -12,7 +12,7 @@ import { startTelemetry } from '../../server/monitoring/telemetry.ts';
 import { Database } from '../../services/database/database.ts';
 import { OpenIdProvider } from '../../services/identity/adapters/open-id.ts';
 import { SmtpMailer } from '../../services/identity/adapters/smtp-mailer.ts';
-import { kafkaTargetIn } from '../../services/kafka/kafka-url.ts';
+import { parseKafkaUrl } from '../../services/kafka/kafka-url.ts';
 import { checkKafka, TcpProducer } from '../../services/kafka/tcp-producer.ts';
 import { REAL_NETWORK } from '../../services/outside/public-address.ts';
 import { PublicFetch } from '../../services/outside/public-fetch.ts';
@@ -44,7 +44,7 @@ describe('deadlines of outbound calls', () => {
             ...{ issuer: `http://${address}`, clientId: 'a', clientSecret: '', clientAuth: 'auto' },
             ...{ groupsClaim: '', trustedEmailDomains: [], deadlineMs: DEADLINE_MS },
           },
-          SILENT,
+          NOOP_LOGGER,
           { nowMs: () => 0 },
         );
         const page = provider.page('http://localhost/', { state: 's', nonce: 'n', verifier: 'v' });
@@ -62,7 +62,7 @@ describe('deadlines of outbound calls', () => {
       await withSilentListener(async ({ address, openConnections }) => {
         const settings = { from: 'chat@example.org', publicUrl: 'https://chat.example.org' };
         const url = `${scheme}://${address}`;
-        const mailer = new SmtpMailer({ ...settings, url, deadlineMs: DEADLINE_MS }, SILENT);
+        const mailer = new SmtpMailer({ ...settings, url, deadlineMs: DEADLINE_MS }, NOOP_LOGGER);
         const sending = mailer.send({ to: 'ada@example.org', subject: 's', text: 't' });
         await assert.rejects(sending, { reason: 'BACKEND_UNAVAILABLE' });
         assert.match((await mailer.check())?.cause ?? '', NO_RESPONSE);
@@ -101,7 +101,7 @@ describe('deadlines of outbound calls', () => {
   it('Kafka', async () => {
     for (const scheme of ['kafka://', 'kafka://user:secret@', 'kafkas://'])
       await withSilentListener(async ({ address }) => {
-        const target = kafkaTargetIn(`${scheme}${address}`);
+        const target = parseKafkaUrl(`${scheme}${address}`);
         const producer = new TcpProducer(target, DEADLINE_MS);
         const sending = producer.send([{ topic: 't', key: 'k', value: 'v', headers: {} }]);
         await assert.rejects(sending, NO_RESPONSE);
@@ -141,7 +141,7 @@ describe('deadlines of outbound calls', () => {
       await Promise.all([
         assert.rejects(postgres.query('read', { text: 'select 1' }), /timeout/),
         assert.rejects(
-          kafka.persist(() => kafka.controller()),
+          kafka.retry(() => kafka.getController()),
           /timed out/,
         ),
         exportSpan(address),
@@ -162,7 +162,7 @@ async function exportSpan(address: string): Promise<void> {
   const warn = (...line: unknown[]): void => void warnings.push(JSON.stringify(line));
   // The exporter reads the process's environment.
   Object.assign(process.env, env);
-  const stop = await startTelemetry('test', { ...SILENT, warn }, env);
+  const stop = await startTelemetry('test', { ...NOOP_LOGGER, warn }, env);
   try {
     trace.getTracer('test').startSpan('span').end();
     await waitFor(

@@ -15,7 +15,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 
 /** Postfix exits on its own after this time, in case the test process is killed. */
@@ -32,12 +32,12 @@ export class PostfixUnderTest<Listener extends string> {
     this.#listeners = listeners;
   }
 
-  address(listener: Listener): string {
+  getAddress(listener: Listener): string {
     return `127.0.0.1:${this.#ports.get(listener)}`;
   }
 
   /** Returns the queue files of all accepted mail. */
-  queued(): string {
+  readQueue(): string {
     const queue = join(this.#directory, 'queue/incoming');
     return readdirSync(queue)
       .map((name) => readFileSync(join(queue, name), 'latin1'))
@@ -110,7 +110,7 @@ export class PostfixUnderTest<Listener extends string> {
       'postlog unix-dgram n - n - 1 postlogd',
     ];
     for (const [name, settings] of Object.entries<readonly string[]>(this.#listeners)) {
-      const port = await freePort();
+      const port = await findFreePort();
       this.#ports.set(name, port);
       const options = settings.map((setting) => `-o { ${setting} }`).join(' ');
       lines.push(`127.0.0.1:${port} inet n - n - - smtpd ${options}`);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { ParleyError } from '../../core/errors.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { SmtpMailer } from '../../services/identity/adapters/smtp-mailer.ts';
 import { PostfixUnderTest } from './postfix-under-test.ts';
 
@@ -27,7 +27,7 @@ describe('email through Postfix', () => {
   async function send(address: string, to: string, settings = {}): Promise<string> {
     const lines: string[] = [];
     const record = (...line: unknown[]): void => void lines.push(JSON.stringify(line));
-    const log = { ...SILENT, info: record, warn: record };
+    const log = { ...NOOP_LOGGER, info: record, warn: record };
     const outcome = await new SmtpMailer(
       { ...SETTINGS, url: `smtp://${address}`, ...settings },
       log,
@@ -42,16 +42,16 @@ describe('email through Postfix', () => {
   }
 
   it('uses STARTTLS with a self-signed certificate on loopback, and greets with the public host name', async () => {
-    for (const address of [postfix.address('usual'), postfix.address('strict')]) {
+    for (const address of [postfix.getAddress('usual'), postfix.getAddress('strict')]) {
       assert.equal(await send(address, 'ada@example.org'), 'sent');
-      assert.ok(postfix.queued().includes(`Hello through ${address}`));
+      assert.ok(postfix.readQueue().includes(`Hello through ${address}`));
     }
-    assert.match(postfix.queued(), /Received: from chat\.example .*using TLS/s);
+    assert.match(postfix.readQueue(), /Received: from chat\.example .*using TLS/s);
   });
 
   it('blames the address only if the recipient does not exist', async () => {
     assert.match(
-      await send(postfix.address('usual'), 'nobody@example.org'),
+      await send(postfix.getAddress('usual'), 'nobody@example.org'),
       /^BAD_FIELD .*550 5\.1\.1.*User unknown/,
     );
   });
@@ -60,16 +60,19 @@ describe('email through Postfix', () => {
     const to = 'ada@example.org';
     const outcomes = [
       [
-        await send(postfix.address('noRelay'), 'bo@other.example'),
+        await send(postfix.getAddress('noRelay'), 'bo@other.example'),
         /Relay access denied.*credentials/,
       ],
-      [await send(postfix.address('badSender'), to), /Sender address rejected.*PARLEY_MAIL_FROM/],
       [
-        await send(postfix.address('unknownSender'), to, { from: 'chat@example.org' }),
+        await send(postfix.getAddress('badSender'), to),
+        /Sender address rejected.*PARLEY_MAIL_FROM/,
+      ],
+      [
+        await send(postfix.getAddress('unknownSender'), to, { from: 'chat@example.org' }),
         /550 5\.1\.0.*Sender address rejected.*PARLEY_MAIL_FROM/,
       ],
       [
-        await send(postfix.address('strict'), to, { publicUrl: 'https://other.example' }),
+        await send(postfix.getAddress('strict'), to, { publicUrl: 'https://other.example' }),
         /Helo command rejected.*PARLEY_PUBLIC_URL/,
       ],
     ] as const;
@@ -81,14 +84,14 @@ describe('email through Postfix', () => {
 
   it('reports TLS problems in the handshake check', async () => {
     const check = async (url: string): Promise<string> =>
-      Object.values((await new SmtpMailer({ ...SETTINGS, url }, SILENT).check()) ?? ['ok']).join(
-        '; ',
-      );
-    assert.equal(await check(`smtp://${postfix.address('usual')}`), 'ok');
+      Object.values(
+        (await new SmtpMailer({ ...SETTINGS, url }, NOOP_LOGGER).check()) ?? ['ok'],
+      ).join('; ');
+    assert.equal(await check(`smtp://${postfix.getAddress('usual')}`), 'ok');
     assert.match(
-      await check(`smtps://${postfix.address('implicitTls')}`),
+      await check(`smtps://${postfix.getAddress('implicitTls')}`),
       /certificate is not trusted.*NODE_EXTRA_CA_CERTS/,
     );
-    assert.match(await check(`smtps://${postfix.address('usual')}`), /TLS handshake failed/);
+    assert.match(await check(`smtps://${postfix.getAddress('usual')}`), /TLS handshake failed/);
   });
 });

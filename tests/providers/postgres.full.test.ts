@@ -7,7 +7,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { checkDatabase } from '../../services/database/database-check.ts';
 import { Database } from '../../services/database/database.ts';
@@ -37,7 +37,7 @@ describe('the accounts database behind common setups', () => {
   }
 
   async function startPgBouncer(): Promise<void> {
-    poolerPort = await freePort();
+    poolerPort = await findFreePort();
     const server = `host=127.0.0.1 port=${postgres.port} dbname=owned`;
     const config = `[databases]
       by_session = ${server} pool_mode=session
@@ -67,10 +67,10 @@ describe('the accounts database behind common setups', () => {
   }
 
   before(async () => {
-    postgres = await PostgresUnderTest.primary();
-    await postgres.ask("create role app login password 'secret'");
-    await postgres.ask('create database owned owner app');
-    await postgres.ask('grant all on database postgres to app');
+    postgres = await PostgresUnderTest.createPrimary();
+    await postgres.query("create role app login password 'secret'");
+    await postgres.query('create database owned owner app');
+    await postgres.query('grant all on database postgres to app');
     await startPgBouncer();
   });
   after(async () => {
@@ -94,7 +94,7 @@ describe('the accounts database behind common setups', () => {
       [direct('missing'), /database does not exist/],
       [direct('owned').replace('disable', 'require'), /does not support TLS/],
       [readOnly, /read-only/],
-      [`postgres://app@127.0.0.1:${await freePort()}/owned`, /connection was refused/],
+      [`postgres://app@127.0.0.1:${await findFreePort()}/owned`, /connection was refused/],
       [pooled('missing'), /no such database/],
       [pooled('by_session', 'app:wrong'), /authentication failed/],
     ];

@@ -1,15 +1,15 @@
 /** The service checks of `parley doctor`, in one process. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { ServiceChecks } from '../../server/admin/service-checks.ts';
 import { loadConfig } from '../../server/config/config.ts';
 import type { Config } from '../../server/config/config-table.ts';
-import { CompanyProvider } from '../system/company-provider.ts';
+import { SsoProvider } from '../system/company-provider.ts';
 import { Inbox } from '../system/inbox.ts';
 
 describe('service checks', () => {
-  const [provider, inbox] = [new CompanyProvider(), new Inbox()];
+  const [provider, inbox] = [new SsoProvider(), new Inbox()];
   before(() => Promise.all([provider.start(), inbox.start()]));
   after(() => Promise.all([provider.stop(), inbox.stop()]));
 
@@ -39,7 +39,7 @@ describe('service checks', () => {
   });
 
   it('each unreachable service is reported by its setting, without its password', async () => {
-    const address = `127.0.0.1:${await freePort()}`;
+    const address = `127.0.0.1:${await findFreePort()}`;
     const login = `parley:top-secret@${address}`;
     const settings = {
       PARLEY_POSTGRES_URL: `postgres://${login}/parley`,

@@ -13,7 +13,7 @@ import { connect, type ConnectionOptions } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { WebSocket } from 'ws';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 
@@ -36,7 +36,7 @@ describe('a proxy configured as in the manual', () => {
   });
 
   it('nginx: a user signs in and gets a live connection', async () => {
-    const port = await freePort();
+    const port = await findFreePort();
     const [certificate, key] = [join(server.root, 'tls.crt'), join(server.root, 'tls.key')];
     const subject = ['-subj', `/CN=${NAME}`, '-days', '2', '-keyout', key, '-out', certificate];
     execFileSync('openssl', ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', ...subject], {
@@ -59,7 +59,7 @@ describe('a proxy configured as in the manual', () => {
   });
 
   it('Caddy: a user signs in and gets a live connection', async () => {
-    const port = await freePort();
+    const port = await findFreePort();
     const own = `{\n admin off\n local_certs\n skip_install_trust\n auto_https disable_redirects\n https_port ${port}\n storage file_system ${server.root}/caddy\n}\n`;
     const file = join(server.root, 'Caddyfile');
     writeFileSync(file, own + behind(exampleOf('caddy')));

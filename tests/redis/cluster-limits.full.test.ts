@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { makeUsers } from '../../bench/accounts.ts';
+import { createUsers } from '../../bench/accounts.ts';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { RedisUnderTest } from './redis-under-test.ts';
@@ -54,14 +54,14 @@ describe('three nodes with one Redis', () => {
 
   it('reject a user over the limit who sends each request to a different node (case 57)', async () => {
     await waitFor(async () => (await readiness()) === 'ready\n'.repeat(3));
-    const [user] = await makeUsers(cluster.url, 'fast', 1);
+    const [user] = await createUsers(cluster.url, 'fast', 1);
     const headers = { authorization: `Bearer ${user?.accessToken}` };
     let granted = 0;
     for (let i = 0; i < 3 * QUOTA; i++) {
       const { status } = await fetch(`${cluster.nodes[i % 3]?.url}/v1/users/me`, { headers });
       assert.ok(status === 200 || status === 429, `${status}`);
       // Nodes do not wait for Redis, so each node counts locally while Redis is starved of CPU.
-      if (status === 200 && ++granted % 3 === 0) redis.ask('PING');
+      if (status === 200 && ++granted % 3 === 0) redis.runCli('PING');
     }
     assert.ok(granted >= QUOTA && granted <= QUOTA * 1.2, `${granted}`);
   });

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, it } from 'mocha';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { RequestRate } from '../../gateways/request-rate.ts';
-import { Telling } from '../../gateways/telling.ts';
+import { RateLimiter } from '../../gateways/request-rate.ts';
+import { SharedCountSync } from '../../gateways/telling.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { RedisCounts } from '../../server/redis/redis-counts.ts';
 import { RedisUnderTest, startRedisCluster } from './redis-under-test.ts';
@@ -19,11 +19,11 @@ const GRANTED_MAX = QUOTA + 2 * (QUOTA / 20) + 40;
 class Node {
   readonly warnings: string[] = [];
   readonly counts: RedisCounts;
-  readonly rate: RequestRate;
+  readonly rate: RateLimiter;
   isAsking = false;
 
   constructor(url: string, hashKey: Uint8Array = new Uint8Array(32).fill(7)) {
-    const log = { ...SILENT, warn: (message: string) => void this.warnings.push(message) };
+    const log = { ...NOOP_LOGGER, warn: (message: string) => void this.warnings.push(message) };
     const urls = url.split(',');
     this.counts = new RedisCounts({ urls, hashKey, timers: REAL_TIMERS, log });
     const add = this.counts.add.bind(this.counts);
@@ -34,8 +34,8 @@ class Node {
         done(totals);
       });
     };
-    const telling = new Telling(this.counts, REAL_CLOCK);
-    this.rate = new RequestRate({ name: 'requests', perMinute: () => QUOTA, telling });
+    const sync = new SharedCountSync(this.counts, REAL_CLOCK);
+    this.rate = new RateLimiter({ name: 'requests', perMinute: () => QUOTA, telling: sync });
   }
 
   async connected(): Promise<this> {
@@ -98,10 +98,10 @@ describe('rate limits in Redis', () => {
     const granted = await grantedOf(both, 3 * QUOTA);
     assert.ok(granted >= QUOTA && granted <= GRANTED_MAX, `${granted}`);
     assert.equal(await grantedOf(both, 100, 'usr_b'), 100);
-    const keys = server.ask('KEYS', '*');
+    const keys = server.runCli('KEYS', '*');
     assert.match(keys, /^(parley:rate:\{[0-9a-f]\}:[0-9a-f]{24}\n){2}$/);
     for (const key of keys.trim().split('\n')) {
-      const rest = Number(server.ask('PTTL', key));
+      const rest = Number(server.runCli('PTTL', key));
       assert.ok(rest > 0 && rest <= 60_000, `${rest}`);
     }
   });
@@ -114,23 +114,23 @@ describe('rate limits in Redis', () => {
       const granted = await grantedOf(both, 2 * QUOTA, `usr_${i}`);
       assert.ok(granted >= QUOTA && granted <= GRANTED_MAX, `${granted}`);
     }
-    for (const server of servers) assert.ok(Number(server.ask('DBSIZE')) > 0);
+    for (const server of servers) assert.ok(Number(server.runCli('DBSIZE')) > 0);
     servers[1]?.pause();
     await waitFor(() => {
       for (let i = 0; i < 50; i++) for (let n = 0; n < QUOTA / 20; n++) both[0]?.take(`usr_b${i}`);
       return both[0]?.counts.isUp === false;
     });
-    servers[1]?.goOn();
+    servers[1]?.resume();
     await waitFor(() => both.every(({ counts }) => counts.isUp));
   });
 
   it('a Sentinel is queried for the Redis that it monitors', async () => {
     const server = await redis();
     const sentinel = await redis('--sentinel');
-    sentinel.ask('SENTINEL', 'MONITOR', 'chat', '127.0.0.1', String(server.port), '1');
+    sentinel.runCli('SENTINEL', 'MONITOR', 'chat', '127.0.0.1', String(server.port), '1');
     const [node] = await nodes(1, `redis://${sentinel.address}`);
     for (let i = 0; i < QUOTA; i++) node?.take();
-    await waitFor(() => Number(server.ask('DBSIZE')) === 1);
+    await waitFor(() => Number(server.runCli('DBSIZE')) === 1);
   });
 
   it('the URL’s user and password are used, and a wrong one is reported and retried', async () => {
@@ -179,7 +179,7 @@ describe('rate limits in Redis', () => {
       await deliberatePause(5, 'paces the requests');
     }
     assert.deepEqual([wasUp, node.warnings.length], [false, 1]);
-    server.ask('CONFIG', 'SET', 'maxmemory', '0');
+    server.runCli('CONFIG', 'SET', 'maxmemory', '0');
     await waitFor(() => node.counts.isUp);
   });
 

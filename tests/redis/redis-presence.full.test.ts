@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { createClient } from 'redis';
 import { encodeId, newRawId } from '../../core/ids.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { REAL_TIMERS } from '../../services/system/real-time.ts';
 import { RedisCounts } from '../../server/redis/redis-counts.ts';
@@ -21,7 +21,7 @@ describe('presence in Redis (R054, R057)', () => {
       urls,
       hashKey: new Uint8Array(32),
       timers: REAL_TIMERS,
-      log: SILENT,
+      log: NOOP_LOGGER,
     });
     await counts.start();
     await waitFor(() => counts.isUp);
@@ -32,25 +32,25 @@ describe('presence in Redis (R054, R057)', () => {
   });
 
   it('a record holds the server, status and start time, and only its own server removes it', async () => {
-    const presence = new RedisPresence(counts, SILENT);
+    const presence = new RedisPresence(counts, NOOP_LOGGER);
     const user = newRawId(1);
     const key = `presence:${encodeId('usr', user)}`;
     const tell = (server: string, status: string, here: boolean, nowMs: number): void =>
-      presence.tell(server, [{ user, status, here }], nowMs);
+      presence.publish(server, [{ user, status, here }], nowMs);
     const listener = createClient({ url: `redis://${redis.address}` });
     const events: string[] = [];
     await listener.connect();
     await listener.subscribe('presence', (event) => events.push(event));
-    const record = (): unknown => JSON.parse(redis.ask('GET', key).trim() || 'null');
+    const record = (): unknown => JSON.parse(redis.runCli('GET', key).trim() || 'null');
     tell('1.0', 'busy', true, 1000);
     tell('2.0', 'busy', true, 2000);
-    await waitFor(() => redis.ask('GET', key).includes('2.0'));
+    await waitFor(() => redis.runCli('GET', key).includes('2.0'));
     assert.deepEqual(record(), { server: '2.0', status: 'busy', since: 1000 });
-    const restMs = Number(redis.ask('PTTL', key));
+    const restMs = Number(redis.runCli('PTTL', key));
     assert.ok(restMs > 50_000 && restMs <= 60_000, `${restMs} ms`);
     tell('1.0', 'busy', false, 3000);
     tell('2.0', 'away', true, 4000);
-    await waitFor(() => redis.ask('GET', key).includes('away'));
+    await waitFor(() => redis.runCli('GET', key).includes('away'));
     assert.deepEqual(record(), { server: '2.0', status: 'away', since: 4000 });
     tell('2.0', 'invisible', true, 5000);
     await waitFor(() => record() === null);

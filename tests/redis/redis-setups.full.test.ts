@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:tls';
 import { afterEach, describe, it } from 'mocha';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { REAL_TIMERS } from '../../services/system/real-time.ts';
 import { openRedis } from '../../server/redis/redis-connection.ts';
@@ -41,7 +41,7 @@ describe('Redis setups', () => {
 
   it('the URL’s user, password and database apply to the Redis behind a Sentinel', async () => {
     const master = await start('--requirepass', 'secret');
-    master.ask(...AUTH, 'ACL', 'SETUSER', 'parley', 'on', '>other', '~*', '+@all');
+    master.runCli(...AUTH, 'ACL', 'SETUSER', 'parley', 'on', '>other', '~*', '+@all');
     const sentinel = await startSentinel(master);
     const url = `redis://:secret@${sentinel.address}`;
     assert.equal(await check(url), 'ok');
@@ -50,11 +50,11 @@ describe('Redis setups', () => {
     const connection = await openRedis(`${url}/1`, () => undefined);
     await connection.eval("redis.call('SET', KEYS[1], 'v')", { keys: ['k'], arguments: [] });
     connection.destroy();
-    assert.equal(master.ask(...AUTH, '-n', '1', 'GET', 'k'), 'v\n');
+    assert.equal(master.runCli(...AUTH, '-n', '1', 'GET', 'k'), 'v\n');
 
-    sentinel.ask('ACL', 'SETUSER', 'default', '>secret');
+    sentinel.runCli('ACL', 'SETUSER', 'default', '>secret');
     assert.equal(await check(url), 'ok');
-    sentinel.ask(...AUTH, 'ACL', 'SETUSER', 'default', 'resetpass', '>own+one');
+    sentinel.runCli(...AUTH, 'ACL', 'SETUSER', 'default', 'resetpass', '>own+one');
     assert.match(await check(url), /^WRONGPASS.*sentinelPassword/);
     assert.equal(await check(`${url}/1?sentinelPassword=own+one`), 'ok');
   });
@@ -62,7 +62,7 @@ describe('Redis setups', () => {
   it('a Sentinel with several masters needs the name of one', async () => {
     const [master, other] = [await start(), await start()];
     const sentinel = await startSentinel(master);
-    sentinel.ask('SENTINEL', 'MONITOR', 'shop', '127.0.0.1', String(other.port), '1');
+    sentinel.runCli('SENTINEL', 'MONITOR', 'shop', '127.0.0.1', String(other.port), '1');
     const url = `redis://${sentinel.address}`;
     assert.match(await check(url), /monitors (chat, shop|shop, chat).*sentinelMaster/);
     assert.equal(await check(`${url}?sentinelMaster=shop`), 'ok');
@@ -72,39 +72,52 @@ describe('Redis setups', () => {
     const secured = ['--requirepass', 'secret', '--masterauth', 'secret'];
     const master = await start(...secured, '--repl-diskless-sync-delay', '0');
     const replica = await start(...secured, '--replicaof', '127.0.0.1', String(master.port));
-    await waitFor(() => master.ask(...AUTH, 'INFO', 'replication').includes('state=online'));
+    await waitFor(() => master.runCli(...AUTH, 'INFO', 'replication').includes('state=online'));
     const sentinel = await startSentinel(master);
     const urls = [`redis://:secret@${sentinel.address}`];
     const hashKey = new Uint8Array(32);
-    const counts = new RedisCounts({ urls, hashKey, timers: REAL_TIMERS, log: SILENT });
+    const counts = new RedisCounts({ urls, hashKey, timers: REAL_TIMERS, log: NOOP_LOGGER });
     cleanups.push(() => counts.stop());
     await counts.start();
     const patient = { timeoutMs: 60_000 };
     await waitFor(() => counts.isUp);
     await waitFor(
-      () => sentinel.ask('SENTINEL', 'FAILOVER', 'chat') === 'OK\n',
+      () => sentinel.runCli('SENTINEL', 'FAILOVER', 'chat') === 'OK\n',
       'a failover',
       patient,
     );
-    await waitFor(() => replica.ask(...AUTH, 'ROLE').startsWith('master'), 'a promotion', patient);
+    await waitFor(
+      () => replica.runCli(...AUTH, 'ROLE').startsWith('master'),
+      'a promotion',
+      patient,
+    );
     await master.kill();
     const add = (): Promise<unknown> =>
       new Promise((done) => counts.add([{ name: 'n', count: 1, restMs: 60_000 }], done));
     await waitFor(() => counts.isUp && add(), 'a write to the new master', patient);
-    assert.match(replica.ask(...AUTH, 'KEYS', '*'), /parley:rate:\{.\}:[0-9a-f]{24}/);
+    assert.match(replica.runCli(...AUTH, 'KEYS', '*'), /parley:rate:\{.\}:[0-9a-f]{24}/);
   });
 
   it('a user without INFO works, and other problems are reported', async () => {
     const server = await start();
-    server.ask('ACL', 'SETUSER', 'app', 'on', '>secret', '~parley:rate:*', '+@all', '-@dangerous');
+    server.runCli(
+      'ACL',
+      'SETUSER',
+      'app',
+      'on',
+      '>secret',
+      '~parley:rate:*',
+      '+@all',
+      '-@dangerous',
+    );
     const url = `redis://app:secret@${server.address}`;
     assert.equal(await check(`${url}/1`), 'ok');
     assert.match(await check(`${url}/99`), /out of range.*database number/);
-    server.ask('ACL', 'SETUSER', 'app', '-@all');
+    server.runCli('ACL', 'SETUSER', 'app', '-@all');
     assert.match(await check(url), /^NOPERM.*\+@scripting/);
-    server.ask('ACL', 'SETUSER', 'app', '+@scripting', '+@read', '+@write');
+    server.runCli('ACL', 'SETUSER', 'app', '+@scripting', '+@read', '+@write');
     assert.equal(await check(url), 'ok');
-    server.ask('CONFIG', 'SET', 'maxmemory', '1');
+    server.runCli('CONFIG', 'SET', 'maxmemory', '1');
     assert.match(await check(url), /^OOM.*raise maxmemory/);
     await server.kill();
     assert.match(await check(url), /connection was refused/);

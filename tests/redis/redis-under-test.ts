@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 
 export class RedisUnderTest {
@@ -23,7 +23,7 @@ export class RedisUnderTest {
 
   /** Starts the server with an additional TLS listener and returns that port. */
   async startTls(): Promise<number> {
-    const port = await freePort();
+    const port = await findFreePort();
     this.#arguments.push('--tls-port', String(port));
     await this.start();
     return port;
@@ -31,17 +31,17 @@ export class RedisUnderTest {
 
   /** Reuses the previous port, if any. */
   async start(): Promise<void> {
-    if (this.port === 0) this.port = await freePort();
+    if (this.port === 0) this.port = await findFreePort();
     // A Sentinel writes its state to its config file and does not start without one.
     const file = join(this.#directory, 'redis.conf');
     writeFileSync(file, `bind 127.0.0.1\nport ${this.port}\ndir ${this.#directory}\n`);
     const child = spawn('redis-server', [file, ...this.#arguments], { stdio: 'ignore' });
     this.#child = child;
-    await waitFor(() => /PONG|NOAUTH/.test(this.ask('PING')));
+    await waitFor(() => /PONG|NOAUTH/.test(this.runCli('PING')));
   }
 
   /** Returns the output of redis-cli, or '' if it could not connect. */
-  ask(...command: readonly string[]): string {
+  runCli(...command: readonly string[]): string {
     try {
       return execFileSync('redis-cli', ['-p', String(this.port), ...command], {
         encoding: 'utf8',
@@ -57,7 +57,7 @@ export class RedisUnderTest {
     this.#child?.kill('SIGSTOP');
   }
 
-  goOn(): void {
+  resume(): void {
     this.#child?.kill('SIGCONT');
   }
 
@@ -80,7 +80,7 @@ export class RedisUnderTest {
 export async function startRedisCluster(): Promise<readonly RedisUnderTest[]> {
   const nodes: RedisUnderTest[] = [];
   for (let i = 0; i < 3; i++) {
-    const busPort = await freePort();
+    const busPort = await findFreePort();
     const own = ['--cluster-enabled', 'yes', '--cluster-port', String(busPort)];
     const node = new RedisUnderTest(...own);
     await node.start();
@@ -90,6 +90,6 @@ export async function startRedisCluster(): Promise<readonly RedisUnderTest[]> {
   execFileSync('redis-cli', ['--cluster', 'create', ...addresses, '--cluster-yes'], {
     stdio: 'ignore',
   });
-  await waitFor(() => nodes.every((node) => node.ask('CLUSTER', 'INFO').includes('state:ok')));
+  await waitFor(() => nodes.every((node) => node.runCli('CLUSTER', 'INFO').includes('state:ok')));
   return nodes;
 }

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { inspect } from 'node:util';
 import type { Carrier } from '../../conformance/carriers/carrier.ts';
-import { grpc } from '../../conformance/carriers/generated.ts';
-import { longPoll } from '../../conformance/carriers/long-poll.ts';
-import { webSocket } from '../../conformance/carriers/websocket.ts';
+import { createGrpc } from '../../conformance/carriers/generated.ts';
+import { createLongPoll } from '../../conformance/carriers/long-poll.ts';
+import { createWebSocket } from '../../conformance/carriers/websocket.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { Sender, someBytes } from '../system/media-kit.ts';
-import { adminLine, type Json } from './deployment.ts';
-import { deliveryProbe, outcomeOf, outcomeOfGroups, singleUse, type Probe } from './probes.ts';
-import { newPassword, newUsername, sessionOf, signUp } from './subject.ts';
+import { MediaClient, createRandomBytes } from '../system/media-kit.ts';
+import { toAdminRoute, type Json } from './deployment.ts';
+import { deliveryProbe, toOutcome, probeGroups, singleUseProbe, type Probe } from './probes.ts';
+import { newPassword, newUsername, toSession, signUp } from './subject.ts';
 import type { Session, Subject } from './subject.ts';
 import type { Outcome } from './table.ts';
 
@@ -38,9 +38,11 @@ export const CREDENTIALS: readonly Credential[] = [
     holder: 'user with a copied session',
     issue: copiedRefreshToken,
   },
-  liveConnection('WebSocket', (url) => webSocket(`${url.replace('http', 'ws')}/v1/ws`, 'json')),
-  liveConnection('long polling', longPoll),
-  liveConnection('gRPC', grpc),
+  liveConnection('WebSocket', (url) =>
+    createWebSocket(`${url.replace('http', 'ws')}/v1/ws`, 'json'),
+  ),
+  liveConnection('long polling', createLongPoll),
+  liveConnection('gRPC', createGrpc),
   { row: 'Push subscription', holder: 'offline user', issue: pushSubscription },
   { row: 'Admin API access', holder: 'user', issue: adminAccess },
   { row: 'Export link', holder: 'user', issue: exportLink },
@@ -66,10 +68,10 @@ function accessToken(subject: Subject): Probe {
   const { scene, session } = subject;
   const canRead = async (id: string): Promise<boolean> => {
     const line = `GET /v1/conversations/${id}/messages`;
-    const response = await scene.useNode.try(line, session.accessToken);
-    return outcomeOf(response, 'NOT_A_MEMBER', ...SESSION_ENDED) === 'keeps';
+    const response = await scene.useNode.tryCall(line, session.accessToken);
+    return toOutcome(response, 'NOT_A_MEMBER', ...SESSION_ENDED) === 'keeps';
   };
-  return () => outcomeOfGroups(subject, canRead);
+  return () => probeGroups(subject, canRead);
 }
 
 function refreshToken(subject: Subject): Probe {
@@ -84,9 +86,11 @@ function copiedRefreshToken(subject: Subject): Probe {
 function refreshProbe({ scene, session }: Subject, rejections: readonly string[]): Probe {
   let token = session.refreshToken;
   return async () => {
-    const response = await scene.useNode.try('POST /v1/auth/refresh', '', { refreshToken: token });
-    if (response['reason'] === undefined) token = sessionOf(response).refreshToken;
-    return outcomeOf(response, ...rejections);
+    const response = await scene.useNode.tryCall('POST /v1/auth/refresh', '', {
+      refreshToken: token,
+    });
+    if (response['reason'] === undefined) token = toSession(response).refreshToken;
+    return toOutcome(response, ...rejections);
   };
 }
 
@@ -100,11 +104,11 @@ function liveConnection(variant: string, transportAt: (url: string) => Carrier):
         first: { id: 1, hello: { token, push: 'full' } },
         token,
         listener: {
-          frame: (frame) => void (connection.frames += inspect(frame, { depth: null })),
-          ended: () => void (connection.isClosed = true),
+          onFrame: (frame) => void (connection.frames += inspect(frame, { depth: null })),
+          onClose: () => void (connection.isClosed = true),
         },
       });
-      onCleanup(() => line?.cut());
+      onCleanup(() => line?.drop());
       await waitFor(
         () => connection.frames.includes('caughtUp: {'),
         () => connection.frames,
@@ -151,8 +155,12 @@ async function pushSubscription(subject: Subject): Promise<Probe> {
 
 function adminAccess({ scene, session }: Subject): Probe {
   return async () => {
-    const response = await scene.useNode.try(adminLine('ListTokens'), session.accessToken, {});
-    return outcomeOf(response, 'ROLE_REQUIRED', 'USER_UNKNOWN', ...SESSION_ENDED);
+    const response = await scene.useNode.tryCall(
+      toAdminRoute('ListTokens'),
+      session.accessToken,
+      {},
+    );
+    return toOutcome(response, 'ROLE_REQUIRED', 'USER_UNKNOWN', ...SESSION_ENDED);
   };
 }
 
@@ -161,17 +169,17 @@ async function exportLink(subject: Subject): Promise<Probe> {
   const download = async (url: unknown): Promise<Outcome> => {
     const response = await fetch(new URL(String(url), subject.scene.useNode.url));
     const body = await response.text();
-    if (!response.ok) return outcomeOf(JSON.parse(body) as Json, 'TOKEN_EXPIRED');
+    if (!response.ok) return toOutcome(JSON.parse(body) as Json, 'TOKEN_EXPIRED');
     assert.ok(body.startsWith('PK'), 'the export is a zip file');
     return 'keeps';
   };
-  return singleUse([await create(), await create()], download);
+  return singleUseProbe([await create(), await create()], download);
 }
 
 async function downloadLink(subject: Subject): Promise<Probe> {
   const { useNode, owner } = subject.scene;
-  const sender = new Sender(useNode, owner.accessToken, owner.userId);
-  const bytes = someBytes(100);
+  const sender = new MediaClient(useNode, owner.accessToken, owner.userId);
+  const bytes = createRandomBytes(100);
   const mediaId = await sender.upload(bytes, { encrypted: true });
   await sender.send(subject.group, mediaId);
   const { url } = await subject.call(`GET /v1/media/${mediaId}`);
@@ -179,11 +187,11 @@ async function downloadLink(subject: Subject): Promise<Probe> {
 }
 
 async function uploadLink({ scene, session }: Subject): Promise<Probe> {
-  const sender = new Sender(scene.useNode, session.accessToken, session.userId);
-  const bytes = someBytes(100);
+  const sender = new MediaClient(scene.useNode, session.accessToken, session.userId);
+  const bytes = createRandomBytes(100);
   const { parts, partBytes } = await sender.create(bytes);
   const [part = assert.fail('no upload link')] = parts;
-  return fileLink(part.url, () => sender.put(part, bytes, partBytes));
+  return fileLink(part.url, () => sender.putPart(part, bytes, partBytes));
 }
 
 function fileLink(url: string, use: () => Promise<number>): Probe {
@@ -202,8 +210,8 @@ async function deviceKeys(subject: Subject): Promise<Probe> {
   await subject.call('PUT /v1/keys/vault', { name, sealed: 'AAAA' });
   return async () => {
     const response = await subject.trySignIn(useNode);
-    if (outcomeOf(response, ...SIGN_IN_REJECTED) === 'ends') return 'ends';
-    const { accessToken: token } = sessionOf(response);
+    if (toOutcome(response, ...SIGN_IN_REJECTED) === 'ends') return 'ends';
+    const { accessToken: token } = toSession(response);
     const vault = await useNode.call('GET /v1/keys/vault?prefix=device/', token);
     return JSON.stringify(vault).includes(name) ? 'keeps' : 'ends';
   };
@@ -212,54 +220,54 @@ async function deviceKeys(subject: Subject): Promise<Probe> {
 function password({ scene, username, password: issued }: Subject): Probe {
   const request = { username, password: issued };
   return async () =>
-    outcomeOf(await scene.useNode.try('POST /v1/auth/login', '', request), ...SIGN_IN_REJECTED);
+    toOutcome(await scene.useNode.tryCall('POST /v1/auth/login', '', request), ...SIGN_IN_REJECTED);
 }
 
 async function resetLink(subject: Subject): Promise<Probe> {
   const { useNode } = subject.scene;
   const use = async (ticket: string): Promise<Outcome> => {
     const reset = { ticket, newPassword: newPassword() };
-    const response = await useNode.try('POST /v1/auth/reset', '', reset);
+    const response = await useNode.tryCall('POST /v1/auth/reset', '', reset);
     if (response['reason'] === undefined) {
       subject.password = reset.newPassword;
-      subject.session = sessionOf(response);
+      subject.session = toSession(response);
     } else if (response['reason'] === 'ACCOUNT_SUSPENDED') {
       const login = { username: subject.username, password: reset.newPassword };
-      const { reason } = await useNode.try('POST /v1/auth/login', '', login);
+      const { reason } = await useNode.tryCall('POST /v1/auth/login', '', login);
       assert.equal(reason, 'LOGIN_FAILED', 'a rejected link must not change the password');
     }
-    return outcomeOf(response, ...TICKET_ENDED);
+    return toOutcome(response, ...TICKET_ENDED);
   };
   await subject.confirmEmail();
   // Using a link invalidates all earlier links, so the second link is requested afterwards.
   const proof = await use(await subject.requestResetLink());
   const ticket = await subject.requestResetLink();
-  return singleUse([() => Promise.resolve(proof), () => use(ticket)], (attempt) => attempt());
+  return singleUseProbe([() => Promise.resolve(proof), () => use(ticket)], (attempt) => attempt());
 }
 
 async function signInTicket(subject: Subject): Promise<Probe> {
   const { useNode } = subject.scene;
-  await subject.addSecondFactor();
+  await subject.enableTwoFactor();
   const login = { username: subject.username, password: subject.password };
   const begin = async (): Promise<unknown> =>
-    ((await useNode.try('POST /v1/auth/login', '', login))['metadata'] as Json)['ticket'];
-  return singleUse([await begin(), await begin()], async (ticket) =>
-    outcomeOf(await subject.tryContinue(useNode, ticket), ...TICKET_ENDED),
+    ((await useNode.tryCall('POST /v1/auth/login', '', login))['metadata'] as Json)['ticket'];
+  return singleUseProbe([await begin(), await begin()], async (ticket) =>
+    toOutcome(await subject.tryContinue(useNode, ticket), ...TICKET_ENDED),
   );
 }
 
 async function secondFactor(subject: Subject): Promise<Probe> {
   const { useNode } = subject.scene;
-  await subject.addSecondFactor();
+  await subject.enableTwoFactor();
   return async () => {
     const login = { username: subject.username, password: subject.password };
-    const first = await useNode.try('POST /v1/auth/login', '', login);
+    const first = await useNode.tryCall('POST /v1/auth/login', '', login);
     if (first['reason'] === 'SECOND_FACTOR_REQUIRED') {
       const second = await subject.tryContinue(useNode, (first['metadata'] as Json)['ticket']);
-      return outcomeOf(second, 'CODE_WRONG');
+      return toOutcome(second, 'CODE_WRONG');
     }
     // If sign-in succeeds without 2FA, then 2FA has been disabled.
-    outcomeOf(first, ...SIGN_IN_REJECTED);
+    toOutcome(first, ...SIGN_IN_REJECTED);
     return 'ends';
   };
 }
@@ -269,8 +277,8 @@ async function emailAddress(subject: Subject): Promise<Probe> {
   await subject.confirmEmail();
   return async () => {
     const response = await subject.trySignIn(useNode);
-    if (outcomeOf(response, ...SIGN_IN_REJECTED) === 'ends') return 'ends';
-    const { email } = await useNode.call('GET /v1/auth/own', sessionOf(response).accessToken);
+    if (toOutcome(response, ...SIGN_IN_REJECTED) === 'ends') return 'ends';
+    const { email } = await useNode.call('GET /v1/auth/own', toSession(response).accessToken);
     return email === subject.email ? 'keeps' : 'ends';
   };
 }
@@ -282,7 +290,10 @@ async function createInvite(subject: Subject, request: object = {}): Promise<str
 
 async function acceptInvite(subject: Subject, code: string, invitee: Session): Promise<Outcome> {
   const line = `POST /v1/invites/${code}:accept`;
-  return outcomeOf(await subject.scene.useNode.try(line, invitee.accessToken, {}), ...INVITE_ENDED);
+  return toOutcome(
+    await subject.scene.useNode.tryCall(line, invitee.accessToken, {}),
+    ...INVITE_ENDED,
+  );
 }
 
 async function newInvitee(subject: Subject): Promise<Session> {
@@ -294,15 +305,15 @@ async function newInvitee(subject: Subject): Promise<Session> {
 async function invitationLink(subject: Subject): Promise<Probe> {
   const code = await createInvite(subject);
   const invitees = [await newInvitee(subject), await newInvitee(subject)] as const;
-  return singleUse(invitees, (invitee) => acceptInvite(subject, code, invitee));
+  return singleUseProbe(invitees, (invitee) => acceptInvite(subject, code, invitee));
 }
 
 async function guestInvitationLink(subject: Subject): Promise<Probe> {
   const inviteCode = await createInvite(subject);
   return async () => {
     const request = { inviteCode, displayName: 'Gus', requestId: randomUUID() };
-    const response = await subject.scene.useNode.try('POST /v1/auth/guest', '', request);
-    return outcomeOf(response, ...INVITE_ENDED);
+    const response = await subject.scene.useNode.tryCall('POST /v1/auth/guest', '', request);
+    return toOutcome(response, ...INVITE_ENDED);
   };
 }
 
@@ -312,7 +323,7 @@ async function personalInvitation(subject: Subject): Promise<Probe> {
     const code = await createInvite(subject, { targetUserId: invitee.userId });
     return () => acceptInvite(subject, code, invitee);
   };
-  return singleUse([await invite(), await invite()], (accept) => accept());
+  return singleUseProbe([await invite(), await invite()], (accept) => accept());
 }
 
 async function incomingWebhook(subject: Subject): Promise<Probe> {
@@ -320,28 +331,38 @@ async function incomingWebhook(subject: Subject): Promise<Probe> {
   const url = new URL(String(hook['path']), subject.scene.useNode.url);
   return async () => {
     const text = await (await fetch(url, { method: 'POST', body: '{"text":"passed"}' })).text();
-    return outcomeOf(text === 'ok' ? {} : { reason: text }, 'action_prohibited');
+    return toOutcome(text === 'ok' ? {} : { reason: text }, 'action_prohibited');
   };
 }
 
 function guestRequestId({ scene, guestRequest }: Subject): Probe {
   return async () =>
-    outcomeOf(await scene.useNode.try('POST /v1/auth/guest', '', guestRequest), ...SESSION_ENDED);
+    toOutcome(
+      await scene.useNode.tryCall('POST /v1/auth/guest', '', guestRequest),
+      ...SESSION_ENDED,
+    );
 }
 
 async function serviceToken(subject: Subject): Promise<Probe> {
-  const { text } = await subject.call(adminLine('CreateToken'), { name: 'CI', scopes: ['admin'] });
+  const { text } = await subject.call(toAdminRoute('CreateToken'), {
+    name: 'CI',
+    scopes: ['admin'],
+  });
   return async () => {
-    const response = await subject.scene.useNode.try(adminLine('ListTokens'), String(text), {});
-    return outcomeOf(response, 'TOKEN_INVALID');
+    const response = await subject.scene.useNode.tryCall(
+      toAdminRoute('ListTokens'),
+      String(text),
+      {},
+    );
+    return toOutcome(response, 'TOKEN_INVALID');
   };
 }
 
 async function signupCode(subject: Subject): Promise<Probe> {
-  const { code } = await subject.call(adminLine('CreateInvite'), { uses: 1000 });
+  const { code } = await subject.call(toAdminRoute('CreateInvite'), { uses: 1000 });
   return async () => {
     const account = { username: newUsername(), password: newPassword(), inviteCode: code };
-    const response = await subject.scene.useNode.try('POST /v1/auth/signup', '', account);
-    return outcomeOf(response, 'SIGNUP_CLOSED');
+    const response = await subject.scene.useNode.tryCall('POST /v1/auth/signup', '', account);
+    return toOutcome(response, 'SIGNUP_CLOSED');
   };
 }

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { WebPushStandIn } from '../../services/push/testing/web-push-stand-in.ts';
+import { FakeWebPush } from '../../services/push/testing/web-push-stand-in.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
-import { CompanyProvider } from '../system/company-provider.ts';
+import { SsoProvider } from '../system/company-provider.ts';
 import { Inbox } from '../system/inbox.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
@@ -30,7 +30,7 @@ export class Api {
   }
 
   /** `line` is a method and a path. The result has `reason` if the server rejected the request. */
-  async try(line: string, token = '', body?: object): Promise<Json> {
+  async tryCall(line: string, token = '', body?: object): Promise<Json> {
     const [method = '', path = ''] = line.split(' ');
     const response = await fetch(this.url + path, {
       method,
@@ -45,20 +45,20 @@ export class Api {
   }
 
   async call(line: string, token = '', body?: object): Promise<Json> {
-    const result = await this.try(line, token, body);
+    const result = await this.tryCall(line, token, body);
     assert.equal(result['reason'], undefined, `${line}: ${JSON.stringify(result)}`);
     return result;
   }
 }
 
-export function adminLine(method: string): string {
+export function toAdminRoute(method: string): string {
   return `POST /parley.admin.v1.AdminService/${method}`;
 }
 
 export class Deployment {
   readonly inbox: Inbox = new Inbox();
-  readonly push: WebPushStandIn = new WebPushStandIn();
-  readonly provider: CompanyProvider = new CompanyProvider();
+  readonly push: FakeWebPush = new FakeWebPush();
+  readonly provider: SsoProvider = new SsoProvider();
   adminToken = '';
   #nodes: Nodes | undefined;
 
@@ -110,6 +110,6 @@ export class Deployment {
         cookies.set(pair.slice(0, pair.indexOf('=')), pair);
       url = new URL(response.headers.get('location') ?? assert.fail(body), url).href;
     }
-    return api.try('POST /v1/auth/continue', '', { ticket: page['ticket'], returnedUrl: url });
+    return api.tryCall('POST /v1/auth/continue', '', { ticket: page['ticket'], returnedUrl: url });
   }
 }

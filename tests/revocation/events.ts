@@ -1,27 +1,27 @@
 /** Triggers the events in the table's columns. A column can have several causes, and each is tested. */
 import assert from 'node:assert/strict';
 import { STAFF_GROUP, type Json } from './deployment.ts';
-import { newPassword, sessionOf, signUp, type Subject } from './subject.ts';
+import { newPassword, toSession, signUp, type Subject } from './subject.ts';
 
 export interface AccessEvent {
   readonly column: string;
   readonly variant?: string;
   /** Runs before any credential is issued. */
   prepare?(subject: Subject): Promise<void>;
-  cause(subject: Subject): Promise<unknown>;
+  trigger(subject: Subject): Promise<unknown>;
 }
 
 export const EVENTS: readonly AccessEvent[] = [
   {
     column: 'Sign-out',
-    cause: (subject) =>
+    trigger: (subject) =>
       subject.kind === 'bot'
-        ? subject.operate('EndSessions', { sessionId: subject.session.sessionId })
+        ? subject.callAdmin('EndSessions', { sessionId: subject.session.sessionId })
         : asSubject(subject, 'DELETE /v1/auth/sessions/current'),
   },
   {
     column: 'Password change',
-    async cause(subject) {
+    async trigger(subject) {
       const { accessToken } = subject.changesPasswordInSession
         ? subject.session
         : await subject.signIn();
@@ -34,9 +34,9 @@ export const EVENTS: readonly AccessEvent[] = [
     column: 'Password reset',
     variant: 'by link',
     prepare: (subject) => subject.confirmEmail(),
-    async cause(subject) {
+    async trigger(subject) {
       const reset = { ticket: await subject.requestResetLink(), newPassword: newPassword() };
-      const { reason } = await subject.scene.eventNode.try('POST /v1/auth/reset', '', reset);
+      const { reason } = await subject.scene.eventNode.tryCall('POST /v1/auth/reset', '', reset);
       if (reason !== undefined) assert.equal(reason, 'SECOND_FACTOR_REQUIRED');
       subject.password = reset.newPassword;
     },
@@ -44,23 +44,23 @@ export const EVENTS: readonly AccessEvent[] = [
   {
     column: 'Password reset',
     variant: 'by the operator',
-    async cause(subject) {
-      const { password } = await subject.operate('ResetPassword', { user: subject.username });
+    async trigger(subject) {
+      const { password } = await subject.callAdmin('ResetPassword', { user: subject.username });
       subject.password = String(password);
     },
   },
   {
     column: 'Device removal',
-    async cause(subject) {
+    async trigger(subject) {
       const { accessToken } = subject.kind === 'guest' ? subject.session : await subject.signIn();
       const line = `DELETE /v1/devices/${subject.session.deviceId}`;
       await subject.scene.eventNode.call(line, accessToken);
     },
   },
-  { column: 'Removal from group', cause: (subject) => changeMember(subject, 'DELETE') },
+  { column: 'Removal from group', trigger: (subject) => changeMember(subject, 'DELETE') },
   {
     column: 'Block',
-    async cause(subject) {
+    async trigger(subject) {
       const { eventNode, signupCode } = subject.scene;
       for (const userId of [(await signUp(eventNode, signupCode)).userId, ...subject.invitees])
         await asSubject(subject, `PUT /v1/contacts/${userId}`, { state: 'blocked' });
@@ -68,29 +68,30 @@ export const EVENTS: readonly AccessEvent[] = [
   },
   {
     column: 'Demotion in group',
-    cause: (subject) => changeMember(subject, 'PATCH', { role: 'member' }),
+    trigger: (subject) => changeMember(subject, 'PATCH', { role: 'member' }),
   },
   {
     column: 'Loss of admin role',
-    cause: (subject) => subject.operate('SetUserRole', { user: subject.username, role: 'none' }),
+    trigger: (subject) =>
+      subject.callAdmin('SetUserRole', { user: subject.username, role: 'none' }),
   },
   {
     column: 'Disabling',
-    cause: (subject) => subject.operate('DisableUser', { user: subject.session.userId }),
+    trigger: (subject) => subject.callAdmin('DisableUser', { user: subject.session.userId }),
   },
   {
     column: 'Erasure',
-    cause: (subject) => asSubject(subject, 'DELETE /v1/users/me', { password: subject.password }),
+    trigger: (subject) => asSubject(subject, 'DELETE /v1/users/me', { password: subject.password }),
   },
   {
     column: 'SSO rejection',
     async prepare(subject) {
       await subject.confirmEmail();
-      const linked = sessionOf(await signInWithGroups(subject, [STAFF_GROUP]));
+      const linked = toSession(await signInWithGroups(subject, [STAFF_GROUP]));
       assert.equal(linked.userId, subject.session.userId);
       subject.session = linked;
     },
-    async cause(subject) {
+    async trigger(subject) {
       assert.equal((await signInWithGroups(subject, []))['reason'], 'NOT_ADMITTED');
     },
   },

@@ -12,7 +12,7 @@ const POLLS_PER_SEND = 40;
 export type Probe = () => Promise<Outcome>;
 
 /** Only the given reasons count as revocation. Any other error, such as a rate limit, fails the test. */
-export function outcomeOf(response: Json, ...reasons: readonly string[]): Outcome {
+export function toOutcome(response: Json, ...reasons: readonly string[]): Outcome {
   const { reason } = response;
   if (reason === undefined) return 'keeps';
   assert.ok(
@@ -22,7 +22,7 @@ export function outcomeOf(response: Json, ...reasons: readonly string[]): Outcom
   return 'ends';
 }
 
-export async function outcomeOfGroups(
+export async function probeGroups(
   subject: Subject,
   reaches: (group: string) => Promise<boolean>,
 ): Promise<Outcome> {
@@ -35,7 +35,10 @@ export async function outcomeOfGroups(
 }
 
 /** A probe for single-use credentials. The first call uses one of two credentials issued together, and later calls use the other. */
-export function singleUse<T>(twins: readonly [T, T], use: (one: T) => Promise<Outcome>): Probe {
+export function singleUseProbe<T>(
+  twins: readonly [T, T],
+  use: (one: T) => Promise<Outcome>,
+): Probe {
   let calls = 0;
   let second: Promise<Outcome> | undefined;
   return () => (calls++ === 0 ? use(twins[0]) : (second ??= use(twins[1])));
@@ -72,5 +75,5 @@ export function deliveryProbe(subject: Subject, holder: Receiver, witness: Recei
     }
     return false;
   };
-  return () => outcomeOfGroups(subject, reaches);
+  return () => probeGroups(subject, reaches);
 }

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { CREDENTIALS, type Credential } from './credentials.ts';
-import { adminLine, Deployment, type Nodes } from './deployment.ts';
+import { toAdminRoute, Deployment, type Nodes } from './deployment.ts';
 import { EVENTS, type AccessEvent } from './events.ts';
 import type { Probe } from './probes.ts';
-import { signUp, Subject, type Scene } from './subject.ts';
+import { signUp, Subject, type Scenario } from './subject.ts';
 import { readRevocationTable, type Outcome } from './table.ts';
 
 const PROPAGATION_MS = 30_000;
@@ -41,7 +41,7 @@ export function describeRevocation(
       variants === 'all' ? CREDENTIALS : firstOfEach(CREDENTIALS, ({ row }) => row);
     const runs = events.map((event, index) => {
       const cells = credentials.flatMap((credential) => {
-        const expected = table.expected(credential.row, event.column);
+        const expected = table.getExpected(credential.row, event.column);
         return expected === undefined ? [] : [{ credential, expected }];
       });
       let result: Promise<Observed> | undefined;
@@ -71,15 +71,19 @@ export function describeRevocation(
 }
 
 /** The nodes rotate with the index. In a cluster, the two nodes are different. */
-async function createScene(deployment: Deployment, index: number): Promise<Scene> {
+async function createScene(deployment: Deployment, index: number): Promise<Scenario> {
   const [useNode, eventNode] = [deployment.node(index), deployment.node(index + 1)];
   const invite = { uses: 1000 };
-  const { code } = await eventNode.call(adminLine('CreateInvite'), deployment.adminToken, invite);
+  const { code } = await eventNode.call(
+    toAdminRoute('CreateInvite'),
+    deployment.adminToken,
+    invite,
+  );
   const signupCode = String(code);
   return { deployment, useNode, eventNode, signupCode, owner: await signUp(eventNode, signupCode) };
 }
 
-async function runEvent(scene: Scene, event: AccessEvent, cells: Cell[]): Promise<Observed> {
+async function runEvent(scene: Scenario, event: AccessEvent, cells: Cell[]): Promise<Observed> {
   const observed: Observed = new Map();
   const probes = new Map<Credential, Probe>();
   const cleanups: (() => void)[] = [];
@@ -96,7 +100,7 @@ async function runEvent(scene: Scene, event: AccessEvent, cells: Cell[]): Promis
         observed.set(credential, toError(error));
       }
     }
-    await event.cause(subject);
+    await event.trigger(subject);
   };
   const observe = async ({ credential, expected }: Cell): Promise<void> => {
     const probe = probes.get(credential);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { TOTP } from 'otpauth';
-import { adminLine, type Api, type Deployment, type Json } from './deployment.ts';
+import { toAdminRoute, type Api, type Deployment, type Json } from './deployment.ts';
 
 export interface Session {
   readonly userId: string;
@@ -13,7 +13,7 @@ export interface Session {
 }
 
 /** Shared by the subjects of one event. */
-export interface Scene {
+export interface Scenario {
   readonly deployment: Deployment;
   /** The node on which credentials are used. */
   readonly useNode: Api;
@@ -28,15 +28,15 @@ export type SubjectKind = 'user' | 'guest' | 'bot';
 
 export const newPassword = (): string => `phrase ${randomUUID()}`;
 export const newUsername = (): string => `u${randomUUID().slice(0, 13)}`;
-export const sessionOf = (response: Json): Session => response['tokens'] as Session;
+export const toSession = (response: Json): Session => response['tokens'] as Session;
 
 export async function signUp(api: Api, inviteCode: string): Promise<Session> {
   const account = { username: newUsername(), password: newPassword(), inviteCode };
-  return sessionOf(await api.call('POST /v1/auth/signup', '', account));
+  return toSession(await api.call('POST /v1/auth/signup', '', account));
 }
 
 export class Subject {
-  readonly scene: Scene;
+  readonly scene: Scenario;
   readonly kind: SubjectKind;
   readonly username: string = newUsername();
   readonly email: string = `${this.username}@example.org`;
@@ -56,7 +56,7 @@ export class Subject {
   readonly #recoveryCodes: string[] = [];
   #hasEmail = false;
 
-  constructor(scene: Scene, kind: SubjectKind) {
+  constructor(scene: Scenario, kind: SubjectKind) {
     this.scene = scene;
     this.kind = kind;
   }
@@ -73,7 +73,7 @@ export class Subject {
     if (this.kind === 'guest') {
       const { code } = await asOwner(`POST /v1/conversations/${this.group}/invites`, {});
       this.guestRequest = { inviteCode: code, displayName: 'Gus', requestId: randomUUID() };
-      this.session = sessionOf(await eventNode.call('POST /v1/auth/guest', '', this.guestRequest));
+      this.session = toSession(await eventNode.call('POST /v1/auth/guest', '', this.guestRequest));
       return;
     }
     this.session = await (this.kind === 'bot' ? this.#createBot() : this.#createUser());
@@ -99,32 +99,32 @@ export class Subject {
   }
 
   /** Calls the admin API at the event node, as the operator. */
-  operate(method: string, request: object): Promise<Json> {
+  callAdmin(method: string, request: object): Promise<Json> {
     const { eventNode, deployment } = this.scene;
-    return eventNode.call(adminLine(method), deployment.adminToken, request);
+    return eventNode.call(toAdminRoute(method), deployment.adminToken, request);
   }
 
   /** Signs in with the current password, and with 2FA if the account has it enabled. */
   async trySignIn(api: Api): Promise<Json> {
     const { username, password } = this;
-    const first = await api.try('POST /v1/auth/login', '', { username, password });
+    const first = await api.tryCall('POST /v1/auth/login', '', { username, password });
     if (first['reason'] !== 'SECOND_FACTOR_REQUIRED') return first;
     return this.tryContinue(api, (first['metadata'] as Json)['ticket']);
   }
 
   tryContinue(api: Api, ticket: unknown): Promise<Json> {
     const code = this.#recoveryCodes.pop() ?? assert.fail('no recovery code is left');
-    return api.try('POST /v1/auth/continue', '', { ticket, code });
+    return api.tryCall('POST /v1/auth/continue', '', { ticket, code });
   }
 
   /** Signs in on a new device. */
   async signIn(): Promise<Session> {
     const response = await this.trySignIn(this.scene.eventNode);
     assert.equal(response['reason'], undefined);
-    return sessionOf(response);
+    return toSession(response);
   }
 
-  async addSecondFactor(): Promise<void> {
+  async enableTwoFactor(): Promise<void> {
     if (this.#recoveryCodes.length > 0) return;
     const { password } = this;
     const { ticket, secret } = await this.call('POST /v1/auth/factors', { kind: 'totp', password });
@@ -137,7 +137,7 @@ export class Subject {
     if (this.#hasEmail) return;
     const { email, password } = this;
     const { ticket } = await this.call('PUT /v1/auth/email', { email, password });
-    const code = await this.scene.deployment.inbox.next(email, /Subject: (.+) is your code/);
+    const code = await this.scene.deployment.inbox.waitForMail(email, /Subject: (.+) is your code/);
     await this.call('POST /v1/auth/email:confirm', { ticket, code });
     this.#hasEmail = true;
   }
@@ -146,21 +146,21 @@ export class Subject {
   async requestResetLink(): Promise<string> {
     const { eventNode, deployment } = this.scene;
     await eventNode.call('POST /v1/auth/forgotten', '', { account: this.username });
-    return deployment.inbox.next(this.email, /new-password#([\w-]+)/);
+    return deployment.inbox.waitForMail(this.email, /new-password#([\w-]+)/);
   }
 
   async #createUser(): Promise<Session> {
     const { username, password, scene } = this;
     const account = { username, password, inviteCode: scene.signupCode };
-    const session = sessionOf(await scene.eventNode.call('POST /v1/auth/signup', '', account));
-    await this.operate('SetUserRole', { user: username, role: 'admin' });
+    const session = toSession(await scene.eventNode.call('POST /v1/auth/signup', '', account));
+    await this.callAdmin('SetUserRole', { user: username, role: 'admin' });
     return session;
   }
 
   async #createBot(): Promise<Session> {
-    const { bot } = await this.operate('AddBot', { userName: this.username });
+    const { bot } = await this.callAdmin('AddBot', { userName: this.username });
     const request = { bot: this.username, name: 'test', scope: 'chat' };
-    const { text, sessionId } = await this.operate('CreateBotToken', request);
+    const { text, sessionId } = await this.callAdmin('CreateBotToken', request);
     return {
       ...{ userId: String((bot as Json)['userId']), sessionId: String(sessionId) },
       ...{ accessToken: String(text), refreshToken: '', deviceId: '' },

@@ -11,7 +11,7 @@ export interface RevocationTable {
   readonly credentials: readonly string[];
   readonly events: readonly string[];
   /** Returns undefined if the event does not apply to the credential. */
-  expected(credential: string, event: string): Outcome | undefined;
+  getExpected(credential: string, event: string): Outcome | undefined;
 }
 
 export function readRevocationTable(): RevocationTable {
@@ -28,7 +28,7 @@ export function readRevocationTable(): RevocationTable {
   return {
     credentials: rows.map(([name = '']) => name),
     events: header.slice(1),
-    expected(credential, event) {
+    getExpected(credential, event) {
       const cell = rows.find(([name]) => name === credential)?.[header.indexOf(event)];
       if (cell === NOT_APPLICABLE) return undefined;
       const outcome = OUTCOMES.find((each) => each === cell);

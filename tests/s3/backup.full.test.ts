@@ -3,22 +3,22 @@
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { after, before, describe, it } from 'mocha';
-import { BackupKit } from '../system/backup-kit.ts';
-import { Sender } from '../system/media-kit.ts';
+import { BackupRunner } from '../system/backup-kit.ts';
+import { MediaClient } from '../system/media-kit.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { S3UnderTest } from './s3-under-test.ts';
 
 describe('backups in an S3 store', () => {
   const store = new S3UnderTest();
   let server: ServerUnderTest;
-  let kit: BackupKit;
+  let kit: BackupRunner;
   let to: string;
 
   before(async () => {
     await store.start();
     to = `${store.url}/backups`;
     server = new ServerUnderTest();
-    kit = new BackupKit(server);
+    kit = new BackupRunner(server);
     await server.start();
   });
   after(async () => {
@@ -27,12 +27,12 @@ describe('backups in an S3 store', () => {
   });
 
   it('are created, listed and restored without revealing any secret', async () => {
-    const ana = await Sender.signUp(server, 'ana');
+    const ana = await MediaClient.signUp(server, 'ana');
     const { code, said } = await kit.run(['backup', 'to', to]);
     assert.equal(code, 0, said);
     assert.match(said, /in s3:\/\/127\.0\.0\.1:\d+\/files\/backups: /);
     assert.ok(!said.includes('parley-test-secret'));
-    const keys = await store.keys();
+    const keys = await store.listKeys();
     assert.ok(keys.length > 5 && keys.every((key) => key.startsWith('backups/')), String(keys));
     await server.stop();
     renameSync(server.dataDir, `${server.dataDir}-lost`);
@@ -46,7 +46,7 @@ describe('backups in an S3 store', () => {
     const restored = await kit.run(['restore', `s3:/${pathname}`], environment);
     assert.equal(restored.code, 0, restored.said);
     await server.start();
-    assert.equal((await ana.ask('GET /v1/users/me')).status, 200);
+    assert.equal((await ana.request('GET /v1/users/me')).status, 200);
   });
 
   it('report problems with instructions for fixing them', async () => {

@@ -9,14 +9,14 @@ import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import sharp from 'sharp';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { ISO_POSITION, mp4WithLocation } from '../../core/testing/geotagged.ts';
 import { checkBucket } from '../../services/media/bucket-check.ts';
-import { placeOf } from '../../services/backup/place-of.ts';
+import { parseBackupLocation } from '../../services/backup/place-of.ts';
 import { S3Store } from '../../services/media/adapters/s3-store.ts';
-import { installSdk, releasedTarball } from '../compat/packed-sdk.ts';
-import { BackupKit } from '../system/backup-kit.ts';
-import { Sender, sha256, someBytes } from '../system/media-kit.ts';
+import { installSdk, getReleasedTarball } from '../compat/packed-sdk.ts';
+import { BackupRunner } from '../system/backup-kit.ts';
+import { MediaClient, sha256, createRandomBytes } from '../system/media-kit.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { S3UnderTest, type S3Product } from './s3-under-test.ts';
 
@@ -44,15 +44,15 @@ function testFiles(product: S3Product): void {
   const store = new S3UnderTest(product);
   const hasChecksums = product !== 'SeaweedFS';
   let server: ServerUnderTest;
-  let ana: Sender;
-  let bob: Sender;
+  let ana: MediaClient;
+  let bob: MediaClient;
 
   before(async () => {
     await store.start();
     server = new ServerUnderTest({ env: { PARLEY_MEDIA_S3_URL: store.url, ...store.trust } });
     await server.start();
-    ana = await Sender.signUp(server, 'ana');
-    bob = await Sender.signUp(server, 'bob');
+    ana = await MediaClient.signUp(server, 'ana');
+    bob = await MediaClient.signUp(server, 'bob');
   });
   after(async () => {
     await server.remove();
@@ -60,61 +60,72 @@ function testFiles(product: S3Product): void {
   });
 
   it('uploads a multipart file directly to the store, even after a disconnect', async () => {
-    const bytes = someBytes(20 * MIB);
+    const bytes = createRandomBytes(20 * MIB);
     const { origin } = new URL(store.url);
     const begun = await ana.create(bytes, { mimeType: 'video/mp4' }, [1]);
     const [first] = begun.parts;
     assert.ok(first !== undefined);
     assert.equal(new URL(first.url).origin, origin);
-    assert.equal(await ana.put(first, bytes, begun.partBytes), 200);
-    const later = await ana.open(begun.mediaId, bytes);
+    assert.equal(await ana.putPart(first, bytes, begun.partBytes), 200);
+    const later = await ana.openUpload(begun.mediaId, bytes);
     assert.deepEqual(
       later.parts.map(({ number }) => number),
       [2, 3],
     );
-    for (const part of later.parts) assert.equal(await ana.put(part, bytes, later.partBytes), 200);
-    const whole = await ana.get(`POST /v1/media/${begun.mediaId}:complete`, {});
+    for (const part of later.parts)
+      assert.equal(await ana.putPart(part, bytes, later.partBytes), 200);
+    const whole = await ana.requestOk(`POST /v1/media/${begun.mediaId}:complete`, {});
     assert.equal(new URL(String(whole['url'])).origin, origin);
-    assert.ok((await ana.bytesAt(whole['url'])).equals(bytes));
+    assert.ok((await ana.download(whole['url'])).equals(bytes));
     const range = await ana.fetch(whole['url'], { range: 'bytes=100-199' });
     assert.equal(range.status, 206);
     assert.ok(Buffer.from(await range.arrayBuffer()).equals(bytes.subarray(100, 200)));
   });
 
   it('accepts only the bytes that the link was issued for', async () => {
-    const bytes = someBytes(1000);
+    const bytes = createRandomBytes(1000);
     const { mediaId, parts, partBytes } = await ana.create(bytes);
     const [part] = parts;
     assert.ok(part !== undefined);
     if (!hasChecksums) {
-      assert.equal(await ana.put(part, someBytes(1000), partBytes), 200);
-      const changed = [{ number: 1, sha256: sha256(someBytes(1)).toString('base64') }];
-      const reopened = await ana.ask(`POST /v1/media/${mediaId}/parts`, { parts: changed });
+      assert.equal(await ana.putPart(part, createRandomBytes(1000), partBytes), 200);
+      const changed = [{ number: 1, sha256: sha256(createRandomBytes(1)).toString('base64') }];
+      const reopened = await ana.request(`POST /v1/media/${mediaId}/parts`, { parts: changed });
       assert.equal(reopened.body['reason'], 'CHECKSUM_MISMATCH');
-      const completed = await ana.ask(`POST /v1/media/${mediaId}:complete`, {});
+      const completed = await ana.request(`POST /v1/media/${mediaId}:complete`, {});
       assert.equal(completed.body['reason'], 'CHECKSUM_MISMATCH');
-      for (const again of (await ana.open(mediaId, bytes)).parts) {
-        assert.ok((await ana.put(again, someBytes(2000), 2000)) >= 400, 'more than was announced');
-        assert.equal(await ana.put(again, bytes, partBytes), 200);
+      for (const again of (await ana.openUpload(mediaId, bytes)).parts) {
+        assert.ok(
+          (await ana.putPart(again, createRandomBytes(2000), 2000)) >= 400,
+          'more than was announced',
+        );
+        assert.equal(await ana.putPart(again, bytes, partBytes), 200);
       }
-      const whole = await ana.get(`POST /v1/media/${mediaId}:complete`, {
+      const whole = await ana.requestOk(`POST /v1/media/${mediaId}:complete`, {
         sha256: sha256(sha256(bytes)).toString('base64'),
       });
-      assert.ok((await ana.bytesAt(whole['url'])).equals(bytes));
+      assert.ok((await ana.download(whole['url'])).equals(bytes));
       return;
     }
-    assert.equal(await ana.put(part, someBytes(1000), partBytes), 400);
-    const other = someBytes(1000);
+    assert.equal(await ana.putPart(part, createRandomBytes(1000), partBytes), 400);
+    const other = createRandomBytes(1000);
     const value = sha256(other).toString('base64');
     const headers = [{ name: 'x-amz-checksum-sha256', value }];
-    assert.equal(await ana.put({ ...part, headers }, other, partBytes), 403);
-    assert.equal(await ana.put({ ...part, headers: [] }, bytes, partBytes), 400, 'a signed header');
-    assert.ok((await ana.put(part, someBytes(2000), 2000)) >= 400, 'more than was announced');
+    assert.equal(await ana.putPart({ ...part, headers }, other, partBytes), 403);
+    assert.equal(
+      await ana.putPart({ ...part, headers: [] }, bytes, partBytes),
+      400,
+      'a signed header',
+    );
+    assert.ok(
+      (await ana.putPart(part, createRandomBytes(2000), 2000)) >= 400,
+      'more than was announced',
+    );
   });
 
   it('rejects tampered links', async () => {
-    const mediaId = await ana.upload(someBytes(1000), { name: 'ä.mp4' });
-    const { url } = await ana.get(`GET /v1/media/${mediaId}`);
+    const mediaId = await ana.upload(createRandomBytes(1000), { name: 'ä.mp4' });
+    const { url } = await ana.requestOk(`GET /v1/media/${mediaId}`);
     const { headers } = await ana.fetch(url);
     assert.equal(headers.get('content-type'), 'video/mp4');
     assert.match(headers.get('content-disposition') ?? '', /^inline; /);
@@ -125,16 +136,16 @@ function testFiles(product: S3Product): void {
   });
 
   it('issues no link once the message is deleted, and removes a file that its owner deletes', async () => {
-    const mediaId = await ana.upload(someBytes(1000));
+    const mediaId = await ana.upload(createRandomBytes(1000));
     const sent = await ana.send(`direct:${bob.userId}`, mediaId);
-    const { url } = await bob.get(`GET /v1/media/${mediaId}`);
+    const { url } = await bob.requestOk(`GET /v1/media/${mediaId}`);
     assert.equal((await bob.fetch(url)).status, 200);
     const message = `/v1/conversations/${String(sent['conversationId'])}/messages/${String(sent['sequence'])}`;
-    await ana.get(`DELETE ${message}`);
-    assert.equal((await bob.ask(`GET /v1/media/${mediaId}`)).status, 404);
-    const before = await store.keys();
-    await ana.get(`DELETE /v1/media/${mediaId}`);
-    assert.equal((await store.keys()).length, before.length - 1);
+    await ana.requestOk(`DELETE ${message}`);
+    assert.equal((await bob.request(`GET /v1/media/${mediaId}`)).status, 404);
+    const before = await store.listKeys();
+    await ana.requestOk(`DELETE /v1/media/${mediaId}`);
+    assert.equal((await store.listKeys()).length, before.length - 1);
     assert.equal((await bob.fetch(url)).status, 404);
   });
 
@@ -143,11 +154,11 @@ function testFiles(product: S3Product): void {
     const photo = new File([await sharp({ create }).png().toBuffer()], 'a.png', {
       type: 'image/png',
     });
-    const image = await ana.shown(await ana.uploadForm(photo));
+    const image = await ana.waitForProcessed(await ana.uploadForm(photo));
     assert.equal(image['kind'], 'image', server.log);
-    assert.equal((await sharp(await ana.bytesAt(image['url'])).metadata()).width, 40);
-    const bytes = mp4WithLocation(someBytes(100_000));
-    const video = await ana.bytesAt((await ana.shown(await ana.upload(bytes)))['url']);
+    assert.equal((await sharp(await ana.download(image['url'])).metadata()).width, 40);
+    const bytes = mp4WithLocation(createRandomBytes(100_000));
+    const video = await ana.download((await ana.waitForProcessed(await ana.upload(bytes)))['url']);
     assert.deepEqual([video.length, video.includes(ISO_POSITION)], [bytes.length, false]);
   });
 
@@ -157,9 +168,9 @@ function testFiles(product: S3Product): void {
     const file = await storeFile(files, 'cached');
     const expiresMs = Math.floor(nowMs / 1000) * 1000 + 600_000;
     const shown = { mimeType: 'text/plain', name: '', isInline: false, expiresMs, isViaCdn: true };
-    const link = await files.link(file, shown);
+    const link = await files.createLink(file, shown);
     nowMs += 90_000;
-    assert.equal(await files.link(file, shown), link);
+    assert.equal(await files.createLink(file, shown), link);
     const signedAt = new Date(expiresMs - 900_000).toISOString().replaceAll(/[-:]|\.000/g, '');
     assert.equal(new URL(link).searchParams.get('X-Amz-Date'), signedAt);
     const { headers } = await fetch(link);
@@ -168,12 +179,15 @@ function testFiles(product: S3Product): void {
   });
 
   it('the test upload leaves nothing behind, and reports a wrong bucket, key or port', async () => {
-    const keys = await store.keys();
+    const keys = await store.listKeys();
     assert.equal(await checkBucket(store.url, 'https://chat.example.org'), undefined);
-    assert.deepEqual(await store.keys(), keys);
+    assert.deepEqual(await store.listKeys(), keys);
     const fixFor = async (url: string): Promise<string> => (await checkBucket(url, ''))?.fix ?? '';
     assert.match(await fixFor(store.url.replace('-secret@', '-wrong@')), /key and the secret/);
-    assert.match(await fixFor(store.url.replace(/:\d+\//, `:${await freePort()}/`)), /is running/);
+    assert.match(
+      await fixFor(store.url.replace(/:\d+\//, `:${await findFreePort()}/`)),
+      /is running/,
+    );
     // SeaweedFS creates a missing bucket.
     if (hasChecksums) assert.match(await fixFor(`${store.url}-none`), /create the bucket/);
   });
@@ -181,8 +195,8 @@ function testFiles(product: S3Product): void {
   if (hasChecksums) return;
 
   it('stores the files of backups and snapshots', async () => {
-    const place = await placeOf(`${store.url}/backups`, {});
-    const bytes = someBytes(100_000);
+    const place = await parseBackupLocation(`${store.url}/backups`, {});
+    const bytes = createRandomBytes(100_000);
     await place.write('parts/one', bytes);
     assert.ok(bytes.equals((await place.read('parts/one')) ?? new Uint8Array(0)));
     const listed = [];
@@ -193,11 +207,11 @@ function testFiles(product: S3Product): void {
   });
 
   it('accepts an upload from the released SDK', async () => {
-    const cwd = await installSdk(releasedTarball('aff3c3ec'), server.root);
-    const keys = await store.keys();
+    const cwd = await installSdk(getReleasedTarball('aff3c3ec'), server.root);
+    const keys = await store.listKeys();
     const program = ['--input-type=module', '-e', SDK_UPLOAD, server.url, bob.userId];
     await promisify(execFile)(process.execPath, program, { cwd });
-    assert.equal((await store.keys()).length, keys.length + 1);
+    assert.equal((await store.listKeys()).length, keys.length + 1);
   });
 
   // Cloudflare R2 behaves this way: https://github.com/Alos-no/Cloudflare.NET/pull/43
@@ -226,7 +240,7 @@ function testFiles(product: S3Product): void {
       assert.equal(String(await buffer(files.read(file))), 'content');
       assert.ok(rejected > 0);
       // Media.Complete may be repeated after the store has finished the file.
-      assert.equal((await files.received(file)).length, 1);
+      assert.equal((await files.listParts(file)).length, 1);
       await files.finish(file);
       // The proxy has no CORS rules.
       assert.match((await checkBucket(url.href, 'https://chat.example.org'))?.cause ?? '', /CORS/);
@@ -237,7 +251,7 @@ function testFiles(product: S3Product): void {
 
   it('`parley doctor` reports a bucket that has stopped', async () => {
     await store.remove();
-    const { out } = await new BackupKit(server).run(['doctor']);
+    const { out } = await new BackupRunner(server).run(['doctor']);
     assert.match(out, /PARLEY_MEDIA_S3_URL\): the connection was refused/);
     assert.ok(!out.includes('parley-test-secret'));
   });
@@ -247,7 +261,7 @@ async function storeFile(files: S3Store, key: string): Promise<Parameters<S3Stor
   const body = Buffer.from('content');
   const file = { key, uploadId: await files.begin(key), sizeBytes: body.length };
   const part = { number: 1, sizeBytes: body.length, sha256: sha256(body) };
-  const { url, headers } = await files.partLink(file, part, Date.now() + 600_000);
+  const { url, headers } = await files.createPartLink(file, part, Date.now() + 600_000);
   assert.equal((await fetch(url, { method: 'PUT', headers, body })).status, 200);
   await files.finish(file);
   return file;

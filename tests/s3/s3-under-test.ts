@@ -12,7 +12,7 @@ import {
   PutObjectCommand,
   S3Client,
 } from '@aws-sdk/client-s3';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
 
 /** MinIO verifies and lists the SHA-256 of parts. SeaweedFS does neither. */
@@ -39,7 +39,7 @@ export class S3UnderTest {
 
   async start(): Promise<void> {
     this.#directory = mkdtempSync(join(tmpdir(), 'parley-s3-'));
-    const port = await freePort();
+    const port = await findFreePort();
     const hasTls = this.#product === 'MinIO with a private CA';
     if (hasTls) this.#createCertificate();
     const [program = '', ...args] =
@@ -73,7 +73,7 @@ export class S3UnderTest {
   }
 
   /** The names of all files in the bucket. */
-  async keys(): Promise<readonly string[]> {
+  async listKeys(): Promise<readonly string[]> {
     const listed = await this.#client?.send(new ListObjectsV2Command({ Bucket: BUCKET }));
     return (listed?.Contents ?? []).map(({ Key = '' }) => Key);
   }
@@ -98,9 +98,16 @@ export class S3UnderTest {
     const credentials = [{ accessKey: KEY, secretKey: SECRET }];
     const identities = [{ name: KEY, credentials, actions: ['Admin', 'Read', 'Write', 'List'] }];
     writeFileSync(join(this.#directory, 's3.json'), JSON.stringify({ identities }));
-    const ports = [`-s3.port=${port}`, `-s3.port.grpc=${await freePort()}`, '-s3.port.iceberg=0'];
+    const ports = [
+      `-s3.port=${port}`,
+      `-s3.port.grpc=${await findFreePort()}`,
+      '-s3.port.iceberg=0',
+    ];
     for (const role of ['master', 'volume', 'filer'])
-      ports.push(`-${role}.port=${await freePort()}`, `-${role}.port.grpc=${await freePort()}`);
+      ports.push(
+        `-${role}.port=${await findFreePort()}`,
+        `-${role}.port.grpc=${await findFreePort()}`,
+      );
     return [
       ...['weed', 'server', '-dir=.', '-ip=127.0.0.1', '-ip.bind=127.0.0.1', ...ports],
       ...['-s3', '-s3.ip.bind=127.0.0.1', '-s3.config=s3.json'],

@@ -3,8 +3,14 @@
 /** Tests snapshots of engine-hosted logs in an S3-compatible store. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { PostgresUnderTest, urlOf } from '../log-engines/postgres-under-test.ts';
-import { OFTEN, START_MS, Talk, isTrimmed, loseDisk } from '../log-engines/snapshot-kit.ts';
+import { PostgresUnderTest, buildUrl } from '../log-engines/postgres-under-test.ts';
+import {
+  FREQUENT_SNAPSHOTS,
+  START_MS,
+  ChatPair,
+  isTrimmed,
+  loseDisk,
+} from '../log-engines/snapshot-kit.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { S3UnderTest } from './s3-under-test.ts';
 
@@ -14,14 +20,14 @@ describe('snapshots in an S3 store', () => {
   let server: ServerUnderTest;
 
   before(async () => {
-    [postgres] = await Promise.all([PostgresUnderTest.primary(), store.start()]);
-    const url = urlOf([postgres]);
+    [postgres] = await Promise.all([PostgresUnderTest.createPrimary(), store.start()]);
+    const url = buildUrl([postgres]);
     const places = {
       PARLEY_LOG_URL: url,
       PARLEY_POSTGRES_URL: url.replace(/&schema=.*/, ''),
       PARLEY_MEDIA_S3_URL: store.url,
     };
-    server = new ServerUnderTest({ env: { ...OFTEN, ...places } });
+    server = new ServerUnderTest({ env: { ...FREQUENT_SNAPSHOTS, ...places } });
     await server.start({}, START_MS);
   });
   after(async () => {
@@ -30,13 +36,13 @@ describe('snapshots in an S3 store', () => {
   });
 
   it('restore a node that lost everything', async () => {
-    const talk = await Talk.begun(server);
-    await talk.sayUntil(() => isTrimmed(postgres, 'parley_log'));
+    const talk = await ChatPair.create(server);
+    await talk.sendUntil(() => isTrimmed(postgres, 'parley_log'));
     await loseDisk(server);
-    const keys = await store.keys();
+    const keys = await store.listKeys();
     assert.ok(keys.length > 4 && keys.every((key) => key.startsWith('snapshots/')), String(keys));
     await server.start({}, START_MS);
-    await talk.goesOn();
+    await talk.assertContinues();
     assert.ok(!server.log.includes('parley-test-secret'));
   });
 });

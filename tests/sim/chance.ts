@@ -2,7 +2,7 @@
 import type { Random } from '../../core/clock.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 
-export class Chance implements Random {
+export class SimRandom implements Random {
   readonly #seed: number;
   readonly #random: Random;
 
@@ -12,10 +12,10 @@ export class Chance implements Random {
   }
 
   /** Creates a named stream, so that a change in one stream does not shift the others. */
-  fork(name: string): Chance {
+  fork(name: string): SimRandom {
     let hash = this.#seed | 0;
     for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193);
-    return new Chance(hash ^ 0x9e3779b9);
+    return new SimRandom(hash ^ 0x9e3779b9);
   }
 
   unit(): number {
@@ -31,7 +31,7 @@ export class Chance implements Random {
     return low + Math.floor(this.unit() * (high - low + 1));
   }
 
-  is(probability: number): boolean {
+  chance(probability: number): boolean {
     return this.unit() < probability;
   }
 

@@ -4,7 +4,7 @@
  */
 import { ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
-import type { Chance } from './chance.ts';
+import type { SimRandom } from './chance.ts';
 import { KEEPALIVE_MS, type VirtualCluster } from './virtual-cluster.ts';
 import type { VirtualGateway } from './virtual-gateway.ts';
 import type { VirtualNode } from './virtual-node.ts';
@@ -30,12 +30,12 @@ interface ClusterFaultsParts {
   /** Sends SIGTERM and then restarts the node. */
   restart(node: VirtualNode, restartMs: number): void;
   startLater(restartMs: number, node: VirtualNode): void;
-  broken(what: string): void;
+  reportViolation(what: string): void;
 }
 
 const MEMBERS_MIN = 3;
 /** How often the operator checks whether a membership change has completed. */
-const LOOK_MS = 1000;
+const POLL_INTERVAL_MS = 1000;
 
 export class ClusterFaults {
   readonly #parts: ClusterFaultsParts;
@@ -48,24 +48,28 @@ export class ClusterFaults {
   }
 
   /** Returns false if the fault cannot be injected right now. */
-  inflict(kind: ClusterFaultKind, chance: Chance, node: VirtualNode): boolean {
+  inject(kind: ClusterFaultKind, random: SimRandom, node: VirtualNode): boolean {
     switch (kind) {
       case 'partition':
-        return this.#partition(chance, node);
+        return this.#partition(random, node);
       case 'node-away':
         // The node comes back earlier if the simulation is healed first.
-        this.#parts.crash(chance.is(0.5) ? 'kill' : 'power', chance.between(3000, 60_000), node);
+        this.#parts.crash(
+          random.chance(0.5) ? 'kill' : 'power',
+          random.between(3000, 60_000),
+          node,
+        );
         return true;
       case 'node-silent':
-        return this.#vanish(node, chance.between(200, 30_000));
+        return this.#vanish(node, random.between(200, 30_000));
       case 'disk-lost':
-        return this.#loseDisk(node, chance.between(200, 20_000));
+        return this.#loseDisk(node, random.between(200, 20_000));
       case 'drain':
-        return this.#drain(node, chance.between(500, 20_000));
+        return this.#drain(node, random.between(500, 20_000));
       case 'transfer':
-        return this.#transfer(chance);
+        return this.#transfer(random);
       case 'members':
-        return this.#changeMembers(chance);
+        return this.#changeMembers(random);
     }
   }
 
@@ -75,20 +79,20 @@ export class ClusterFaults {
     this.#isHealed = true;
     for (const node of cluster.nodes) {
       this.#drained(node, false);
-      if (!cluster.isMember(node)) node.stop(() => cluster.cut(node));
+      if (!cluster.isMember(node)) node.stop(() => cluster.cutLinks(node));
       else if (node.voters !== cluster.wanted) this.#configure(node);
     }
   }
 
   /** Partitions the node from one peer or from all peers, for inbound traffic, outbound traffic or both. */
-  #partition(chance: Chance, node: VirtualNode): boolean {
+  #partition(random: SimRandom, node: VirtualNode): boolean {
     const { cluster } = this.#parts;
-    const ms = chance.between(100, 10_000);
-    const others = chance.is(0.5) ? cluster.nodes : [chance.pick(cluster.nodes)];
-    const ways = chance.pick(['to', 'from', 'both']);
+    const ms = random.between(100, 10_000);
+    const others = random.chance(0.5) ? cluster.nodes : [random.pick(cluster.nodes)];
+    const ways = random.pick(['to', 'from', 'both']);
     for (const other of others) {
-      if (ways !== 'from') cluster.close(other, node, ms);
-      if (ways !== 'to') cluster.close(node, other, ms);
+      if (ways !== 'from') cluster.block(other, node, ms);
+      if (ways !== 'to') cluster.block(node, other, ms);
     }
     return true;
   }
@@ -97,11 +101,11 @@ export class ClusterFaults {
   #vanish(node: VirtualNode, ms: number): boolean {
     if (!node.isAlive) return false;
     const { here, cluster, gateways, startLater } = this.#parts;
-    node.end('power');
+    node.crash('power');
     const links = gateways.flatMap((gateway) =>
-      gateway.home === node ? gateway.vanish() : [gateway.link(node.replica - 1)],
+      gateway.home === node ? gateway.failSilently() : [gateway.getLink(node.replica - 1)],
     );
-    const ways = cluster.linksOf(node);
+    const ways = cluster.getLinks(node);
     here.after(Math.min(ms, KEEPALIVE_MS), () => {
       for (const link of [...links, ...ways]) link?.cut();
     });
@@ -136,16 +140,16 @@ export class ClusterFaults {
   }
 
   /** Transfers leadership of some of a node's shards to another node, if that node accepts. */
-  #transfer(chance: Chance): boolean {
-    const { cluster, broken } = this.#parts;
+  #transfer(random: SimRandom): boolean {
+    const { cluster, reportViolation } = this.#parts;
     const leads = cluster.members.flatMap((node) =>
       (node.store?.units ?? []).flatMap(({ shard }) => (shard.isServing ? [{ node, shard }] : [])),
     );
     if (leads.length === 0) return false;
-    const { node, shard } = chance.pick(leads);
-    const to = chance.pick(cluster.wanted.filter((replica) => replica !== node.replica));
+    const { node, shard } = random.pick(leads);
+    const to = random.pick(cluster.wanted.filter((replica) => replica !== node.replica));
     node.store?.transferShard(shard.shard, to).catch((error: unknown) => {
-      if (!(error instanceof ParleyError)) broken(`a transfer failed: ${String(error)}`);
+      if (!(error instanceof ParleyError)) reportViolation(`a transfer failed: ${String(error)}`);
     });
     return true;
   }
@@ -162,19 +166,19 @@ export class ClusterFaults {
   }
 
   /** Adds a spare machine or removes a node. The other nodes receive the new member list one at a time. */
-  #changeMembers(chance: Chance): boolean {
+  #changeMembers(random: SimRandom): boolean {
     const { cluster, here } = this.#parts;
     const { members, wanted, nodes } = cluster;
     const spares = nodes.filter((node) => !cluster.isMember(node));
     if (!this.isQuiet || (spares.length === 0 && members.length <= MEMBERS_MIN)) return false;
-    const doesJoin = members.length <= MEMBERS_MIN || (spares.length > 0 && chance.is(0.5));
-    const node = chance.pick(doesJoin ? spares : members);
-    const stepMs = chance.between(200, 8000);
+    const doesJoin = members.length <= MEMBERS_MIN || (spares.length > 0 && random.chance(0.5));
+    const node = random.pick(doesJoin ? spares : members);
+    const stepMs = random.between(200, 8000);
     const others = members.filter((member) => member !== node);
     if (doesJoin) {
       cluster.wanted = [...wanted, node.replica].toSorted((a, b) => a - b);
       // A former node may rejoin with its old data.
-      if (node.lives === 0 || chance.is(0.5)) node.replaceDisk();
+      if (node.lives === 0 || random.chance(0.5)) node.replaceDisk();
       node.voters = cluster.wanted;
       node.start();
     } else {
@@ -199,8 +203,8 @@ export class ClusterFaults {
     const { cluster, here } = this.#parts;
     const node = this.#leaving;
     if (node === undefined || this.#isHealed) return;
-    if (!cluster.isSettled) return void here.after(LOOK_MS, () => this.#stopLeaving());
-    node.stop(() => cluster.cut(node));
+    if (!cluster.isSettled) return void here.after(POLL_INTERVAL_MS, () => this.#stopLeaving());
+    node.stop(() => cluster.cutLinks(node));
     this.#leaving = undefined;
   }
 }

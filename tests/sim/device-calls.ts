@@ -1,14 +1,14 @@
 /** A device's calls. Each call is retried until it receives a final response. */
 import { REASONS, type Reason } from '../../core/reasons.ts';
-import type { DeviceLine, DeviceTime } from './device-world.ts';
+import type { DeviceConnection, DeviceTime } from './device-world.ts';
 import type { Json } from './wire.ts';
 
-export type Answered = (answer: Json | undefined, reason: string) => void;
+export type ResponseCallback = (answer: Json | undefined, reason: string) => void;
 
 interface Call {
   readonly method: string;
   readonly request: Json;
-  readonly done: Answered;
+  readonly done: ResponseCallback;
   frameId: number;
 }
 
@@ -16,10 +16,10 @@ const CALL_RETRY_MS = 120;
 
 export class DeviceCalls {
   readonly #time: DeviceTime;
-  readonly #line: DeviceLine;
+  readonly #line: DeviceConnection;
   readonly #calls: Call[] = [];
 
-  constructor(time: DeviceTime, line: DeviceLine) {
+  constructor(time: DeviceTime, line: DeviceConnection) {
     this.#time = time;
     this.#line = line;
   }
@@ -29,14 +29,14 @@ export class DeviceCalls {
   }
 
   /** `done` receives the response or the error reason. */
-  call(method: string, request: Json, done: Answered): void {
+  call(method: string, request: Json, done: ResponseCallback): void {
     const call = { method, request, done, frameId: 0 };
     this.#calls.push(call);
     if (this.#line.isReady) this.#transmit(call);
   }
 
   /** Drops a call whose response is no longer needed. */
-  withdraw(method: string): void {
+  cancel(method: string): void {
     const i = this.#calls.findIndex((one) => one.method === method);
     if (i >= 0) this.#calls.splice(i, 1);
   }
@@ -45,17 +45,17 @@ export class DeviceCalls {
     for (const call of [...this.#calls]) this.#transmit(call);
   }
 
-  lost(): void {
+  onDisconnect(): void {
     for (const call of this.#calls) call.frameId = 0;
   }
 
-  answered(frameId: number, answer: Json): void {
+  onResponse(frameId: number, answer: Json): void {
     const i = this.#calls.findIndex((one) => one.frameId === frameId);
     if (i >= 0) this.#calls.splice(i, 1)[0]?.done(answer, '');
   }
 
   /** Returns false if no call has this frame id. */
-  refused(frameId: number, reason: string): boolean {
+  onRejection(frameId: number, reason: string): boolean {
     const call = this.#calls.find((one) => one.frameId === frameId);
     if (call === undefined) return false;
     if (isFinal(reason)) {
@@ -73,7 +73,7 @@ export class DeviceCalls {
 
   #transmit(call: Call): void {
     const { method, request } = call;
-    call.frameId = this.#line.ask({ call: { method, request } });
+    call.frameId = this.#line.request({ call: { method, request } });
   }
 }
 

@@ -1,7 +1,11 @@
 /** A device's outbox. Sends keep their numbers, are pipelined in order, and are retried until they receive a final response. */
 import { encodeUuid } from '../../core/ids.ts';
-import { conversationOf, type DeviceLine, type DeviceParts } from './device-world.ts';
-import { contentDigest, count, type Json } from './wire.ts';
+import {
+  resolveConversationId,
+  type DeviceConnection,
+  type DeviceOptions,
+} from './device-world.ts';
+import { digestContent, asNumber, type Json } from './wire.ts';
 import { isFinal } from './device-calls.ts';
 
 interface Pending {
@@ -25,7 +29,7 @@ const RETRY_MS = 60;
 const IN_FLIGHT_MAX = 16;
 
 /** Errors that random actions can legitimately cause. */
-export const EARNED_REFUSALS: ReadonlySet<string> = new Set([
+export const EXPECTED_REJECTIONS: ReadonlySet<string> = new Set([
   'NOT_A_MEMBER',
   'ROLE_REQUIRED',
   'CONVERSATION_UNKNOWN',
@@ -36,17 +40,17 @@ export const EARNED_REFUSALS: ReadonlySet<string> = new Set([
 ]);
 
 export class DeviceOutbox {
-  readonly #parts: DeviceParts;
-  readonly #line: DeviceLine;
+  readonly #options: DeviceOptions;
+  readonly #line: DeviceConnection;
   readonly #id: string;
   readonly #pending: Pending[] = [];
   readonly #lanes = new Map<string, Lane>();
   #nextOp = 1;
 
-  constructor(parts: DeviceParts, line: DeviceLine) {
-    this.#parts = parts;
+  constructor(options: DeviceOptions, line: DeviceConnection) {
+    this.#options = options;
     this.#line = line;
-    this.#id = encodeUuid(parts.chance.uuid());
+    this.#id = encodeUuid(options.chance.uuid());
   }
 
   get unanswered(): number {
@@ -54,10 +58,10 @@ export class DeviceOutbox {
   }
 
   send(to: string, body: Json, done?: (commit: Json | undefined) => void): string {
-    const { name, userId, chance, world } = this.#parts;
+    const { name, userId, chance, world } = this.#options;
     const lane = this.#lane(to);
     const waiting = this.#pending.findLast((one) => one.to === to);
-    const clientSeq = (lane.last += chance.is(0.1) ? 2 : 1);
+    const clientSeq = (lane.last += chance.chance(0.1) ? 2 : 1);
     const op = `${name}/${this.#nextOp++}`;
     const clientMessageId = encodeUuid(chance.uuid());
     const after = waiting?.clientSeq ?? lane.accepted;
@@ -71,8 +75,8 @@ export class DeviceOutbox {
       outbox: this.#id,
       clientSeq,
       clientMessageId,
-      conversation: conversationOf(userId, to),
-      content: contentDigest(body),
+      conversation: resolveConversationId(userId, to),
+      content: digestContent(body),
     });
     this.#pump(to);
     return op;
@@ -83,7 +87,7 @@ export class DeviceOutbox {
     for (const to of this.#lanes.keys()) this.#pump(to);
   }
 
-  lost(): void {
+  onDisconnect(): void {
     for (const send of this.#pending) send.frameId = 0;
     for (const lane of this.#lanes.values()) lane.isRetrying = false;
   }
@@ -93,8 +97,8 @@ export class DeviceOutbox {
     if (send === undefined) return;
     const lane = this.#lane(send.to);
     lane.accepted = Math.max(lane.accepted, send.clientSeq);
-    const [sequence, timeMs] = [count(commit['sequence']), count(commit['timeMs'])];
-    const { world } = this.#parts;
+    const [sequence, timeMs] = [asNumber(commit['sequence']), asNumber(commit['timeMs'])];
+    const { world } = this.#options;
     const at = world.nowMs();
     world.events.push({ is: 'committed', at, op: send.op, sequence, timeMs });
     send.done?.(commit);
@@ -110,7 +114,7 @@ export class DeviceOutbox {
     const lane = this.#lane(send.to);
     if (lane.isRetrying) return;
     lane.isRetrying = true;
-    this.#parts.time.after(RETRY_MS, () => {
+    this.#options.time.after(RETRY_MS, () => {
       lane.isRetrying = false;
       this.#pump(send.to);
     });
@@ -139,7 +143,7 @@ export class DeviceOutbox {
   #transmit(send: Pending): void {
     const { to, clientSeq, after, clientMessageId, body } = send;
     const outboxId = this.#id;
-    send.frameId = this.#line.ask({
+    send.frameId = this.#line.request({
       send: { to, outboxId, clientSeq, after, clientMessageId, body },
     });
   }
@@ -159,9 +163,10 @@ export class DeviceOutbox {
 
   #sendRefused(send: Pending, reason: string): void {
     this.#pending.splice(this.#pending.indexOf(send), 1);
-    const { world } = this.#parts;
+    const { world } = this.#options;
     world.events.push({ is: 'refused', at: world.nowMs(), op: send.op, reason });
-    if (!EARNED_REFUSALS.has(reason)) world.broken(`${send.op} was refused with ${reason}`);
+    if (!EXPECTED_REJECTIONS.has(reason))
+      world.reportViolation(`${send.op} was refused with ${reason}`);
     send.done?.(undefined);
     this.#pump(send.to);
   }

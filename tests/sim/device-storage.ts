@@ -10,7 +10,7 @@ import {
   type StorePut,
   type StoreRange,
 } from '@parley/sdk';
-import type { Chance } from './chance.ts';
+import type { SimRandom } from './chance.ts';
 import type { Scope } from './virtual-time.ts';
 
 const TABLES: Readonly<Record<DatabaseName, readonly string[]>> = {
@@ -19,7 +19,7 @@ const TABLES: Readonly<Record<DatabaseName, readonly string[]>> = {
 };
 const EVERYTHING: StoreRange = { from: [], through: ['\uffff'] };
 const WRITE_MS_MAX = 20;
-const TELL_MS_MAX = 22;
+const NOTIFY_MS_MAX = 22;
 
 type OwnTable = Parameters<StorePort['readOwn']>[0];
 type CacheTable = Parameters<StorePort['readCache']>[0];
@@ -28,8 +28,8 @@ export class DeviceStorage {
   #kept: StorePort = memoryStore();
 
   /** Opens the storage for one run of a client. Operations still pending when that run ends are lost. */
-  open(scope: Scope, chance: Chance): StorePort {
-    return new LivingStorage(this.#kept, scope, chance);
+  open(scope: Scope, random: SimRandom): StorePort {
+    return new LivingStorage(this.#kept, scope, random);
   }
 
   /** Snapshots the current contents for a later restore, optionally without the cache, which a browser may drop. */
@@ -60,14 +60,14 @@ export class DeviceStorage {
 class LivingStorage implements StorePort {
   readonly #kept: StorePort;
   readonly #scope: Scope;
-  readonly #chance: Chance;
+  readonly #random: SimRandom;
   #doneMs = 0;
-  #toldMs = 0;
+  #notifiedMs = 0;
 
-  constructor(kept: StorePort, scope: Scope, chance: Chance) {
+  constructor(kept: StorePort, scope: Scope, random: SimRandom) {
     this.#kept = kept;
     this.#scope = scope;
-    this.#chance = chance;
+    this.#random = random;
   }
 
   open(): Promise<void> {
@@ -107,8 +107,8 @@ class LivingStorage implements StorePort {
   /** Runs transactions one at a time and reports each result afterward. The client may crash between the two steps. */
   #later<T>(work: () => Promise<T>): Promise<T> {
     this.#doneMs = this.#next(this.#doneMs, WRITE_MS_MAX);
-    this.#toldMs = this.#next(Math.max(this.#toldMs, this.#doneMs), TELL_MS_MAX);
-    const toldMs = this.#toldMs;
+    this.#notifiedMs = this.#next(Math.max(this.#notifiedMs, this.#doneMs), NOTIFY_MS_MAX);
+    const toldMs = this.#notifiedMs;
     return new Promise((resolve, reject) => {
       this.#scope.at(this.#doneMs, () => {
         work().then(
@@ -120,6 +120,6 @@ class LivingStorage implements StorePort {
   }
 
   #next(beforeMs: number, withinMs: number): number {
-    return Math.max(beforeMs, this.#scope.worldMs + this.#chance.delay(0.05, withinMs));
+    return Math.max(beforeMs, this.#scope.worldMs + this.#random.delay(0.05, withinMs));
   }
 }

@@ -2,49 +2,49 @@
 import type { Clock, Timers } from '../../core/clock.ts';
 import { directConversationRaw, encodeId, parseId } from '../../core/ids.ts';
 import type { HistoryEvent } from '../checker/history.ts';
-import type { Chance } from './chance.ts';
+import type { SimRandom } from './chance.ts';
 import type { DeviceSocketEvents } from './virtual-socket.ts';
 import type { Json } from './wire.ts';
 
 /** The device's end of a connection: simulated, or a real WebSocket. */
 export interface DeviceSocket {
   say(text: string): void;
-  leave(): void;
+  disconnect(): void;
 }
 
 export type DeviceTime = Pick<Clock & Timers, 'monotonicMs' | 'after' | 'every'>;
 
 /** The environment that a device needs. */
-export interface DeviceWorld<S extends DeviceSocket = DeviceSocket> {
+export interface DeviceEnvironment<S extends DeviceSocket = DeviceSocket> {
   nowMs(): number;
   /** Returns undefined if no gateway is reachable. */
   open(events: DeviceSocketEvents): S | undefined;
   readonly events: HistoryEvent[];
   /** Reports a rule violation. */
-  broken(what: string): void;
+  reportViolation(what: string): void;
 }
 
-export interface DeviceParts<S extends DeviceSocket = DeviceSocket> {
+export interface DeviceOptions<S extends DeviceSocket = DeviceSocket> {
   readonly name: string;
   readonly userId: string;
   readonly token: string;
   readonly time: DeviceTime;
-  readonly chance: Chance;
-  readonly world: DeviceWorld<S>;
+  readonly chance: SimRandom;
+  readonly world: DeviceEnvironment<S>;
 }
 
 /** The current connection, as seen by a device's components. */
-export interface DeviceLine {
+export interface DeviceConnection {
   readonly isReady: boolean;
   /** This connection's reader name in the history. */
   readonly reader: string;
-  say(frame: Json): void;
+  send(frame: Json): void;
   /** Sends a request frame and returns its id, which the response also carries. */
-  ask(frame: Json): number;
+  request(frame: Json): number;
 }
 
 /** Returns the log's ID for the conversation that this address refers to for the given user. */
-export function conversationOf(userId: string, to: string): string {
+export function resolveConversationId(userId: string, to: string): string {
   if (!to.startsWith('direct:')) return to;
   const other = parseId('usr', to.slice('direct:'.length), 'to');
   return encodeId('cnv', directConversationRaw(parseId('usr', userId, 'userId'), other));

@@ -5,7 +5,7 @@
 import { isEngineEra } from '../../broker/consensus/keeper.ts';
 import type { ShardReport } from '../../broker/runtime/peers/store-report.ts';
 import { ParleyError } from '../../core/errors.ts';
-import type { Chance } from './chance.ts';
+import type { SimRandom } from './chance.ts';
 import type { VirtualCluster } from './virtual-cluster.ts';
 import { ENGINE_URL, type VirtualEngine } from './virtual-engine.ts';
 import type { VirtualNode } from './virtual-node.ts';
@@ -28,7 +28,7 @@ interface EngineFaultsParts {
   /** True if no disk replacement or membership change is in progress. */
   isQuiet(): boolean;
   crash(how: 'kill' | 'power', restartMs: number, node: VirtualNode): void;
-  broken(what: string): void;
+  reportViolation(what: string): void;
 }
 
 /** The interval at which `parley log move` repeats its steps. */
@@ -65,17 +65,17 @@ export class EngineFaults {
   }
 
   /** Returns false if the fault cannot be injected right now. */
-  inflict(kind: EngineFaultKind, chance: Chance, node: VirtualNode): boolean {
+  inject(kind: EngineFaultKind, random: SimRandom, node: VirtualNode): boolean {
     const { engine, cluster, here, crash } = this.#parts;
-    const ms = chance.delay(100, 15_000);
+    const ms = random.delay(100, 15_000);
     switch (kind) {
       case 'engine-away':
         engine.logs.isAway = true;
         here.after(ms, () => (engine.logs.isAway = false));
         return true;
       case 'engine-cut-off':
-        engine.cutOff(node.replica, true);
-        here.after(ms, () => engine.cutOff(node.replica, false));
+        engine.setCutOff(node.replica, true);
+        here.after(ms, () => engine.setCutOff(node.replica, false));
         return true;
       case 'storage-away':
         engine.storage.isAway = true;
@@ -83,24 +83,24 @@ export class EngineFaults {
         return true;
       case 'most-away':
         for (const other of cluster.members)
-          if (other !== node) crash('power', chance.between(1000, 30_000), other);
+          if (other !== node) crash('power', random.between(1000, 30_000), other);
         return cluster.members.length > 1;
       case 'disks-lost':
-        return this.#loseDisks(chance, node);
+        return this.#loseDisks(random, node);
       case 'move':
         return this.#move();
     }
   }
 
   /** Loses the disks of all nodes, or of all nodes but one. The node that keeps its disk may be unavailable for a long time. */
-  #loseDisks(chance: Chance, node: VirtualNode): boolean {
+  #loseDisks(random: SimRandom, node: VirtualNode): boolean {
     const { cluster, engine, crash } = this.#parts;
     if (!this.mayLoseDisks) return false;
     const { members } = cluster;
-    const spared = members.length > 1 && chance.is(0.4) ? node : undefined;
+    const spared = members.length > 1 && random.chance(0.4) ? node : undefined;
     engine.storage.crash();
     for (const member of members) {
-      crash('power', chance.delay(200, 20_000), member);
+      crash('power', random.delay(200, 20_000), member);
       if (member !== spared) member.replaceDisk();
     }
     return true;
@@ -118,7 +118,7 @@ export class EngineFaults {
   }
 
   #step(): void {
-    const { cluster, here, broken } = this.#parts;
+    const { cluster, here, reportViolation } = this.#parts;
     const url = this.#url;
     if (
       this.#isEverywhere((one) => (url === undefined ? !isEngineEra(one.era) : one.hasSnapshot))
@@ -130,7 +130,7 @@ export class EngineFaults {
     }
     for (const { store } of cluster.members)
       store?.engines.move(url).catch((error: unknown) => {
-        if (!(error instanceof ParleyError)) broken(`a move failed: ${String(error)}`);
+        if (!(error instanceof ParleyError)) reportViolation(`a move failed: ${String(error)}`);
       });
     here.after(STEP_MS, () => this.#step());
   }

@@ -1,15 +1,15 @@
 /** A short version of `npm run sim -- --engine`: full clusters on an engine that exercises every behavior its contract allows. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { Chance } from './chance.ts';
-import { onEngine, swarmOf } from './swarm.ts';
-import { World, type Outcome } from './world.ts';
+import { SimRandom } from './chance.ts';
+import { withEngine, createSwarm } from './swarm.ts';
+import { Simulation, type Outcome } from './world.ts';
 
 const WORLDS = 4;
 const ACTS = 60;
 
-function worldOf(seed: number, acts: number = ACTS): World {
-  return new World(onEngine(swarmOf(seed, new Chance(seed).fork('swarm'), acts)));
+function worldOf(seed: number, acts: number = ACTS): Simulation {
+  return new Simulation(withEngine(createSwarm(seed, new SimRandom(seed).fork('swarm'), acts)));
 }
 
 describe('a simulation on a weak engine (R016)', () => {
@@ -45,20 +45,26 @@ describe('a simulation on a weak engine (R016)', () => {
   });
 
   it('detects an engine that loses the tail of its logs together with all disks', async () => {
-    const quiet = onEngine(swarmOf(1, new Chance(1).fork('swarm'), ACTS, 1));
+    const quiet = withEngine(createSwarm(1, new SimRandom(1).fork('swarm'), ACTS, 1));
     assert.ok(quiet.engine);
     const snapshots = { ...quiet.engine.snapshots, bytesMin: 1 << 30, ageMs: 3_600_000 };
     const engine = { ...quiet.engine, snapshots, beginsOnEngine: true };
-    const world = new World({ ...quiet, engine, faults: [], sdkShare: 0, isAboutPhones: false });
-    const replaceDisk = world.node.replaceDisk.bind(world.node);
-    world.node.replaceDisk = (): void => {
+    const simulation = new Simulation({
+      ...quiet,
+      engine,
+      faults: [],
+      sdkShare: 0,
+      isAboutPhones: false,
+    });
+    const replaceDisk = simulation.node.replaceDisk.bind(simulation.node);
+    simulation.node.replaceDisk = (): void => {
       replaceDisk();
-      for (const log of world.engine?.logs.shards ?? []) {
+      for (const log of simulation.engine?.logs.shards ?? []) {
         const records = log.records.slice(0, Math.ceil(log.records.length / 2));
         Object.assign(log, { records, last: records.at(-1)?.position ?? log.last });
       }
     };
-    const { violations } = await world.run();
+    const { violations } = await simulation.run();
     assert.ok(
       violations.some((one) => /^lost|the log engine has lost/.test(one)),
       violations.join('; '),

@@ -1,13 +1,13 @@
 /** Collects what users see at the end of a simulation run, for checking against the logs. */
 import { encodeId } from '../../core/ids.ts';
-import type { TrueConversation } from './final-log.ts';
-import { list, object, type Json } from './wire.ts';
-import type { World } from './world.ts';
+import type { ExpectedConversation } from './final-log.ts';
+import { asList, asObject, type Json } from './wire.ts';
+import type { Simulation } from './world.ts';
 
 /** A conversation as one of its members sees it at the end of the run. */
-export interface Listed {
+export interface ListedConversation {
   readonly userId: string;
-  readonly log: TrueConversation;
+  readonly log: ExpectedConversation;
   readonly view: Json;
   readonly messages: readonly Json[];
 }
@@ -15,13 +15,13 @@ export interface Listed {
 const LIST_MAX = 200;
 
 /** Returns active memberships by user id, according to the account logs. */
-export async function directoriesOf(world: World): Promise<Map<string, Set<string>>> {
+export async function readDirectories(simulation: Simulation): Promise<Map<string, Set<string>>> {
   const found = new Map<string, Set<string>>();
-  if (!world.cluster.isUp) return found;
-  await world.whileTimePasses(async () => {
-    for (const { user, userId } of world.users) {
+  if (!simulation.cluster.isUp) return found;
+  await simulation.advanceUntilDone(async () => {
+    for (const { user, userId } of simulation.users) {
       const open =
-        (await world.cluster.read(user, (reads) => reads.directory(user)))?.open() ??
+        (await simulation.cluster.read(user, (reads) => reads.loadDirectory(user)))?.open() ??
         new Uint8Array(0);
       const ids = new Set<string>();
       for (let at = 0; at < open.length; at += 16)
@@ -33,11 +33,14 @@ export async function directoriesOf(world: World): Promise<Map<string, Set<strin
 }
 
 /** Lists every user's conversations from scratch. */
-export async function listedBy(world: World, logs: readonly TrueConversation[]): Promise<Listed[]> {
-  const found: Listed[] = [];
+export async function listConversations(
+  simulation: Simulation,
+  logs: readonly ExpectedConversation[],
+): Promise<ListedConversation[]> {
+  const found: ListedConversation[] = [];
   let waiting = 0;
-  for (const account of world.users) {
-    const device = world.devices.find(({ userId }) => userId === account.userId);
+  for (const account of simulation.users) {
+    const device = simulation.devices.find(({ userId }) => userId === account.userId);
     for (const log of logs) {
       if (device === undefined || log.members.get(account.userId)?.isMember !== true) continue;
       waiting += 2;
@@ -45,16 +48,16 @@ export async function listedBy(world: World, logs: readonly TrueConversation[]):
       found.push(entry);
       device.call('Conversations.Get', { conversationId: log.id }, (answer, reason) => {
         waiting--;
-        if (answer === undefined) world.broken(`${log.id} was not shown: ${reason}`);
-        entry.view = object(answer);
+        if (answer === undefined) simulation.reportViolation(`${log.id} was not shown: ${reason}`);
+        entry.view = asObject(answer);
       });
       device.call('Messages.List', { conversationId: log.id, limit: LIST_MAX }, (answer) => {
         waiting--;
-        entry.messages = [...list(object(answer)['messages'])];
+        entry.messages = [...asList(asObject(answer)['messages'])];
       });
     }
   }
-  await world.time.runUntil(world.time.nowMs + 120_000, () => waiting === 0);
-  if (waiting > 0) world.broken(`${waiting} last questions were not answered`);
+  await simulation.time.runUntil(simulation.time.nowMs + 120_000, () => waiting === 0);
+  if (waiting > 0) simulation.reportViolation(`${waiting} last questions were not answered`);
   return found;
 }

@@ -3,7 +3,7 @@
  * it can be explained by an injected fault.
  */
 import { DiskFault } from '../../storage-engine/memory-disk.ts';
-import { Chance } from './chance.ts';
+import { SimRandom } from './chance.ts';
 import { ClusterFaults, type ClusterFaultKind } from './cluster-faults.ts';
 import { ENGINE_FAULTS, EngineFaults, type EngineFaultKind } from './engine-faults.ts';
 import type { ScriptedDevice } from './scripted-device.ts';
@@ -25,7 +25,7 @@ export interface FaultsParts {
   readonly devices: readonly ScriptedDevice<VirtualSocket>[];
   readonly sdks: readonly SdkDevice[];
   readonly trace: ((line: string) => void) | undefined;
-  broken(what: string): void;
+  reportViolation(what: string): void;
 }
 
 const RESTART_MS = 400;
@@ -35,7 +35,7 @@ const DAY_MS = 86_400_000;
 /** A send window is discarded after 90 idle days, so a later retry would create a duplicate. */
 const JUMPED_MS_MAX = 80 * DAY_MS;
 
-export class Faults {
+export class FaultInjector {
   readonly #parts: FaultsParts;
   #isDiskGuilty = false;
   #isHealed = false;
@@ -95,99 +95,99 @@ export class Faults {
     return this.#storeEnds >= STORE_ENDS_MAX;
   }
 
-  inflict(fault: Fault): void {
+  inject(fault: Fault): void {
     if (this.#isHealed) return;
-    const chance = new Chance(fault.seed);
+    const random = new SimRandom(fault.seed);
     const { cluster, swarm, here, gateways, devices, sdks } = this.#parts;
     const isAlone = cluster.nodes.length === 1;
     // Do not draw a random number for a single node, so that single-node runs stay unchanged.
-    const node = isAlone ? cluster.first : chance.pick(cluster.members);
+    const node = isAlone ? cluster.first : random.pick(cluster.members);
     const store = node.replica - 1;
     this.#parts.trace?.(`-- ${fault.kind}${isAlone ? '' : ` at node ${node.replica}`}`);
     this.inflicted.set(fault.kind, (this.inflicted.get(fault.kind) ?? 0) + 1);
     switch (fault.kind) {
       case 'kill':
-        return this.crash('kill', chance.delay(50, 3000), node);
+        return this.crash('kill', random.delay(50, 3000), node);
       case 'power-cut':
-        return this.crash('power', chance.delay(50, 3000), node);
+        return this.crash('power', random.delay(50, 3000), node);
       case 'restart':
-        return this.#restart(chance.delay(10, 1000), node);
+        return this.#restart(random.delay(10, 1000), node);
       case 'gateway-kill': {
-        const gateway = chance.pick(gateways);
-        gateway.end();
-        here.after(chance.delay(10, 2000), () => !gateway.isAlive && gateway.start());
+        const gateway = random.pick(gateways);
+        gateway.kill();
+        here.after(random.delay(10, 2000), () => !gateway.isAlive && gateway.start());
         return;
       }
       case 'link-cut':
         this.#haveLinksBroken = true;
-        return chance.pick(gateways).link(store)?.cut();
+        return random.pick(gateways).getLink(store)?.cut();
       case 'link-stall': {
-        const link = chance.pick(gateways).link(store);
-        const ms = chance.between(50, 4000);
-        if (!chance.is(0.5)) return link?.stall(ms);
+        const link = random.pick(gateways).getLink(store);
+        const ms = random.between(50, 4000);
+        if (!random.chance(0.5)) return link?.stall(ms);
         this.#haveLinksBroken = true;
-        return link?.stallBack(ms);
+        return link?.stallInbound(ms);
       }
       case 'socket-cut':
       case 'socket-silent':
-        return chance.pick([...devices, ...sdks]).socket?.cut(fault.kind === 'socket-silent');
+        return random.pick([...devices, ...sdks]).socket?.cut(fault.kind === 'socket-silent');
       case 'slow-reader': {
-        const { socket } = chance.pick([...devices, ...sdks]);
-        socket?.stall(chance.between(200, 8000));
-        here.after(chance.between(500, 10_000), () => socket?.stall(0));
+        const { socket } = random.pick([...devices, ...sdks]);
+        socket?.stall(random.between(200, 8000));
+        here.after(random.between(500, 10_000), () => socket?.stall(0));
         return;
       }
       case 'device-sleep':
-        return chance.pick(devices).sleep(chance.between(100, 20_000));
+        return random.pick(devices).sleep(random.between(100, 20_000));
       case 'disk-stall':
-        node.stallMs = chance.between(20, 4000);
-        here.after(chance.between(100, 5000), () => (node.stallMs = 0));
+        node.stallMs = random.between(20, 4000);
+        here.after(random.between(100, 5000), () => (node.stallMs = 0));
         return;
       case 'sync-error':
         return this.#failSync(node);
       case 'state-error':
-        return this.#failState(chance.is(0.5), node);
+        return this.#failState(random.chance(0.5), node);
       case 'disk-full': {
         this.#isDiskGuilty = true;
-        const { freeBytes, totalBytes } = node.disk.space();
-        node.disk.capacityBytes = totalBytes - freeBytes + chance.between(0, 20_000);
+        const { freeBytes, totalBytes } = node.disk.getSpace();
+        node.disk.capacityBytes = totalBytes - freeBytes + random.between(0, 20_000);
         const room = (): void => {
           node.disk.capacityBytes = swarm.node.diskBytes;
         };
-        here.after(chance.between(100, 4000), room);
+        here.after(random.between(100, 4000), room);
         return;
       }
       case 'clock-jump':
         return this.#jump(
-          chance.pick([-3_600_000, -1000, 400, 60_000, 86_400_000, 31 * DAY_MS]),
+          random.pick([-3_600_000, -1000, 400, 60_000, 86_400_000, 31 * DAY_MS]),
           node,
         );
       default:
-        return this.#inflictBeyond(fault.kind, chance, node);
+        return this.#inflictBeyond(fault.kind, random, node);
     }
   }
 
   /** Injects a fault that affects more than one node. Faults that cannot be injected right now are not counted. */
   #inflictBeyond(
     kind: ClusterFaultKind | EngineFaultKind,
-    chance: Chance,
+    random: SimRandom,
     node: VirtualNode,
   ): void {
     const isDone = isOfEngine(kind)
-      ? this.engine?.inflict(kind, chance, node) === true
-      : this.#cluster.inflict(kind, chance, node);
+      ? this.engine?.inject(kind, random, node) === true
+      : this.#cluster.inject(kind, random, node);
     if (!isDone) this.inflicted.set(kind, (this.inflicted.get(kind) ?? 1) - 1);
   }
 
   #jump(ms: number, node: VirtualNode): void {
-    if (node.wallOffsetMs + ms <= JUMPED_MS_MAX) node.jump(ms);
+    if (node.wallOffsetMs + ms <= JUMPED_MS_MAX) node.jumpClock(ms);
   }
 
   /** If no two clocks agree, the leader's clock is used. If it is an hour behind, messages expire an hour late. */
   alignClocks(): void {
     const { nodes } = this.#parts.cluster;
     const latestMs = Math.max(...nodes.map(({ wallOffsetMs }) => wallOffsetMs));
-    for (const node of nodes) node.jump(latestMs - node.wallOffsetMs);
+    for (const node of nodes) node.jumpClock(latestMs - node.wallOffsetMs);
   }
 
   /** Terminates the store's process, including the gateways if they share that process. */
@@ -196,22 +196,23 @@ export class Faults {
     restartMs: number,
     node: VirtualNode = this.#parts.cluster.first,
   ): void {
-    if (node.isAlive) node.end(how);
+    if (node.isAlive) node.crash(how);
     this.#nodeDown(node);
     this.#restartLater(restartMs, node);
   }
 
   /** Handles a store that exited on its own, which is allowed only after an injected disk fault. */
-  storeEnded(node: VirtualNode, error: Error): void {
+  onStoreExit(node: VirtualNode, error: Error): void {
     this.#storeEnds++;
     this.#parts.trace?.(`-- the store of node ${node.replica} ended by itself: ${error.message}`);
-    if (!this.#isDiskGuilty) this.#parts.broken(`the store ended by itself: ${error.message}`);
+    if (!this.#isDiskGuilty)
+      this.#parts.reportViolation(`the store ended by itself: ${error.message}`);
     this.#nodeDown(node);
     if (this.#storeEnds < STORE_ENDS_MAX) this.#restartLater(RESTART_MS, node);
   }
 
   /** Restarts a store that received state from its peers. Its process keeps running. */
-  renew(node: VirtualNode): void {
+  restartStore(node: VirtualNode): void {
     this.#renewals++;
     this.#haveLinksBroken = true;
     node.stop(() => node.start());
@@ -232,8 +233,8 @@ export class Faults {
     this.#cluster.heal();
     for (const gateway of gateways) {
       for (const { replica } of cluster.nodes) {
-        gateway.link(replica - 1)?.stall(0);
-        gateway.link(replica - 1)?.stallBack(0);
+        gateway.getLink(replica - 1)?.stall(0);
+        gateway.getLink(replica - 1)?.stallInbound(0);
       }
       for (const socket of gateway.sockets) socket.stall(0);
       if (!gateway.isAlive) gateway.start();
@@ -242,7 +243,7 @@ export class Faults {
     for (const device of devices) device.wake();
     for (const sdk of sdks) {
       if (!sdk.isAlive) sdk.start();
-      sdk.hear('online');
+      sdk.emitSignal('online');
     }
   }
 
@@ -268,15 +269,15 @@ export class Faults {
     const { swarm, gateways, cluster } = this.#parts;
     if (!swarm.isOneProcess || cluster.nodes.length > 1) this.#haveLinksBroken = true;
     if (swarm.isOneProcess)
-      for (const gateway of gateways) if (gateway.home === node) gateway.end();
+      for (const gateway of gateways) if (gateway.home === node) gateway.kill();
     this.#cutLinks(node);
   }
 
   /** Peers are notified that the node is gone. */
   #cutLinks(node: VirtualNode): void {
     const { gateways, cluster } = this.#parts;
-    for (const gateway of gateways) gateway.link(node.replica - 1)?.cut();
-    cluster.cut(node);
+    for (const gateway of gateways) gateway.getLink(node.replica - 1)?.cut();
+    cluster.cutLinks(node);
   }
 
   #failSync({ disk }: VirtualNode): void {

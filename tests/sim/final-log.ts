@@ -3,12 +3,20 @@ import { encodeId, encodeUuid } from '../../core/ids.ts';
 import { isZero } from '../../core/bytes.ts';
 import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
 import type { StoreReads } from '../../broker/runtime/contract.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { FinalLog, FinalRow } from '../checker/history.ts';
-import { contentDigest, count, list, object, text, texts, type Json } from './wire.ts';
+import {
+  digestContent,
+  asNumber,
+  asList,
+  asObject,
+  asString,
+  asStrings,
+  type Json,
+} from './wire.ts';
 
-const contents = codecOf(ContentSchema);
+const contents = getCodec(ContentSchema);
 const ROWS_MAX = 1_000_000;
 
 export interface TrueRow extends FinalRow {
@@ -20,7 +28,7 @@ export interface TrueRow extends FinalRow {
 }
 
 /** A message as every user must see it, with edits and deletes applied by this model. */
-export interface TrueMessage {
+export interface ExpectedMessage {
   text: string;
   isDeleted: boolean;
   editCount: number;
@@ -28,7 +36,7 @@ export interface TrueMessage {
   readonly reactions: Map<string, Set<string>>;
 }
 
-export interface TrueConversation extends FinalLog {
+export interface ExpectedConversation extends FinalLog {
   readonly id: string;
   readonly raw: Uint8Array;
   readonly kind: 'direct' | 'group';
@@ -51,13 +59,13 @@ export interface TrueMember {
 export async function readConversation(
   reads: StoreReads,
   raw: Uint8Array,
-): Promise<TrueConversation | undefined> {
-  const view = await reads.conversation(raw);
+): Promise<ExpectedConversation | undefined> {
+  const view = await reads.loadConversation(raw);
   if (view === undefined) return undefined;
   const { kind, head } = view;
   const isHistoryAll = view.settings.historyAll;
   const members = new Map<string, TrueMember>();
-  view.eachMember((user) => {
+  view.forEachMember((user) => {
     const me = view.me(user);
     members.set(encodeId('usr', user), {
       intervals: [],
@@ -68,7 +76,7 @@ export async function readConversation(
     });
     return undefined;
   });
-  const standing = await reads.rows(raw, {
+  const standing = await reads.readRows(raw, {
     from: 1,
     through: head,
     limit: ROWS_MAX,
@@ -81,14 +89,18 @@ export async function readConversation(
 }
 
 /** Whether a user was ever allowed to see the row. */
-export function mayHaveSeen(log: TrueConversation, userId: string, sequence: number): boolean {
+export function mayHaveSeen(log: ExpectedConversation, userId: string, sequence: number): boolean {
   if (log.kind === 'direct') return log.members.has(userId);
   const intervals = log.members.get(userId)?.intervals ?? [];
   return intervals.some(({ from, to }) => sequence <= to && (log.isHistoryAll || sequence >= from));
 }
 
-export function unreadOf(log: TrueConversation, userId: string, readThrough: number): number {
-  const messages = messagesOf(log);
+export function countUnread(
+  log: ExpectedConversation,
+  userId: string,
+  readThrough: number,
+): number {
+  const messages = deriveMessages(log);
   return log.rows.filter(
     ({ isCountable, sequence, sender }) =>
       isCountable &&
@@ -99,60 +111,60 @@ export function unreadOf(log: TrueConversation, userId: string, readThrough: num
 }
 
 /** Returns the current state of each message, by sequence. */
-export function messagesOf(log: TrueConversation): Map<number, TrueMessage> {
-  const messages = new Map<number, TrueMessage>();
+export function deriveMessages(log: ExpectedConversation): Map<number, ExpectedMessage> {
+  const messages = new Map<number, ExpectedMessage>();
   for (const { sequence, sender, body, isMessage, target: aimedAt } of log.rows) {
-    const message = object(body['message']);
+    const message = asObject(body['message']);
     if (isMessage)
       messages.set(sequence, {
-        text: text(object(message['text'])['body']),
+        text: asString(asObject(message['text'])['body']),
         isDeleted: false,
         editCount: 0,
         reactions: new Map(),
       });
-    const ended = messages.get(count(object(body['trim'])['from']));
+    const ended = messages.get(asNumber(asObject(body['trim'])['from']));
     if (ended !== undefined) erase(ended);
-    const change = object(body['edit']);
+    const change = asObject(body['edit']);
     const target = messages.get(aimedAt);
     if (target === undefined || target.isDeleted) continue;
     if ('edit' in body) {
-      target.text = text(object(object(change['message'])['text'])['body']);
+      target.text = asString(asObject(asObject(change['message'])['text'])['body']);
       target.editCount++;
     } else if ('delete' in body) {
       erase(target);
-    } else if ('reaction' in body) react(target, sender, object(body['reaction']));
+    } else if ('reaction' in body) react(target, sender, asObject(body['reaction']));
   }
   return messages;
 }
 
-function erase(message: TrueMessage): void {
+function erase(message: ExpectedMessage): void {
   message.isDeleted = true;
   message.reactions.clear();
 }
 
 /** Whether there is a disappearing message that has not expired yet. */
-export function isAboutToEnd(log: TrueConversation): boolean {
-  const messages = messagesOf(log);
+export function hasPendingExpiry(log: ExpectedConversation): boolean {
+  const messages = deriveMessages(log);
   return log.rows.some(
     ({ sequence, body }) =>
-      count(object(body['message'])['expireAfterMs']) > 0 &&
+      asNumber(asObject(body['message'])['expireAfterMs']) > 0 &&
       messages.get(sequence)?.isDeleted === false,
   );
 }
 
 /** Returns the pinned messages in the order they were pinned. */
-export function pinsOf({ rows }: TrueConversation): readonly number[] {
+export function derivePins({ rows }: ExpectedConversation): readonly number[] {
   const pins = new Set<number>();
   for (const { body, target } of rows) {
-    if ('pin' in body && text(object(body['pin'])['op']) !== 'remove') pins.add(target);
+    if ('pin' in body && asString(asObject(body['pin'])['op']) !== 'remove') pins.add(target);
     else if ('pin' in body || 'delete' in body) pins.delete(target);
-    else if ('trim' in body) pins.delete(count(object(body['trim'])['from']));
+    else if ('trim' in body) pins.delete(asNumber(asObject(body['trim'])['from']));
   }
   return [...pins];
 }
 
-function react({ reactions }: TrueMessage, user: string, { emoji, op }: Json): void {
-  const name = text(emoji);
+function react({ reactions }: ExpectedMessage, user: string, { emoji, op }: Json): void {
+  const name = asString(emoji);
   const who = reactions.get(name) ?? new Set();
   if (op === 'remove') who.delete(user);
   else who.add(user);
@@ -161,7 +173,7 @@ function react({ reactions }: TrueMessage, user: string, { emoji, op }: Json): v
 }
 
 /** Returns the reactions as reported to the given user. */
-export function reactionsFor({ reactions }: TrueMessage, userId: string): string[] {
+export function getReactions({ reactions }: ExpectedMessage, userId: string): string[] {
   return [...reactions].map(
     ([emoji, who]) => `${emoji} ${who.size}${who.has(userId) ? ' and mine' : ''}`,
   );
@@ -170,7 +182,7 @@ export function reactionsFor({ reactions }: TrueMessage, userId: string): string
 function trueRow(row: RowView): TrueRow {
   const isServer = row.has(ROW_FLAG.server);
   const isErased = row.has(ROW_FLAG.redacted) || row.body.length === 0;
-  const body = isErased ? {} : object(contents.toJson(contents.decode(row.body)));
+  const body = isErased ? {} : asObject(contents.toJson(contents.decode(row.body)));
   return {
     sequence: row.sequence,
     timeMs: row.timeMs,
@@ -178,7 +190,7 @@ function trueRow(row: RowView): TrueRow {
     outbox: isZero(row.outbox) ? '' : encodeUuid(row.outbox),
     clientSeq: row.clientSeq,
     clientMessageId: isZero(row.clientMessageId) ? '' : encodeUuid(row.clientMessageId),
-    content: contentDigest(body),
+    content: digestContent(body),
     server: isServer,
     isCountable: row.has(ROW_FLAG.countable),
     isMessage: row.bodyKind === BODY_KIND.message,
@@ -195,11 +207,11 @@ function replay(
   if (kind === 'direct') return;
   for (const { sequence, body, sender } of rows) {
     if ('created' in body)
-      for (const user of new Set([sender, ...texts(object(body['created'])['userIds'])]))
+      for (const user of new Set([sender, ...asStrings(asObject(body['created'])['userIds'])]))
         memberOf(members, user).intervals.push({ from: sequence, to: Infinity });
-    for (const change of list('member' in body ? [body['member']] : [])) {
-      const what = text(change['change']);
-      for (const user of texts(change['userIds'])) {
+    for (const change of asList('member' in body ? [body['member']] : [])) {
+      const what = asString(change['change']);
+      for (const user of asStrings(change['userIds'])) {
         const { intervals } = memberOf(members, user);
         const last = intervals.at(-1);
         if (what === '' || what === 'added' || what === 'joined')

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { Chance } from './chance.ts';
+import { SimRandom } from './chance.ts';
 import { DeviceCalls } from './device-calls.ts';
-import { KnownConversations } from './known-conversations.ts';
+import { DeviceConversations } from './known-conversations.ts';
 import { VirtualTime } from './virtual-time.ts';
 import type { Json } from './wire.ts';
 
@@ -13,26 +13,26 @@ describe('a scripted device’s known conversations', () => {
   it('a group first seen in a gap is read from the point where the user joined it', () => {
     const broken: string[] = [];
     const asked: Json[] = [];
-    const time = new VirtualTime().scope('device');
+    const time = new VirtualTime().createScope('device');
     const line = {
       isReady: true,
       reader: 'ana#1',
-      say: () => undefined,
-      ask: (frame: Json) => asked.push(frame),
+      send: () => undefined,
+      request: (frame: Json) => asked.push(frame),
     };
     const calls = new DeviceCalls(time, line);
-    const known = new KnownConversations(
+    const known = new DeviceConversations(
       {
         name: 'ana',
         userId: 'usr_ana',
         token: '',
         time,
-        chance: new Chance(1),
+        chance: new SimRandom(1),
         world: {
           nowMs: () => 0,
           open: () => undefined,
           events: [],
-          broken: (what) => broken.push(what),
+          reportViolation: (what) => broken.push(what),
         },
       },
       line,
@@ -47,12 +47,12 @@ describe('a scripted device’s known conversations', () => {
     });
     known.gap({ scope: 'conversation', conversationId: GROUP, from: 15, head: 15, epoch: EPOCH });
     isAsked('Messages.ListRows', cursor(0));
-    calls.refused(1, 'CURSOR_TRUNCATED');
+    calls.onRejection(1, 'CURSOR_TRUNCATED');
     isAsked('Conversations.Get', { conversationId: GROUP });
     const me = { role: 'member', historyFrom: 14 };
-    calls.answered(2, { conversationId: GROUP, epoch: EPOCH, head: 15, me });
+    calls.onResponse(2, { conversationId: GROUP, epoch: EPOCH, head: 15, me });
     isAsked('Messages.ListRows', cursor(13));
-    calls.answered(3, { rows: [{ sequence: 14 }, { sequence: 15 }], head: 15 });
+    calls.onResponse(3, { rows: [{ sequence: 14 }, { sequence: 15 }], head: 15 });
     assert.equal(known.byId.get(GROUP)?.cursor, 15);
     assert.deepEqual(broken, []);
   });

@@ -4,8 +4,17 @@
  * sees is recorded in the history.
  */
 import type { DeviceCalls } from './device-calls.ts';
-import type { DeviceLine, DeviceParts, DeviceWorld } from './device-world.ts';
-import { contentDigest, count, list, object, seenOf, text, texts, type Json } from './wire.ts';
+import type { DeviceConnection, DeviceOptions, DeviceEnvironment } from './device-world.ts';
+import {
+  digestContent,
+  asNumber,
+  asList,
+  asObject,
+  toSeenRow,
+  asString,
+  asStrings,
+  type Json,
+} from './wire.ts';
 
 export interface KnownRow {
   readonly clientMessageId: string;
@@ -14,7 +23,7 @@ export interface KnownRow {
   readonly isMessage: boolean;
 }
 
-export interface KnownConversation {
+export interface DeviceConversation {
   readonly id: string;
   epoch: number;
   /** The device has every readable row up to and including this one. */
@@ -32,11 +41,11 @@ export interface KnownConversation {
 const REPORT_MS = 150;
 const CURSORS_MAX = 50;
 
-export class KnownConversations {
-  readonly byId: Map<string, KnownConversation> = new Map();
-  readonly #parts: DeviceParts;
-  readonly #world: DeviceWorld;
-  readonly #line: DeviceLine;
+export class DeviceConversations {
+  readonly byId: Map<string, DeviceConversation> = new Map();
+  readonly #options: DeviceOptions;
+  readonly #environment: DeviceEnvironment;
+  readonly #line: DeviceConnection;
   readonly #calls: DeviceCalls;
   #syncToken = '';
   #isListed = false;
@@ -44,9 +53,9 @@ export class KnownConversations {
   #seen = new Set<string>();
   #isReportDue = false;
 
-  constructor(parts: DeviceParts, line: DeviceLine, calls: DeviceCalls) {
-    this.#parts = parts;
-    this.#world = parts.world;
+  constructor(options: DeviceOptions, line: DeviceConnection, calls: DeviceCalls) {
+    this.#options = options;
+    this.#environment = options.world;
     this.#line = line;
     this.#calls = calls;
   }
@@ -60,7 +69,7 @@ export class KnownConversations {
   }
 
   /** Returns the resume state to send in a hello. */
-  resume(): Json {
+  getResumeState(): Json {
     if (this.#syncToken === '') return {};
     const cursors = [...this.byId.values()]
       .filter((c) => c.isMember && c.cursor > 0)
@@ -85,18 +94,18 @@ export class KnownConversations {
     const c = this.byId.get(id);
     if (c === undefined || !c.isMember || c.cursor <= c.read) return;
     c.read = c.cursor;
-    if (this.#line.isReady) this.#line.say({ receipt: { read: [mark(c, c.read)] } });
+    if (this.#line.isReady) this.#line.send({ receipt: { read: [mark(c, c.read)] } });
   }
 
   token(holder: Json): void {
-    const token = text(holder['syncToken']);
+    const token = asString(holder['syncToken']);
     // Until a listing has completed, a token does not say anything about the data on this device.
     if (token !== '' && this.#isListed) this.#syncToken = token;
   }
 
-  views(frame: Json): void {
-    for (const item of list(frame['items'])) this.#view(item);
-    for (const id of texts(frame['removed'])) {
+  applyViews(frame: Json): void {
+    for (const item of asList(frame['items'])) this.#view(item);
+    for (const id of asStrings(frame['removed'])) {
       const c = this.byId.get(id);
       if (c === undefined) continue;
       c.isMember = false;
@@ -106,70 +115,70 @@ export class KnownConversations {
 
   /** Heads are sent instead of rows, so the ordering check restarts after them. */
   heads(frame: Json): void {
-    for (const item of list(frame['items'])) {
-      const c = this.#conversation(text(item['conversationId']));
+    for (const item of asList(frame['items'])) {
+      const c = this.#conversation(asString(item['conversationId']));
       this.#jumped(c);
       this.#isIn(c);
-      c.epoch = count(item['epoch']);
-      this.#heard(c, count(item['head']));
+      c.epoch = asNumber(item['epoch']);
+      this.#updateHead(c, asNumber(item['head']));
     }
   }
 
   rows(frame: Json): void {
-    for (const item of list(frame['items'])) {
-      const c = this.#conversation(text(item['conversationId']));
-      c.epoch = count(item['epoch']);
-      for (const row of list(item['rows'])) this.#row(c, row, this.#line.reader);
-      c.head = Math.max(c.head, count(item['head']));
+    for (const item of asList(frame['items'])) {
+      const c = this.#conversation(asString(item['conversationId']));
+      c.epoch = asNumber(item['epoch']);
+      for (const row of asList(item['rows'])) this.#row(c, row, this.#line.reader);
+      c.head = Math.max(c.head, asNumber(item['head']));
       if (c.cursor < c.head) this.#fetch(c);
     }
     this.#reportSoon();
   }
 
   gap(gap: Json): void {
-    if (text(gap['scope']) === 'all') {
+    if (asString(gap['scope']) === 'all') {
       for (const c of this.byId.values()) this.#jumped(c);
       if (this.#line.isReady) this.#listAll();
       return;
     }
-    const c = this.#conversation(text(gap['conversationId']));
+    const c = this.#conversation(asString(gap['conversationId']));
     this.#jumped(c);
     // A cursor without an epoch would request the first readable row, regardless of the cursor's position.
-    if (c.epoch === 0) c.epoch = count(gap['epoch']);
+    if (c.epoch === 0) c.epoch = asNumber(gap['epoch']);
     c.isBehind = true;
-    c.head = Math.max(c.head, count(gap['head']));
+    c.head = Math.max(c.head, asNumber(gap['head']));
     this.#fetch(c);
   }
 
   receipts(frame: Json): void {
-    const conversation = text(frame['conversationId']);
+    const conversation = asString(frame['conversationId']);
     const write = (user: string, marks: Json, head: number): void => {
-      this.#world.events.push({
+      this.#environment.events.push({
         is: 'marked',
-        at: this.#world.nowMs(),
+        at: this.#environment.nowMs(),
         // Another gateway may be behind. Markers never decrease within a connection, but they may across connections.
         reader: this.#line.reader,
         user,
         conversation,
-        deliveredThrough: count(marks['deliveredThrough']),
-        readThrough: count(marks['readThrough']),
+        deliveredThrough: asNumber(marks['deliveredThrough']),
+        readThrough: asNumber(marks['readThrough']),
         head,
       });
     };
-    const me = object(frame['me']);
+    const me = asObject(frame['me']);
     if ('me' in frame) {
-      write(this.#parts.userId, me, count(me['head']));
+      write(this.#options.userId, me, asNumber(me['head']));
       const c = this.#conversation(conversation);
-      this.#heard(c, count(me['head']));
+      this.#updateHead(c, asNumber(me['head']));
     }
-    const peer = object(frame['peer']);
-    if ('peer' in frame) write(text(peer['userId']), peer, Number.MAX_SAFE_INTEGER);
+    const peer = asObject(frame['peer']);
+    if ('peer' in frame) write(asString(peer['userId']), peer, Number.MAX_SAFE_INTEGER);
   }
 
   #listAll(): void {
     this.#isListed = false;
     // Pushes from before this connection may be stale, so restart the listing.
-    this.#calls.withdraw('Sync.ListConversations');
+    this.#calls.cancel('Sync.ListConversations');
     this.#seen = new Set();
     this.#listPage('');
   }
@@ -180,54 +189,54 @@ export class KnownConversations {
       if (answer === undefined) {
         // The page token is from an earlier run, so restart the listing.
         if (reason === 'BAD_PAGE_TOKEN') return this.#listPage('');
-        return this.#world.broken(`${this.#parts.name} could not list: ${reason}`);
+        return this.#environment.reportViolation(`${this.#options.name} could not list: ${reason}`);
       }
-      for (const item of list(answer['conversations'])) this.#view(item);
-      const next = text(answer['nextPageToken']);
+      for (const item of asList(answer['conversations'])) this.#view(item);
+      const next = asString(answer['nextPageToken']);
       if (next !== '') return this.#listPage(next);
       for (const c of this.byId.values()) if (!this.#seen.has(c.id)) c.isMember = false;
       this.#isListed = true;
-      this.#syncToken = text(answer['syncToken']);
+      this.#syncToken = asString(answer['syncToken']);
     });
   }
 
   #view(item: Json): void {
-    const c = this.#conversation(text(item['conversationId']));
-    const me = object(item['me']);
-    if (text(me['role']) === '') c.isMember = false;
+    const c = this.#conversation(asString(item['conversationId']));
+    const me = asObject(item['me']);
+    if (asString(me['role']) === '') c.isMember = false;
     else this.#isIn(c);
-    c.epoch = count(item['epoch']);
-    const from = count(me['historyFrom']);
+    c.epoch = asNumber(item['epoch']);
+    const from = asNumber(me['historyFrom']);
     // Rows that this user may not read do not count as missing.
     if (c.cursor < from - 1) {
       c.cursor = from - 1;
       this.#jumped(c);
     }
-    this.#heard(c, count(item['head']));
+    this.#updateHead(c, asNumber(item['head']));
     // The server may silently drop a marker under load, so report it again.
-    c.reported = Math.min(c.reported, count(me['deliveredThrough']));
+    c.reported = Math.min(c.reported, asNumber(me['deliveredThrough']));
     this.#reportSoon();
-    if (this.#line.isReady && count(me['readThrough']) < c.read)
-      this.#line.say({ receipt: { read: [mark(c, c.read)] } });
+    if (this.#line.isReady && asNumber(me['readThrough']) < c.read)
+      this.#line.send({ receipt: { read: [mark(c, c.read)] } });
   }
 
   /**
    * Also called during a listing, because a conversation that receives a row moves to the top of the list and does not
    * appear in the remaining pages.
    */
-  #isIn(c: KnownConversation): void {
+  #isIn(c: DeviceConversation): void {
     c.isMember = true;
     this.#seen.add(c.id);
   }
 
-  #heard(c: KnownConversation, head: number): void {
+  #updateHead(c: DeviceConversation, head: number): void {
     c.head = Math.max(c.head, head);
     if (c.cursor < c.head && c.isMember) this.#fetch(c);
   }
 
-  #row(c: KnownConversation, row: Json, reader: string): void {
-    const sequence = count(row['sequence']);
-    this.#note(c, row, { reader, from: 'push', at: this.#world.nowMs() });
+  #row(c: DeviceConversation, row: Json, reader: string): void {
+    const sequence = asNumber(row['sequence']);
+    this.#note(c, row, { reader, from: 'push', at: this.#environment.nowMs() });
     if (sequence <= c.cursor) return;
     // Only a push proves membership. A page may have been read before a removal that has since been reported.
     this.#isIn(c);
@@ -240,38 +249,38 @@ export class KnownConversations {
     this.#fetch(c);
   }
 
-  #keep(c: KnownConversation, row: Json): void {
-    const sequence = count(row['sequence']);
-    const clientMessageId = text(row['clientMessageId']);
-    const sender = text(row['senderUserId']);
-    const isMessage = 'message' in object(row['body']);
+  #keep(c: DeviceConversation, row: Json): void {
+    const sequence = asNumber(row['sequence']);
+    const clientMessageId = asString(row['clientMessageId']);
+    const sender = asString(row['senderUserId']);
+    const isMessage = 'message' in asObject(row['body']);
     c.rows.set(sequence, {
       clientMessageId,
       sender,
-      content: contentDigest(row['body']),
+      content: digestContent(row['body']),
       isMessage,
     });
   }
 
   #note(
-    c: KnownConversation,
+    c: DeviceConversation,
     row: Json,
     how: { readonly reader: string; readonly from: 'push' | 'page'; readonly at: number },
   ): void {
-    this.#world.events.push({
+    this.#environment.events.push({
       is: 'seen',
       ...how,
-      user: this.#parts.userId,
+      user: this.#options.userId,
       conversation: c.id,
       epoch: c.epoch,
-      ...seenOf(row),
+      ...toSeenRow(row),
     });
   }
 
-  #jumped(c: KnownConversation): void {
-    this.#world.events.push({
+  #jumped(c: DeviceConversation): void {
+    this.#environment.events.push({
       is: 'jumped',
-      at: this.#world.nowMs(),
+      at: this.#environment.nowMs(),
       reader: this.#line.reader,
       conversation: c.id,
       to: 0,
@@ -279,11 +288,11 @@ export class KnownConversations {
   }
 
   /** Fetches everything after the cursor, page by page. */
-  #fetch(c: KnownConversation): void {
+  #fetch(c: DeviceConversation): void {
     c.isBehind = true;
     if (c.isFetching || !this.#line.isReady) return;
     c.isFetching = true;
-    const asked = this.#world.nowMs();
+    const asked = this.#environment.nowMs();
     const cursor = { epoch: c.epoch, sequence: c.cursor };
     this.#calls.call(
       'Messages.ListRows',
@@ -291,18 +300,18 @@ export class KnownConversations {
       (answer, reason) => {
         c.isFetching = false;
         if (answer === undefined) return this.#fetchRefused(c, reason);
-        for (const row of list(answer['rows'])) {
-          this.#note(c, row, { reader: this.#parts.name, from: 'page', at: asked });
-          const sequence = count(row['sequence']);
+        for (const row of asList(answer['rows'])) {
+          this.#note(c, row, { reader: this.#options.name, from: 'page', at: asked });
+          const sequence = asNumber(row['sequence']);
           if (sequence !== c.cursor + 1 && sequence > c.cursor)
-            this.#world.broken(
-              `${this.#parts.name}: ListRows of ${c.id} skips to ${sequence} from ${c.cursor}`,
+            this.#environment.reportViolation(
+              `${this.#options.name}: ListRows of ${c.id} skips to ${sequence} from ${c.cursor}`,
             );
           if (sequence <= c.cursor) continue;
           this.#keep(c, row);
           c.cursor = sequence;
         }
-        c.head = Math.max(c.head, count(answer['head']));
+        c.head = Math.max(c.head, asNumber(answer['head']));
         this.#reportSoon();
         if (c.cursor < c.head) this.#fetch(c);
         else c.isBehind = false;
@@ -310,7 +319,7 @@ export class KnownConversations {
     );
   }
 
-  #fetchRefused(c: KnownConversation, reason: string): void {
+  #fetchRefused(c: DeviceConversation, reason: string): void {
     if (reason === 'NOT_A_MEMBER' || reason === 'CONVERSATION_UNKNOWN') {
       c.isBehind = false;
       c.isMember = false;
@@ -322,13 +331,16 @@ export class KnownConversations {
         if (answer === undefined) c.isMember = false;
         else this.#view(answer);
       });
-    } else this.#world.broken(`${this.#parts.name}: ListRows of ${c.id} was refused: ${reason}`);
+    } else
+      this.#environment.reportViolation(
+        `${this.#options.name}: ListRows of ${c.id} was refused: ${reason}`,
+      );
   }
 
   #reportSoon(): void {
     if (this.#isReportDue) return;
     this.#isReportDue = true;
-    this.#parts.time.after(REPORT_MS, () => {
+    this.#options.time.after(REPORT_MS, () => {
       this.#isReportDue = false;
       this.#report();
     });
@@ -342,7 +354,7 @@ export class KnownConversations {
       c.reported = c.cursor;
       delivered.push(mark(c, c.cursor));
     }
-    if (delivered.length > 0) this.#line.say({ receipt: { delivered } });
+    if (delivered.length > 0) this.#line.send({ receipt: { delivered } });
   }
 
   #repeatMarks(): void {
@@ -350,10 +362,10 @@ export class KnownConversations {
     const read = [...this.byId.values()]
       .filter((c) => c.isMember && c.read > 0)
       .map((c) => mark(c, c.read));
-    if (read.length > 0) this.#line.say({ receipt: { read } });
+    if (read.length > 0) this.#line.send({ receipt: { read } });
   }
 
-  #conversation(id: string): KnownConversation {
+  #conversation(id: string): DeviceConversation {
     let c = this.byId.get(id);
     if (c === undefined) {
       c = {
@@ -374,6 +386,6 @@ export class KnownConversations {
   }
 }
 
-function mark(c: KnownConversation, sequence: number): Json {
+function mark(c: DeviceConversation, sequence: number): Json {
   return { conversationId: c.id, epoch: c.epoch, sequence };
 }

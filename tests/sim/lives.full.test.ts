@@ -2,20 +2,22 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { IS_SOAK } from '../../core/testing/soak.ts';
-import { lifeOf } from './lives.ts';
-import { World } from './world.ts';
+import { createLongSwarm } from './lives.ts';
+import { Simulation } from './world.ts';
 
 describe('a long-running cluster', () => {
   if (IS_SOAK)
     it('holds every invariant when a user deletes an expired message', async () => {
-      const { violations } = await new World(
-        lifeOf({ seed: 100_032, nodes: 3, minutes: 20 }),
+      const { violations } = await new Simulation(
+        createLongSwarm({ seed: 100_032, nodes: 3, minutes: 20 }),
       ).run();
       assert.deepEqual(violations, [], 'npm run sim -- --nodes 3 --minutes 20 --seed 100032');
     });
 
   it('removes an expired message once clocks that all differed are corrected', async () => {
-    const { violations } = await new World(lifeOf({ seed: 201_649, nodes: 3, minutes: 5 })).run();
+    const { violations } = await new Simulation(
+      createLongSwarm({ seed: 201_649, nodes: 3, minutes: 5 }),
+    ).run();
     assert.deepEqual(violations, [], 'npm run sim -- --nodes 3 --minutes 5 --seed 201649');
   });
 });

@@ -5,26 +5,26 @@
 import { Worker } from 'node:worker_threads';
 import type { Outcome } from './world.ts';
 
-export interface Life {
+export interface LongScenario {
   readonly seed: number;
   readonly nodes: number;
   readonly minutes: number;
   readonly hasEngine?: boolean;
 }
 
-interface LongRunOptions extends Omit<Life, 'seed'> {
+interface LongRunOptions extends Omit<LongScenario, 'seed'> {
   readonly firstSeed: number;
   readonly hours: number;
   readonly workers: number;
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
 const HOUR_MS = 3_600_000;
-const TOLD_EVERY_HOURS = 5;
+const REPORT_EVERY_HOURS = 5;
 /** A simulation takes seconds of CPU time, but much more wall time on a busy machine. */
 const WORLD_CPU_MS_MAX = 600_000;
 const WORLD_MS_MAX = HOUR_MS;
-const LOOK_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 const VIOLATIONS_SHOWN = 8;
 
 export class LongRun {
@@ -35,9 +35,9 @@ export class LongRun {
   readonly #failed: number[] = [];
   #next: number;
   /** The number of simulations that are still running. Each will add roughly its requested duration to the total. */
-  #underWay = 0;
+  #running = 0;
   #isStopped = false;
-  #toldHours = 0;
+  #reportedHours = 0;
 
   constructor(options: LongRunOptions) {
     this.#options = options;
@@ -47,16 +47,16 @@ export class LongRun {
   /** Returns the number of simulation runs that violated a guarantee. */
   async run(): Promise<number> {
     const stop = (): void => {
-      this.#options.say('no new worlds: those that run come to their end');
+      this.#options.print('no new worlds: those that run come to their end');
       this.#isStopped = true;
     };
     process.once('SIGINT', stop);
     process.once('SIGTERM', stop);
     await Promise.all(Array.from({ length: this.#options.workers }, () => this.#work()));
-    this.#tell();
-    const { hours, nodes, minutes, say } = this.#options;
+    this.#report();
+    const { hours, nodes, minutes, print } = this.#options;
     if (this.#hours < hours)
-      say(
+      print(
         `go on: npm run sim -- --nodes ${nodes} --minutes ${minutes} --hours ${(hours - this.#hours).toFixed(1)} --seed ${this.#next}${this.#flag}`,
       );
     return this.#failed.length;
@@ -67,10 +67,10 @@ export class LongRun {
     while (this.#mayBegin) {
       const { nodes, minutes, hasEngine = false } = this.#options;
       const life = { seed: this.#next++, nodes, minutes, hasEngine };
-      this.#underWay++;
+      this.#running++;
       worker ??= new Worker(new URL('./long-run-thread.ts', import.meta.url));
       const outcome = await outcomeOf(worker, life);
-      this.#underWay--;
+      this.#running--;
       if (typeof outcome !== 'string') this.#ended(life, outcome);
       else {
         this.#broke(life, [outcome]);
@@ -91,32 +91,32 @@ export class LongRun {
 
   get #mayBegin(): boolean {
     const { hours, minutes } = this.#options;
-    return !this.#isStopped && this.#hours + (this.#underWay * minutes) / 60 < hours;
+    return !this.#isStopped && this.#hours + (this.#running * minutes) / 60 < hours;
   }
 
-  #ended(life: Life, { counts, faults, violations }: Outcome): void {
+  #ended(life: LongScenario, { counts, faults, violations }: Outcome): void {
     add(this.#totals, { ...counts, worlds: 1 });
     add(this.#faults, faults);
     if (violations.length > 0) this.#broke(life, violations);
-    if (this.#hours >= this.#toldHours + TOLD_EVERY_HOURS) this.#tell();
+    if (this.#hours >= this.#reportedHours + REPORT_EVERY_HOURS) this.#report();
   }
 
-  #broke({ seed, nodes, minutes }: Life, violations: readonly string[]): void {
-    const { say } = this.#options;
+  #broke({ seed, nodes, minutes }: LongScenario, violations: readonly string[]): void {
+    const { print } = this.#options;
     this.#failed.push(seed);
-    say(
+    print(
       `seed ${seed} FAILED: npm run sim -- --nodes ${nodes} --minutes ${minutes} --seed ${seed}${this.#flag}`,
     );
-    for (const violation of violations.slice(0, VIOLATIONS_SHOWN)) say(`    ${violation}`);
+    for (const violation of violations.slice(0, VIOLATIONS_SHOWN)) print(`    ${violation}`);
   }
 
-  #tell(): void {
-    this.#toldHours = this.#hours;
+  #report(): void {
+    this.#reportedHours = this.#hours;
     const of = (name: string): number => this.#totals.get(name) ?? 0;
     const faults = [...this.#faults].toSorted(([, a], [, b]) => b - a);
     const faultCount = faults.reduce((sum, [, count]) => sum + count, 0);
     const seconds = (performance.now() - this.#startedMs) / 1000;
-    this.#options.say(
+    this.#options.print(
       [
         `${this.#hours.toFixed(1)} virtual hours in ${seconds.toFixed(0)} s: ${of('worlds')} worlds (seeds ${this.#options.firstSeed} to ${this.#next - 1}), ${this.#failed.length} failed`,
         `${of('sends')} sends, ${of('commits')} committed; ${of('lives')} starts of stores, ${of('renewals')} with the state of others`,
@@ -127,7 +127,7 @@ export class LongRun {
 }
 
 /** A string result explains why there is no outcome. */
-function outcomeOf(worker: Worker, life: Life): Promise<Outcome | string> {
+function outcomeOf(worker: Worker, life: LongScenario): Promise<Outcome | string> {
   return new Promise((resolve) => {
     // A thread that has just started cannot report its CPU usage.
     let usedBefore: number | undefined;
@@ -136,7 +136,7 @@ function outcomeOf(worker: Worker, life: Life): Promise<Outcome | string> {
       usedBefore ??= user + system;
       if (user + system - usedBefore > WORLD_CPU_MS_MAX * 1000) done('it did not end');
     };
-    const looks = setInterval(() => void look().catch(() => undefined), LOOK_MS);
+    const looks = setInterval(() => void look().catch(() => undefined), POLL_INTERVAL_MS);
     const late = setTimeout(() => done('it did not end within an hour'), WORLD_MS_MAX);
     const failed = (error: Error): void => done(`it threw: ${error.stack ?? error.message}`);
     const done = (outcome: Outcome | string): void => {

@@ -4,11 +4,11 @@
  */
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { Chance } from './chance.ts';
-import { lifeOf } from './lives.ts';
+import { SimRandom } from './chance.ts';
+import { createLongSwarm } from './lives.ts';
 import { LongRun } from './long-run.ts';
-import { onEngine, swarmOf, type Swarm } from './swarm.ts';
-import { World } from './world.ts';
+import { withEngine, createSwarm, type Swarm } from './swarm.ts';
+import { Simulation } from './world.ts';
 
 const ACTS = 150;
 /** The default duration of a long cluster run. */
@@ -50,7 +50,7 @@ if (values.hours !== undefined) {
     hasEngine,
     hours: Number(values.hours),
     workers: Number(values.workers ?? availableParallelism()),
-    say,
+    print,
   });
   process.exit((await run.run()) > 0 ? 1 : 0);
 }
@@ -59,33 +59,34 @@ for (let seed = first; seed <= last; seed++) {
   const swarm =
     values.minutes === undefined
       ? shortSwarmOf(seed)
-      : lifeOf({ seed, nodes: nodes ?? 3, minutes: Number(values.minutes), hasEngine });
-  const trace = values.trace === true ? say : undefined;
-  const outcome = await new World(swarm, trace).run();
+      : createLongSwarm({ seed, nodes: nodes ?? 3, minutes: Number(values.minutes), hasEngine });
+  const trace = values.trace === true ? print : undefined;
+  const outcome = await new Simulation(swarm, trace).run();
   events += outcome.counts['events'] ?? 0;
   virtualMs += outcome.counts['virtualMs'] ?? 0;
   for (const [name, count] of Object.entries({ ...outcome.counts, ...outcome.faults }))
     totals.set(name, (totals.get(name) ?? 0) + count);
   const isOne = first === last;
-  if (isOne) say(JSON.stringify(swarm));
-  if (isOne) say(JSON.stringify({ ...outcome.counts, ...outcome.faults, digest: outcome.digest }));
+  if (isOne) print(JSON.stringify(swarm));
+  if (isOne)
+    print(JSON.stringify({ ...outcome.counts, ...outcome.faults, digest: outcome.digest }));
   if (outcome.violations.length === 0) continue;
   failed++;
   process.exitCode = 1;
-  say(
+  print(
     `seed ${seed} FAILED: npm run sim -- --seed ${seed}${acts === ACTS ? '' : ` --acts ${acts}`}${values.minutes === undefined ? '' : ` --minutes ${values.minutes}`}${nodes === undefined ? '' : ` --nodes ${nodes}`}${hasEngine ? ' --engine' : ''}`,
   );
-  for (const violation of outcome.violations.slice(0, 8)) say(`    ${violation}`);
+  for (const violation of outcome.violations.slice(0, 8)) print(`    ${violation}`);
 }
-if (hasEngine && worlds > 1) say(JSON.stringify(Object.fromEntries(totals)));
+if (hasEngine && worlds > 1) print(JSON.stringify(Object.fromEntries(totals)));
 const seconds = (performance.now() - started) / 1000;
-say(
+print(
   `${worlds} worlds, ${failed} failed, ${events} events, ${(virtualMs / 3_600_000).toFixed(2)} virtual hours in ${seconds.toFixed(1)} s`,
 );
 
 function shortSwarmOf(seed: number): Swarm {
-  const swarm = swarmOf(seed, new Chance(seed).fork('swarm'), acts, nodes);
-  return hasEngine ? onEngine(swarm) : swarm;
+  const swarm = createSwarm(seed, new SimRandom(seed).fork('swarm'), acts, nodes);
+  return hasEngine ? withEngine(swarm) : swarm;
 }
 
 function rangeOf(given: string): [number, number] {
@@ -93,6 +94,6 @@ function rangeOf(given: string): [number, number] {
   return [low ?? 1, high ?? low ?? 1];
 }
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }

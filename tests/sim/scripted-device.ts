@@ -3,12 +3,17 @@
  * It records everything it does and sees. It is simpler and more aggressive than the SDK: it pipelines as much as
  * allowed and disconnects at any time.
  */
-import { type Answered, DeviceCalls } from './device-calls.ts';
+import { type ResponseCallback, DeviceCalls } from './device-calls.ts';
 import { DeviceOutbox } from './device-outbox.ts';
-import type { DeviceLine, DeviceParts, DeviceSocket, DeviceWorld } from './device-world.ts';
-import { type KnownConversation, KnownConversations } from './known-conversations.ts';
+import type {
+  DeviceConnection,
+  DeviceOptions,
+  DeviceSocket,
+  DeviceEnvironment,
+} from './device-world.ts';
+import { type DeviceConversation, DeviceConversations } from './known-conversations.ts';
 import type { DeviceSocketEvents } from './virtual-socket.ts';
-import { count, list, object, text, type Json } from './wire.ts';
+import { asNumber, asList, asObject, asString, type Json } from './wire.ts';
 
 const RECONNECT_MS = 300;
 const SILENCE_MS = 40_000;
@@ -16,31 +21,31 @@ const SILENCE_MS = 40_000;
 export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
   readonly name: string;
   readonly userId: string;
-  readonly #parts: DeviceParts<S>;
-  readonly #world: DeviceWorld<S>;
+  readonly #options: DeviceOptions<S>;
+  readonly #environment: DeviceEnvironment<S>;
   readonly #outbox: DeviceOutbox;
   readonly #calls: DeviceCalls;
-  readonly #known: KnownConversations;
+  readonly #known: DeviceConversations;
   #socket: S | undefined;
   #events: DeviceSocketEvents | undefined;
   #isReady = false;
   #isOffline = false;
   #nextFrame = 2;
-  #heardMs = 0;
+  #lastReceivedMs = 0;
   #connections = 0;
 
-  constructor(parts: DeviceParts<S>) {
-    this.name = parts.name;
-    this.userId = parts.userId;
-    this.#parts = parts;
-    this.#world = parts.world;
+  constructor(options: DeviceOptions<S>) {
+    this.name = options.name;
+    this.userId = options.userId;
+    this.#options = options;
+    this.#environment = options.world;
     const line = this.#line();
-    this.#outbox = new DeviceOutbox(parts, line);
-    this.#calls = new DeviceCalls(parts.time, line);
-    this.#known = new KnownConversations(parts, line, this.#calls);
+    this.#outbox = new DeviceOutbox(options, line);
+    this.#calls = new DeviceCalls(options.time, line);
+    this.#known = new DeviceConversations(options, line, this.#calls);
   }
 
-  get conversations(): ReadonlyMap<string, KnownConversation> {
+  get conversations(): ReadonlyMap<string, DeviceConversation> {
     return this.#known.byId;
   }
 
@@ -66,19 +71,19 @@ export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
 
   start(): void {
     this.#connect();
-    this.#parts.time.every(5000, () => this.#watch());
+    this.#options.time.every(5000, () => this.#watch());
   }
 
-  leave(): void {
+  disconnect(): void {
     this.#isOffline = true;
     this.#lost();
-    this.#socket?.leave();
+    this.#socket?.disconnect();
   }
 
   /** Goes offline for the given time. */
   sleep(ms: number): void {
-    this.leave();
-    this.#parts.time.after(ms, () => this.wake());
+    this.disconnect();
+    this.#options.time.after(ms, () => this.wake());
   }
 
   wake(): void {
@@ -92,7 +97,7 @@ export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
   }
 
   /** Retries until there is a final response. `done` receives the response or the error reason. */
-  call(method: string, request: Json, done: Answered): void {
+  call(method: string, request: Json, done: ResponseCallback): void {
     this.#calls.call(method, request, done);
   }
 
@@ -100,11 +105,11 @@ export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
     this.#known.markRead(id);
   }
 
-  say(frame: Json): void {
-    if (this.#isReady) this.#say(frame);
+  sendFrame(frame: Json): void {
+    if (this.#isReady) this.#writeFrame(frame);
   }
 
-  #line(): DeviceLine {
+  #line(): DeviceConnection {
     const device = this;
     return {
       get isReady() {
@@ -113,10 +118,10 @@ export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
       get reader() {
         return `${device.name}#${device.#connections}`;
       },
-      say: (frame) => this.#say(frame),
-      ask: (frame) => {
+      send: (frame) => this.#writeFrame(frame),
+      request: (frame) => {
         const id = this.#nextFrame++;
-        this.#say({ id, ...frame });
+        this.#writeFrame({ id, ...frame });
         return id;
       },
     };
@@ -126,13 +131,13 @@ export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
     if (this.#isOffline) return;
     this.#connections += 1;
     const events: DeviceSocketEvents = {
-      opened: () => this.#isCurrent(events) && this.#hello(),
+      onOpen: () => this.#isCurrent(events) && this.#hello(),
       message: (message) => this.#isCurrent(events) && this.#message(message),
-      closed: (code, reason) => this.#isCurrent(events) && this.#closed(code, reason),
+      onClose: (code, reason) => this.#isCurrent(events) && this.#closed(code, reason),
     };
     this.#events = events;
-    this.#heardMs = this.#parts.time.monotonicMs();
-    this.#socket = this.#world.open(events);
+    this.#lastReceivedMs = this.#options.time.monotonicMs();
+    this.#socket = this.#environment.open(events);
     if (this.#socket === undefined) this.#connectLater();
   }
 
@@ -141,25 +146,30 @@ export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
   }
 
   #hello(): void {
-    this.#say({ id: 1, hello: { token: this.#parts.token, ...this.#known.resume() } });
+    this.#writeFrame({
+      id: 1,
+      hello: { token: this.#options.token, ...this.#known.getResumeState() },
+    });
   }
 
   #closed(code: number, reason: string): void {
     this.#lost();
     if (code >= 4500 && reason !== 'REPLACED')
-      this.#world.broken(`${this.name} was told never to come back: ${code} ${reason}`);
+      this.#environment.reportViolation(
+        `${this.name} was told never to come back: ${code} ${reason}`,
+      );
     this.#connectLater();
   }
 
   #lost(): void {
     this.#isReady = false;
     this.#events = undefined;
-    this.#outbox.lost();
-    this.#calls.lost();
+    this.#outbox.onDisconnect();
+    this.#calls.onDisconnect();
   }
 
   #connectLater(): void {
-    const { time, chance } = this.#parts;
+    const { time, chance } = this.#options;
     time.after(RECONNECT_MS * (0.2 + chance.unit()), () => {
       if (this.#events === undefined || this.#socket === undefined) this.#connect();
     });
@@ -167,37 +177,38 @@ export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
 
   /** Detects a half-open connection, which is one that has been silent for too long. */
   #watch(): void {
-    const silentMs = this.#parts.time.monotonicMs() - this.#heardMs;
+    const silentMs = this.#options.time.monotonicMs() - this.#lastReceivedMs;
     if (this.#isOffline || this.#events === undefined || silentMs < SILENCE_MS) return;
-    this.#socket?.leave();
+    this.#socket?.disconnect();
     this.#lost();
     this.#connectLater();
   }
 
-  #say(frame: Json): void {
+  #writeFrame(frame: Json): void {
     this.#socket?.say(JSON.stringify(frame));
   }
 
   #message(message: string): void {
-    this.#heardMs = this.#parts.time.monotonicMs();
+    this.#lastReceivedMs = this.#options.time.monotonicMs();
     const parsed: unknown = JSON.parse(message);
-    for (const frame of Array.isArray(parsed) ? list(parsed) : [object(parsed)]) this.#frame(frame);
+    for (const frame of Array.isArray(parsed) ? asList(parsed) : [asObject(parsed)])
+      this.#frame(frame);
   }
 
   #frame(frame: Json): void {
-    const id = count(frame['id']);
-    if ('ready' in frame) this.#ready(object(frame['ready']));
-    else if ('commit' in frame) this.#outbox.committed(id, object(frame['commit']));
-    else if ('result' in frame) this.#calls.answered(id, object(frame['result']));
-    else if ('error' in frame) this.#refused(id, text(object(frame['error'])['reason']));
-    else if ('rows' in frame) this.#known.rows(object(frame['rows']));
-    else if ('heads' in frame) this.#known.heads(object(frame['heads']));
-    else if ('conversations' in frame) this.#known.views(object(frame['conversations']));
-    else if ('receipts' in frame) this.#known.receipts(object(frame['receipts']));
-    else if ('gap' in frame) this.#known.gap(object(frame['gap']));
-    else if ('caughtUp' in frame) this.#known.token(object(frame['caughtUp']));
-    else if ('token' in frame) this.#known.token(object(frame['token']));
-    else if ('ping' in frame) this.#say({ pong: {} });
+    const id = asNumber(frame['id']);
+    if ('ready' in frame) this.#ready(asObject(frame['ready']));
+    else if ('commit' in frame) this.#outbox.committed(id, asObject(frame['commit']));
+    else if ('result' in frame) this.#calls.onResponse(id, asObject(frame['result']));
+    else if ('error' in frame) this.#refused(id, asString(asObject(frame['error'])['reason']));
+    else if ('rows' in frame) this.#known.rows(asObject(frame['rows']));
+    else if ('heads' in frame) this.#known.heads(asObject(frame['heads']));
+    else if ('conversations' in frame) this.#known.applyViews(asObject(frame['conversations']));
+    else if ('receipts' in frame) this.#known.receipts(asObject(frame['receipts']));
+    else if ('gap' in frame) this.#known.gap(asObject(frame['gap']));
+    else if ('caughtUp' in frame) this.#known.token(asObject(frame['caughtUp']));
+    else if ('token' in frame) this.#known.token(asObject(frame['token']));
+    else if ('ping' in frame) this.#writeFrame({ pong: {} });
   }
 
   #ready(ready: Json): void {
@@ -209,6 +220,6 @@ export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
   }
 
   #refused(frameId: number, reason: string): void {
-    if (!this.#calls.refused(frameId, reason)) this.#outbox.refused(frameId, reason);
+    if (!this.#calls.onRejection(frameId, reason)) this.#outbox.refused(frameId, reason);
   }
 }

@@ -1,19 +1,19 @@
 /** Deterministic, scripted simulations of the known fault classes that can affect a single node. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { Chance } from './chance.ts';
+import { SimRandom } from './chance.ts';
 import type { ScriptedDevice } from './scripted-device.ts';
 import type { SdkDevice } from './sdk-device.ts';
-import { swarmOf, type Swarm } from './swarm.ts';
-import { World } from './world.ts';
+import { createSwarm, type Swarm } from './swarm.ts';
+import { Simulation } from './world.ts';
 
 const DAY_MS = 24 * 3_600_000;
 
 type Over = Partial<Omit<Swarm, 'node'>> & { readonly limits?: object; readonly node?: object };
 
 /** Creates two users with one device each, who only perform scripted actions. */
-function quiet(over: Over = {}): World {
-  const made = swarmOf(1, new Chance(1).fork('swarm'), 0, 1);
+function quiet(over: Over = {}): Simulation {
+  const made = createSwarm(1, new SimRandom(1).fork('swarm'), 0, 1);
   const { limits = {}, node = {}, ...rest } = over;
   const still = {
     users: 2,
@@ -24,7 +24,7 @@ function quiet(over: Over = {}): World {
     publishBursts: 0,
     faults: [],
   };
-  return new World({
+  return new Simulation({
     ...made,
     ...still,
     ...rest,
@@ -32,27 +32,27 @@ function quiet(over: Over = {}): World {
   });
 }
 
-async function ready(world: World): Promise<ScriptedDevice> {
-  world.begin();
-  await world.time.runUntil(20_000, () => world.devices.every(({ isReady }) => isReady));
-  const [first] = world.devices;
+async function ready(simulation: Simulation): Promise<ScriptedDevice> {
+  simulation.start();
+  await simulation.time.runUntil(20_000, () => simulation.devices.every(({ isReady }) => isReady));
+  const [first] = simulation.devices;
   assert.ok(first !== undefined);
   return first;
 }
 
-function say(device: ScriptedDevice, world: World, count: number): void {
+function sendMessages(device: ScriptedDevice, simulation: Simulation, count: number): void {
   for (let i = 0; i < count; i++)
-    device.send(`direct:${world.users[1]?.userId}`, { message: { text: { body: `m${i}` } } });
+    device.send(`direct:${simulation.users[1]?.userId}`, { message: { text: { body: `m${i}` } } });
 }
 
-async function pass(world: World, ms: number): Promise<void> {
-  await world.time.runUntil(world.time.nowMs + ms);
+async function pass(simulation: Simulation, ms: number): Promise<void> {
+  await simulation.time.runUntil(simulation.time.nowMs + ms);
 }
 
-async function endsSound(world: World, rows: number): Promise<void> {
-  world.faults.heal();
-  await world.converge();
-  const { violations, counts } = await world.finish();
+async function endsSound(simulation: Simulation, rows: number): Promise<void> {
+  simulation.faults.heal();
+  await simulation.converge();
+  const { violations, counts } = await simulation.finish();
   assert.deepEqual(violations, []);
   assert.equal(counts['rows'], rows);
 }
@@ -62,9 +62,9 @@ describe('single-node scenarios', () => {
     for (let step = 0; step < 24; step++) {
       const world = quiet({ limits: { flushIntervalMs: 60 }, node: { stateMaxMs: 8 } });
       const device = await ready(world);
-      say(device, world, 12);
+      sendMessages(device, world, 12);
       await pass(world, 30);
-      say(device, world, 12);
+      sendMessages(device, world, 12);
       const { store } = world.node;
       assert.ok(store !== undefined);
       await world.time.runUntil(world.time.nowMs + 500, () => store.flusher?.isRunning === true);
@@ -80,7 +80,7 @@ describe('single-node scenarios', () => {
     const [device] = world.devices;
     for (let move = 0; move < 8; move++) {
       device?.socket?.cut(true);
-      device?.leave();
+      device?.disconnect();
       device?.wake();
       await pass(world, 1000);
     }
@@ -95,14 +95,14 @@ describe('single-node scenarios', () => {
   it('a 31-day clock jump expires nothing, a brief jump leaves no trace, and a lasting one ends a minute after its correction', async () => {
     const world = quiet();
     const device = await ready(world);
-    say(device, world, 3);
+    sendMessages(device, world, 3);
     await pass(world, 1000);
     // A clock glitch that lasts half a minute.
-    world.node.jump(31 * DAY_MS);
-    say(device, world, 3);
+    world.node.jumpClock(31 * DAY_MS);
+    sendMessages(device, world, 3);
     await pass(world, 30_000);
-    world.node.jump(-31 * DAY_MS);
-    say(device, world, 3);
+    world.node.jumpClock(-31 * DAY_MS);
+    sendMessages(device, world, 3);
     await pass(world, 1000);
     const slipped = await world.readAll();
     const stamps = slipped.flatMap(({ rows }) => rows.map(({ timeMs }) => timeMs));
@@ -110,17 +110,17 @@ describe('single-node scenarios', () => {
     assert.ok(Math.max(...stamps) - Math.min(...stamps) < DAY_MS);
     // A clock jump that persists is accepted. When it is reverted, timestamps stop advancing for a while and then
     // become correct again.
-    world.node.jump(31 * DAY_MS);
-    say(device, world, 1);
+    world.node.jumpClock(31 * DAY_MS);
+    sendMessages(device, world, 1);
     await pass(world, 70_000);
-    say(device, world, 1);
+    sendMessages(device, world, 1);
     await pass(world, 5000);
-    world.node.jump(-31 * DAY_MS);
+    world.node.jumpClock(-31 * DAY_MS);
     world.faults.crash('power', 100);
     await pass(world, 5000);
-    say(device, world, 1);
+    sendMessages(device, world, 1);
     await pass(world, 70_000);
-    say(device, world, 1);
+    sendMessages(device, world, 1);
     await pass(world, 5000);
     const last = (await world.readAll()).flatMap(({ rows }) => rows.map(({ timeMs }) => timeMs));
     const [right = 0, ahead = 0] = [last.pop(), last.at(-1)];
@@ -141,7 +141,7 @@ describe('single-node scenarios', () => {
     const settled = (): boolean => world.sdks.every((sdk) => sdk.isSettled);
     const talk = async (count: number): Promise<void> => {
       assert.ok(phone.client !== undefined);
-      for (let i = 0; i < count; i++) phone.say(phone.client.direct(peer), `m${i}`);
+      for (let i = 0; i < count; i++) phone.sendText(phone.client.direct(peer), `m${i}`);
       await world.time.runUntil(world.time.nowMs + 20_000, settled);
     };
     await world.time.runUntil(world.time.nowMs + 20_000, settled);
@@ -168,11 +168,11 @@ describe('single-node scenarios', () => {
     world.people.groups.add(group.id);
     await settle();
     // The phone is not notified of its removal and keeps sending.
-    phone.unplug(1000);
+    phone.goOffline(1000);
     const removal = group.members.remove(phone.userId);
     await pass(world, 500);
     await removal;
-    phone.say(phone.client.conversation(group.id), 'am I still here?');
+    phone.sendText(phone.client.conversation(group.id), 'am I still here?');
     await pass(world, 3000);
     const [said] = phone.said;
     assert.equal(said?.reason, 'NOT_A_MEMBER');
@@ -189,12 +189,12 @@ describe('single-node scenarios', () => {
     const device = await ready(world);
     const reader = world.devices[1];
     assert.ok(reader !== undefined);
-    say(device, world, 1);
+    sendMessages(device, world, 1);
     await pass(world, 2000);
     // Stall the return path to the gateway until its credit is exhausted.
-    world.gateways[0]?.link()?.stallBack(1500);
+    world.gateways[0]?.getLink()?.stallInbound(1500);
     for (let round = 0; round < 20; round++) {
-      say(device, world, 4);
+      sendMessages(device, world, 4);
       await pass(world, 60);
     }
     const cursorOf = (): number =>
@@ -208,7 +208,7 @@ describe('single-node scenarios', () => {
 
   it('a client listing all conversations keeps one that a new message moves between pages', async () => {
     const world = quiet({ users: 26, socketDelayMaxMs: 30 });
-    world.begin();
+    world.start();
     const [reader, ...peers] = world.devices;
     assert.ok(reader !== undefined);
     reader.sleep(10_000);

@@ -14,11 +14,20 @@ import {
   type TransportEvents,
 } from '@parley/sdk';
 import type { HistoryEvent } from '../checker/history.ts';
-import type { Chance } from './chance.ts';
+import type { SimRandom } from './chance.ts';
 import { DeviceStorage } from './device-storage.ts';
 import type { DeviceSocketEvents, VirtualSocket } from './virtual-socket.ts';
 import type { Scope } from './virtual-time.ts';
-import { contentDigest, count, list, object, seenOf, text, texts, type Json } from './wire.ts';
+import {
+  digestContent,
+  asNumber,
+  asList,
+  asObject,
+  toSeenRow,
+  asString,
+  asStrings,
+  type Json,
+} from './wire.ts';
 
 export interface SdkWorld {
   nowMs(): number;
@@ -26,7 +35,7 @@ export interface SdkWorld {
   /** Returns undefined if no gateway is reachable. */
   open(scope: Scope, events: DeviceSocketEvents): VirtualSocket | undefined;
   readonly events: HistoryEvent[];
-  broken(what: string): void;
+  reportViolation(what: string): void;
 }
 
 export interface SdkDeviceParts {
@@ -34,14 +43,14 @@ export interface SdkDeviceParts {
   readonly userId: string;
   readonly deviceId: string;
   readonly token: string;
-  readonly chance: Chance;
+  readonly chance: SimRandom;
   /** Whether the owner crashes the device, loses the network, and restores backups. */
   readonly isRough: boolean;
   readonly world: SdkWorld;
 }
 
 /** A send made through this device. */
-export interface Said {
+export interface TrackedSend {
   readonly key: string;
   readonly conversation: string;
   readonly is: 'message' | 'edit' | 'delete' | 'reaction';
@@ -85,7 +94,7 @@ function isBeingMade(client: Client, id: string): boolean {
 export class SdkDevice {
   readonly name: string;
   readonly userId: string;
-  readonly said: Said[] = [];
+  readonly said: TrackedSend[] = [];
   readonly habits: Habits;
   readonly storage: DeviceStorage = new DeviceStorage();
   readonly #parts: SdkDeviceParts;
@@ -163,13 +172,13 @@ export class SdkDevice {
   }
 
   /** Disconnects the network for a while. The user keeps sending and may take a backup during that time. */
-  unplug(ms: number): void {
+  goOffline(ms: number): void {
     const { world, chance } = this.#parts;
     this.#pluggedInMs = world.nowMs() + ms;
     this.#socket?.cut(false);
     const fate = chance.fork(`unplugged-${world.nowMs()}`);
-    if (!fate.is(this.habits.backups)) return;
-    const isWhole = fate.is(this.habits.wholes);
+    if (!fate.chance(this.habits.backups)) return;
+    const isWhole = fate.chance(this.habits.wholes);
     this.#scope.after(fate.between(1, ms), () => void this.backup(isWhole));
   }
 
@@ -181,15 +190,15 @@ export class SdkDevice {
     const scope = world.newScope();
     this.#scope = scope;
     const { backups, restores, wholes, again } = this.habits;
-    const isWhole = fate.is(wholes);
-    if (fate.is(backups)) scope.after(fate.delay(100, 5000), () => void this.backup(isWhole));
-    const restore = fate.is(restores) ? this.#restore : undefined;
+    const isWhole = fate.chance(wholes);
+    if (fate.chance(backups)) scope.after(fate.delay(100, 5000), () => void this.backup(isWhole));
+    const restore = fate.chance(restores) ? this.#restore : undefined;
     if (restore === undefined) return this.#begin(scope);
-    if (!fate.is(again)) this.#restore = undefined;
+    if (!fate.chance(again)) this.#restore = undefined;
     this.#restored.push({ madeMs: this.#backupMs, atMs: world.nowMs() });
     restore().then(
       () => scope.after(0, () => this.#begin(scope)),
-      (error: unknown) => world.broken(`${this.name} was not restored: ${String(error)}`),
+      (error: unknown) => world.reportViolation(`${this.name} was not restored: ${String(error)}`),
     );
   }
 
@@ -225,16 +234,16 @@ export class SdkDevice {
         if (this.#client !== client) return;
         this.#hasStarted = true;
         for (const id of new Set(this.said.map(({ conversation }) => conversation)))
-          this.#lookAgain(client.conversation(id));
+          this.#reconcileSends(client.conversation(id));
       },
       (error: unknown) => {
-        if (!scope.isDead) world.broken(`${this.name} did not start: ${String(error)}`);
+        if (!scope.isDead) world.reportViolation(`${this.name} did not start: ${String(error)}`);
       },
     );
   }
 
   /** After a crash or a restore, the device does not know that its owner retried or discarded a failed send. */
-  #lookAgain(conversation: Conversation): void {
+  #reconcileSends(conversation: Conversation): void {
     const timeline = conversation.timeline('latest');
     for (const row of timeline.get().rows) {
       const state = row.is === 'message' ? row.pending?.state.get() : undefined;
@@ -247,21 +256,21 @@ export class SdkDevice {
   /** Kills the client, so that it does not run any more code. */
   kill(): void {
     this.#diedMs.push(this.#parts.world.nowMs());
-    this.#scope.die();
+    this.#scope.kill();
     this.#client = undefined;
     this.#hasStarted = false;
-    this.#socket?.leave();
+    this.#socket?.disconnect();
     this.#socket = undefined;
     this.#signal = [];
   }
 
   /** Forwards a platform signal: online, offline or focus. */
-  hear(signal: HostSignal): void {
+  emitSignal(signal: HostSignal): void {
     for (const hear of [...this.#signal]) hear(signal);
   }
 
   /** Sends a message to a conversation. The message's row exists when this returns. */
-  say(conversation: Conversation, body: string): void {
+  sendText(conversation: Conversation, body: string): void {
     this.#note(conversation.id, conversation.send({ text: { body } }), {
       message: { text: { body } },
     });
@@ -286,7 +295,7 @@ export class SdkDevice {
   }
 
   /** Retries a failed send, as a user would from the UI. */
-  retry(said: Said): void {
+  retry(said: TrackedSend): void {
     const ref = this.#waiting(said);
     if (ref?.state.get().is !== 'FAILED') return;
     said.outcome = 'open';
@@ -295,17 +304,19 @@ export class SdkDevice {
   }
 
   /** Cancels a send unless it may already have been transmitted. A failed send can always be cancelled. */
-  cancel(said: Said): void {
+  cancel(said: TrackedSend): void {
     const ref = this.#waiting(said);
     if (ref === undefined) return;
     const hasFailed = ref.state.get().is === 'FAILED';
     if (!ref.cancel()) {
       if (hasFailed)
-        this.#parts.world.broken(`${this.name}: ${said.key} failed and cannot be given up`);
+        this.#parts.world.reportViolation(
+          `${this.name}: ${said.key} failed and cannot be given up`,
+        );
     } else if (!hasFailed) this.#failed(said, 'CANCELED');
   }
 
-  #waiting({ conversation, key }: Said): MessageRef | undefined {
+  #waiting({ conversation, key }: TrackedSend): MessageRef | undefined {
     const timeline = this.client?.conversation(conversation).timeline('latest');
     const row = timeline?.get().rows.find((one) => one.key === key);
     timeline?.close();
@@ -317,7 +328,7 @@ export class SdkDevice {
     const op = `${this.name}/${ref.key}`;
     const is = (['message', 'edit', 'reaction'] as const).find((kind) => kind in body) ?? 'delete';
     const { key } = ref;
-    const said: Said = {
+    const said: TrackedSend = {
       key,
       conversation,
       is,
@@ -337,7 +348,7 @@ export class SdkDevice {
       clientSeq: 0,
       clientMessageId: ref.key,
       conversation,
-      content: contentDigest(body),
+      content: digestContent(body),
     });
     const kept = (): void => {
       const state = ref.state.get();
@@ -348,7 +359,7 @@ export class SdkDevice {
     this.#follow(said, ref);
   }
 
-  #follow(said: Said, ref: MessageRef): void {
+  #follow(said: TrackedSend, ref: MessageRef): void {
     const op = `${this.name}/${said.key}`;
     ref.accepted.then(
       ({ sequence, timeMs }) => {
@@ -356,18 +367,18 @@ export class SdkDevice {
         const at = this.#parts.world.nowMs();
         this.#parts.world.events.push({ is: 'committed', at, op, sequence, timeMs });
       },
-      (error: unknown) => this.#failed(said, text(object(error)['reason'])),
+      (error: unknown) => this.#failed(said, asString(asObject(error)['reason'])),
     );
   }
 
-  #failed(said: Said, reason: string): void {
+  #failed(said: TrackedSend, reason: string): void {
     said.outcome = 'failed';
     said.reason = reason;
     said.failedMs = this.#parts.world.nowMs();
   }
 
   /** Called at the end of the run. Rejected or cancelled sends must not appear in the log. */
-  conclude(): void {
+  finish(): void {
     const { events, nowMs } = this.#parts.world;
     for (const said of this.said) {
       if (said.outcome !== 'failed' || !this.#isCertain(said)) continue;
@@ -377,12 +388,12 @@ export class SdkDevice {
   }
 
   /** Whether the send must still exist. It may be lost if a backup that does not include it was restored. */
-  mustBe({ isKept, outcome, saidMs }: Said): boolean {
+  mustExist({ isKept, outcome, saidMs }: TrackedSend): boolean {
     const isForgotten = this.#restored.some(({ madeMs }) => madeMs <= saidMs + STORED_MS);
     return isKept && outcome === 'open' && !isForgotten;
   }
 
-  #isCertain({ reason, saidMs, failedMs }: Said): boolean {
+  #isCertain({ reason, saidMs, failedMs }: TrackedSend): boolean {
     if (reason === 'COMMIT_UNKNOWN') return false;
     // The device may have crashed before recording the failure, and then resent the message.
     if (this.#diedMs.some((ms) => failedMs <= ms && ms < failedMs + STORED_MS)) return false;
@@ -396,7 +407,7 @@ export class SdkDevice {
 
   // ---- Platform
 
-  #host(scope: Scope, chance: Chance): HostPort {
+  #host(scope: Scope, random: SimRandom): HostPort {
     return {
       nowMs: () => scope.nowMs(),
       monotonicMs: () => scope.monotonicMs(),
@@ -404,8 +415,8 @@ export class SdkDevice {
         const timer = scope.after(ms, fn);
         return () => timer.cancel();
       },
-      random: () => chance.unit(),
-      randomBytes: (bytes) => chance.bytes(bytes),
+      random: () => random.unit(),
+      randomBytes: (bytes) => random.bytes(bytes),
       onSignal: (fn) => {
         this.#signal.push(fn);
         return () => {
@@ -433,7 +444,7 @@ export class SdkDevice {
           },
           close: () => {
             isDone = true;
-            socket?.leave();
+            socket?.disconnect();
           },
         };
       },
@@ -442,15 +453,15 @@ export class SdkDevice {
 
   #listen(reader: string, events: TransportEvents, isDone: () => boolean): DeviceSocketEvents {
     return {
-      opened: () => !isDone() && events.opened(),
+      onOpen: () => !isDone() && events.opened(),
       message: (message) => {
         if (isDone()) return;
         const parsed: unknown = JSON.parse(message);
-        const frames = Array.isArray(parsed) ? list(parsed) : [object(parsed)];
+        const frames = Array.isArray(parsed) ? asList(parsed) : [asObject(parsed)];
         for (const frame of frames) this.#watch(reader, frame);
         events.frames(frames);
       },
-      closed: (code, reason) => {
+      onClose: (code, reason) => {
         if (!isDone()) events.closed(code, reason);
       },
     };
@@ -463,22 +474,23 @@ export class SdkDevice {
     const jumped = (conversation: string): void => {
       events.push({ is: 'jumped', at, reader, conversation, to: 0 });
     };
-    for (const item of list(object(frame['rows'])['items']))
-      for (const row of list(item['rows']))
+    for (const item of asList(asObject(frame['rows'])['items']))
+      for (const row of asList(item['rows']))
         events.push({
           is: 'seen',
           at,
           reader,
           user: this.userId,
           from: 'push',
-          conversation: text(item['conversationId']),
-          epoch: count(item['epoch']),
-          ...seenOf(row),
+          conversation: asString(item['conversationId']),
+          epoch: asNumber(item['epoch']),
+          ...toSeenRow(row),
         });
-    for (const item of list(object(frame['heads'])['items'])) jumped(text(item['conversationId']));
-    for (const item of list(object(frame['conversations'])['items']))
-      jumped(text(item['conversationId']));
-    for (const id of texts(object(frame['conversations'])['removed'])) jumped(id);
-    if ('gap' in frame) jumped(text(object(frame['gap'])['conversationId']));
+    for (const item of asList(asObject(frame['heads'])['items']))
+      jumped(asString(item['conversationId']));
+    for (const item of asList(asObject(frame['conversations'])['items']))
+      jumped(asString(item['conversationId']));
+    for (const id of asStrings(asObject(frame['conversations'])['removed'])) jumped(id);
+    if ('gap' in frame) jumped(asString(asObject(frame['gap'])['conversationId']));
   }
 }

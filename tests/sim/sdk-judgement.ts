@@ -1,24 +1,28 @@
 /** Checks what the SDK shows its user at the end of a run against the ground truth. */
 import type { Client, MessageRow, Row, Timeline } from '@parley/sdk';
-import { EARNED_REFUSALS } from './device-outbox.ts';
+import { EXPECTED_REJECTIONS } from './device-outbox.ts';
 import {
   mayHaveSeen,
-  messagesOf,
-  reactionsFor,
-  unreadOf,
-  type TrueConversation,
+  deriveMessages,
+  getReactions,
+  countUnread,
+  type ExpectedConversation,
 } from './final-log.ts';
 import type { SdkDevice } from './sdk-device.ts';
 
 const PAGES_MAX = 100;
 const PAUSE_MS = 50;
 /** Also includes the errors reported when the outbox gives up and when the sender cancels. */
-const EXPECTED: ReadonlySet<string> = new Set([...EARNED_REFUSALS, 'COMMIT_UNKNOWN', 'CANCELED']);
+const EXPECTED: ReadonlySet<string> = new Set([
+  ...EXPECTED_REJECTIONS,
+  'COMMIT_UNKNOWN',
+  'CANCELED',
+]);
 
 /** Returns every row that a client shows. Requires virtual time to advance. */
-export async function shownBy(
+export async function readShownRows(
   client: Client,
-  logs: readonly TrueConversation[],
+  logs: readonly ExpectedConversation[],
   device: SdkDevice,
 ): Promise<Map<string, readonly Row[]>> {
   const shown = new Map<string, readonly Row[]>();
@@ -49,13 +53,13 @@ async function wholeOf(timeline: Timeline, device: SdkDevice): Promise<readonly 
   return [...rows.values()];
 }
 
-export function judgeSdk(
+export function checkSdk(
   device: SdkDevice,
-  logs: readonly TrueConversation[],
+  logs: readonly ExpectedConversation[],
   shown: ReadonlyMap<string, readonly Row[]>,
   broken: (what: string) => void,
 ): void {
-  judgeSaid(device, logs, broken);
+  checkSends(device, logs, broken);
   const { client } = device;
   if (client === undefined) return;
   for (const log of logs) {
@@ -69,17 +73,17 @@ export function judgeSdk(
     const where = `${device.name} in ${log.id}`;
     if (info.role === undefined) broken(`${where}: does not know that it is a member`);
     if (info.head !== log.head) broken(`${where}: head ${info.head}, is ${log.head}`);
-    const unread = unreadOf(log, device.userId, member.readThrough);
+    const unread = countUnread(log, device.userId, member.readThrough);
     if (info.unread !== unread)
       broken(`${where}: ${info.unread} unread, must be ${unread} above ${member.readThrough}`);
-    judgeRows({ where, log, userId: device.userId, broken }, shown.get(log.id) ?? []);
+    checkRows({ where, log, userId: device.userId, broken }, shown.get(log.id) ?? []);
   }
 }
 
 /** Checks that everything in the durable outbox either arrived or was rejected for a valid reason. */
-function judgeSaid(
+function checkSends(
   device: SdkDevice,
-  logs: readonly TrueConversation[],
+  logs: readonly ExpectedConversation[],
   broken: (what: string) => void,
 ): void {
   const there = new Set(logs.flatMap(({ rows }) => rows.map((row) => row.clientMessageId)));
@@ -89,7 +93,7 @@ function judgeSaid(
     const isForNoReason = reason === 'COMMIT_UNKNOWN' && !hasLeft(log, device.userId);
     if (outcome === 'failed' && (!EXPECTED.has(reason) || isForNoReason))
       broken(`${device.name}: ${key} in ${conversation} failed with ${reason}`);
-    if (is === 'message' && device.mustBe(said) && !there.has(key))
+    if (is === 'message' && device.mustExist(said) && !there.has(key))
       broken(`${device.name}: ${key} in ${conversation} was kept, and is neither there nor failed`);
     // Deleting an already deleted message is accepted without creating a row. The same applies to a duplicate reaction.
     if ((is === 'message' || is === 'edit') && isKept && outcome === 'accepted' && !there.has(key))
@@ -98,20 +102,20 @@ function judgeSaid(
 }
 
 /** Returns true if the user has ever lost access to any of their own messages. */
-function hasLeft(log: TrueConversation | undefined, userId: string): boolean {
+function hasLeft(log: ExpectedConversation | undefined, userId: string): boolean {
   const member = log?.members.get(userId);
   return log?.kind === 'group' && (member?.isMember !== true || member.intervals.length > 1);
 }
 
 interface Place {
   readonly where: string;
-  readonly log: TrueConversation;
+  readonly log: ExpectedConversation;
   readonly userId: string;
   readonly broken: (what: string) => void;
 }
 
-function judgeRows({ where, log, userId, broken }: Place, rows: readonly Row[]): void {
-  const truth = messagesOf(log);
+function checkRows({ where, log, userId, broken }: Place, rows: readonly Row[]): void {
+  const truth = deriveMessages(log);
   const found = new Set<number>();
   for (const row of rows) {
     if (row.is !== 'message') continue;
@@ -127,7 +131,7 @@ function judgeRows({ where, log, userId, broken }: Place, rows: readonly Row[]):
       broken(`${where}: shows ${row.key} at ${row.sequence}, where something else stands`);
     else if (row.deleted !== message.isDeleted)
       broken(`${where}/${row.sequence}: deleted is ${row.deleted}`);
-    else if (shownReactions(row) !== reactionsFor(message, userId).sort().join())
+    else if (shownReactions(row) !== getReactions(message, userId).sort().join())
       broken(`${where}/${row.sequence}: shows reactions ${shownReactions(row)}`);
     else if (!row.deleted && message.text !== '' && row.content?.text?.body !== message.text)
       broken(`${where}/${row.sequence}: shows "${row.content?.text?.body?.slice(0, 30)}"`);
@@ -150,7 +154,7 @@ function shownReactions({ reactions }: MessageRow): string {
 }
 
 /** Considers only the current membership interval. Rows that were readable before a removal may or may not be present. */
-function isReadable(log: TrueConversation, userId: string, sequence: number): boolean {
+function isReadable(log: ExpectedConversation, userId: string, sequence: number): boolean {
   const last = log.members.get(userId)?.intervals.at(-1);
   return log.kind === 'direct' || log.isHistoryAll || (last !== undefined && sequence >= last.from);
 }

@@ -1,22 +1,22 @@
 /** Random user actions on devices that run the SDK. */
 import type { Conversation, MessageRow } from '@parley/sdk';
-import type { Chance } from './chance.ts';
-import { EMOJIS, type Deleted } from './people.ts';
+import type { SimRandom } from './chance.ts';
+import { EMOJIS, type Deletion } from './people.ts';
 import type { SdkDevice } from './sdk-device.ts';
 import type { Account } from './virtual-accounts.ts';
 
 export interface SdkPeopleParts {
-  readonly chance: Chance;
+  readonly chance: SimRandom;
   readonly accounts: readonly Account[];
   /** The groups in this simulation run. Groups created here are added to the set. */
   readonly groups: Set<string>;
-  readonly deleted: Deleted[];
+  readonly deleted: Deletion[];
   readonly nowMs: () => number;
 }
 
-export class SdkPeople {
+export class SdkUserActions {
   readonly #parts: SdkPeopleParts;
-  #said = 0;
+  #sent = 0;
 
   constructor(parts: SdkPeopleParts) {
     this.#parts = parts;
@@ -29,8 +29,8 @@ export class SdkPeople {
       return;
     }
     const { unplugs, kills } = device.habits;
-    if (chance.is(kills)) return device.kill();
-    if (chance.is(unplugs)) return device.unplug(chance.between(50, 2000));
+    if (chance.chance(kills)) return device.kill();
+    if (chance.chance(unplugs)) return device.goOffline(chance.between(50, 2000));
     const u = chance.unit();
     if (u < 0.5) this.#talk(device);
     else if (u < 0.56) this.#createGroup(device);
@@ -38,16 +38,16 @@ export class SdkPeople {
     else if (u < 0.74) this.#changeMessage(device);
     else if (u < 0.86) this.#thinkAgain(device);
     else if (u < 0.94) this.#read(device);
-    else device.hear(chance.pick(['online', 'offline', 'wake']));
+    else device.emitSignal(chance.pick(['online', 'offline', 'wake']));
   }
 
   #talk(device: SdkDevice): void {
     const { chance } = this.#parts;
     const conversation = this.#somewhere(device);
     if (conversation === undefined || !conversation.info.get().canSend) return;
-    for (let left = chance.is(0.3) ? chance.between(2, 20) : 1; left > 0; left--) {
-      const more = chance.is(0.1) ? 'y'.repeat(chance.between(100, 2000)) : '';
-      device.say(conversation, `${device.name} ${++this.#said} ${more}`);
+    for (let left = chance.chance(0.3) ? chance.between(2, 20) : 1; left > 0; left--) {
+      const more = chance.chance(0.1) ? 'y'.repeat(chance.between(100, 2000)) : '';
+      device.sendText(conversation, `${device.name} ${++this.#sent} ${more}`);
     }
   }
 
@@ -56,7 +56,7 @@ export class SdkPeople {
     const { client } = device;
     if (client === undefined) return undefined;
     const groups = this.#groupsOf(device);
-    if (groups.length > 0 && chance.is(0.6)) return client.conversation(chance.pick(groups));
+    if (groups.length > 0 && chance.chance(0.6)) return client.conversation(chance.pick(groups));
     return client.direct(chance.pick(accounts).userId);
   }
 
@@ -74,10 +74,10 @@ export class SdkPeople {
     const { chance, accounts, groups } = this.#parts;
     const { client } = device;
     if (client === undefined) return;
-    const members = accounts.filter(() => chance.is(0.6)).map(({ userId }) => userId);
-    const made = client.createGroup({ name: `s${++this.#said}`, members });
+    const members = accounts.filter(() => chance.chance(0.6)).map(({ userId }) => userId);
+    const made = client.createGroup({ name: `s${++this.#sent}`, members });
     groups.add(made.id);
-    if (chance.is(0.5)) device.say(made, `${device.name} ${++this.#said} first`);
+    if (chance.chance(0.5)) device.sendText(made, `${device.name} ${++this.#sent} first`);
   }
 
   #changeMembers(device: SdkDevice): void {
@@ -101,13 +101,13 @@ export class SdkPeople {
     const rows = (timeline?.get().rows ?? []).filter((row) => row.is === 'message' && !row.deleted);
     timeline?.close();
     if (conversation === undefined || rows.length === 0) return;
-    device.react(conversation, chance.pick(rows).key, chance.pick(EMOJIS), chance.is(0.7));
+    device.react(conversation, chance.pick(rows).key, chance.pick(EMOJIS), chance.chance(0.7));
   }
 
   #changeMessage(device: SdkDevice): void {
     const { chance, deleted, nowMs } = this.#parts;
     const { client } = device;
-    if (chance.is(0.4)) return this.#react(device);
+    if (chance.chance(0.4)) return this.#react(device);
     const said = device.said.filter(({ is, outcome }) => is === 'message' && outcome !== 'failed');
     if (client === undefined || said.length === 0) return;
     const { key, conversation: id } = chance.pick(said);
@@ -118,7 +118,7 @@ export class SdkPeople {
       .rows.find((one): one is MessageRow => one.is === 'message' && one.key === key);
     timeline.close();
     if (row === undefined || row.deleted || !row.mine) return;
-    if (chance.is(0.6)) device.edit(conversation, key, `edited ${++this.#said}`);
+    if (chance.chance(0.6)) device.edit(conversation, key, `edited ${++this.#sent}`);
     else
       device.remove(conversation, key, () => {
         if (row.sequence !== undefined)
@@ -131,7 +131,7 @@ export class SdkPeople {
     const { chance } = this.#parts;
     const failed = device.said.filter(({ outcome }) => outcome === 'failed');
     const open = device.said.filter(({ outcome }) => outcome === 'open').slice(-10);
-    if (failed.length > 0 && chance.is(0.7)) device.retry(chance.pick(failed));
+    if (failed.length > 0 && chance.chance(0.7)) device.retry(chance.pick(failed));
     else if (failed.length > 0) device.cancel(chance.pick(failed));
     if (open.length > 0) device.cancel(chance.pick(open));
   }

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
-import { Chance } from './chance.ts';
-import { swarmOf, type Swarm } from './swarm.ts';
-import { World } from './world.ts';
+import { SimRandom } from './chance.ts';
+import { createSwarm, type Swarm } from './swarm.ts';
+import { Simulation } from './world.ts';
 
 const SEEDS = [1, 2, 3];
 
 function publishingSwarm(seed: number, nodes: number): Swarm {
-  const swarm = swarmOf(seed, new Chance(seed).fork('swarm'), 20, nodes);
+  const swarm = createSwarm(seed, new SimRandom(seed).fork('swarm'), 20, nodes);
   const kinds = ['kill', 'power-cut', 'link-cut', 'gateway-kill'] as const;
   const faults = kinds.map((kind, i) => ({ kind, atMs: (swarm.chaosMs * (i + 1)) / 5, seed }));
   return { ...swarm, sdkShare: 0, isAboutPhones: false, publishBursts: 3, faults };
@@ -19,7 +19,7 @@ describe('a simulated service that retries pipelined publishes', () => {
     it(`stores each message once through broken streams and crashes (nodes: ${nodes})`, async () => {
       let breaks = 0;
       for (const seed of SEEDS) {
-        const { violations, counts } = await new World(publishingSwarm(seed, nodes)).run();
+        const { violations, counts } = await new Simulation(publishingSwarm(seed, nodes)).run();
         assert.deepEqual(violations, [], `seed ${seed}`);
         breaks += counts['publishBreaks'] ?? 0;
       }
@@ -29,7 +29,10 @@ describe('a simulated service that retries pipelined publishes', () => {
   it('stores duplicates at a feature level without recent ids, and the checker reports them', async () => {
     const swarm = publishingSwarm(1, 1);
     const settings = { ...swarm.node.settings, featureLevel: FEATURE_LEVEL.hardening - 1 };
-    const { violations } = await new World({ ...swarm, node: { ...swarm.node, settings } }).run();
+    const { violations } = await new Simulation({
+      ...swarm,
+      node: { ...swarm.node, settings },
+    }).run();
     assert.match(violations.join('\n'), /^duplicate: /m);
   });
 });

@@ -6,25 +6,25 @@ import { EventEmitter } from 'node:events';
 import { Metadata } from '@grpc/grpc-js';
 import { encodeUuid } from '../../core/ids.ts';
 import { publish } from '../../gateways/grpc/publish.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import { PublishRequestSchema } from '../../proto/gen/parley/broker/v1/broker_pb.ts';
 import type { HistoryEvent } from '../checker/history.ts';
-import type { Chance } from './chance.ts';
+import type { SimRandom } from './chance.ts';
 import { isFinal } from './device-calls.ts';
-import { conversationOf } from './device-world.ts';
+import { resolveConversationId } from './device-world.ts';
 import type { Account } from './virtual-accounts.ts';
 import type { VirtualGateway } from './virtual-gateway.ts';
 import type { Scope } from './virtual-time.ts';
-import { contentDigest, count, object, text, type Json } from './wire.ts';
+import { digestContent, asNumber, asObject, asString, type Json } from './wire.ts';
 
 interface PublisherOptions {
   readonly time: Scope;
-  readonly chance: Chance;
+  readonly chance: SimRandom;
   readonly users: readonly Account[];
   readonly gateways: readonly VirtualGateway[];
   readonly events: HistoryEvent[];
   readonly nowMs: () => number;
-  readonly broken: (what: string) => void;
+  readonly reportViolation: (what: string) => void;
 }
 
 interface Request {
@@ -67,7 +67,7 @@ export class ServicePublisher {
       this.#unanswered.add({ op, as, send: { to, clientMessageId, body } });
       events.push({
         ...{ is: 'invoked', at: nowMs(), op, user: as, outbox: '', clientSeq: 0, clientMessageId },
-        ...{ conversation: conversationOf(as, to), content: contentDigest(body) },
+        ...{ conversation: resolveConversationId(as, to), content: digestContent(body) },
       });
     }
   }
@@ -80,23 +80,23 @@ export class ServicePublisher {
     if (gateway === undefined) return;
     this.#gatewayScope = scope;
     const stream = this.#openStream([...this.#unanswered], scope);
-    const mustKnowImports = (): Promise<void> => Promise.resolve();
+    const requireImportSupport = (): Promise<void> => Promise.resolve();
     const { stores, users, surroundings } = gateway;
-    const parts: Parameters<typeof publish>[1] = {
+    const deps: Parameters<typeof publish>[1] = {
       stores,
       users,
       surroundings,
-      mustKnowImports,
+      requireImportSupport,
       senders: { isDisabled: (_user, done) => done(false) },
     };
-    publish(stream, parts, ['broker', 'act_as']);
+    publish(stream, deps, ['broker', 'act_as']);
   }
 
   /** The server's end of a stream. It may break after some responses, while the server is still processing the requests. */
   #openStream(requests: Request[], gatewayScope: Scope): Parameters<typeof publish>[0] {
     const { chance } = this.#options;
     const all = requests.length;
-    let answersLeft = chance.is(BREAK_PROBABILITY) ? chance.between(1, 20) : all;
+    let answersLeft = chance.chance(BREAK_PROBABILITY) ? chance.between(1, 20) : all;
     const disconnect = (): void => {
       if (requests.length > 0) this.breaks++;
       this.#disconnect = undefined;
@@ -113,7 +113,7 @@ export class ServicePublisher {
         return true;
       },
     });
-    const codec = codecOf(PublishRequestSchema);
+    const codec = getCodec(PublishRequestSchema);
     const received = requests.map(({ as, send }) => codec.decode(codec.encode({ as, send })));
     gatewayScope.after(chance.delay(0, 20), () => {
       for (const request of received) stream.emit('data', request);
@@ -122,21 +122,21 @@ export class ServicePublisher {
   }
 
   #answered(request: Request, answer: Json): void {
-    const { events, nowMs, broken } = this.#options;
+    const { events, nowMs, reportViolation } = this.#options;
     const { op } = request;
     if ('commit' in answer) {
-      const { sequence, timeMs } = object(answer['commit']);
+      const { sequence, timeMs } = asObject(answer['commit']);
       events.push({
         is: 'committed',
         at: nowMs(),
         op,
-        sequence: count(sequence),
-        timeMs: count(timeMs),
+        sequence: asNumber(sequence),
+        timeMs: asNumber(timeMs),
       });
     } else {
-      const reason = text(object(object(answer['error'])['info'])['reason']);
+      const reason = asString(asObject(asObject(answer['error'])['info'])['reason']);
       if (!isFinal(reason)) return;
-      broken(`${op} was rejected with ${reason}`);
+      reportViolation(`${op} was rejected with ${reason}`);
     }
     this.#unanswered.delete(request);
   }

@@ -1,9 +1,9 @@
 /** A short version of `npm run sim`, with enough simulation runs to catch regressions. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { Chance } from './chance.ts';
-import { swarmOf } from './swarm.ts';
-import { World, type Outcome } from './world.ts';
+import { SimRandom } from './chance.ts';
+import { createSwarm } from './swarm.ts';
+import { Simulation, type Outcome } from './world.ts';
 
 const WORLDS = 10;
 const ACTS = 60;
@@ -18,7 +18,7 @@ const PINNED: readonly number[] = [
 const PINNED_ACTS = 150;
 
 function run(seed: number): Promise<Outcome> {
-  return new World(swarmOf(seed, new Chance(seed).fork('swarm'), ACTS)).run();
+  return new Simulation(createSwarm(seed, new SimRandom(seed).fork('swarm'), ACTS)).run();
 }
 
 describe('a simulation run (R016, R138, R139, R141, R144, S1, S5, S7)', () => {
@@ -37,8 +37,8 @@ describe('a simulation run (R016, R138, R139, R141, R144, S1, S5, S7)', () => {
   it('holds every invariant in the runs that once violated one', async () => {
     for (const seed of PINNED) {
       // Disable the publishing service, because it would change the history that exposed the bug.
-      const swarm = swarmOf(seed, new Chance(seed).fork('swarm'), PINNED_ACTS, 1);
-      const { violations } = await new World({ ...swarm, publishBursts: 0 }).run();
+      const swarm = createSwarm(seed, new SimRandom(seed).fork('swarm'), PINNED_ACTS, 1);
+      const { violations } = await new Simulation({ ...swarm, publishBursts: 0 }).run();
       assert.deepEqual(violations, [], `npm run sim -- --seed ${seed} --nodes 1`);
     }
   });

@@ -3,10 +3,10 @@
  * have only one kind and some have nearly all ("swarm" testing).
  */
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
-import { KEPT_LOG_BYTES, LAN_TICKS } from '../../broker/runtime/store-options.ts';
+import { RETAINED_LOG_BYTES, LAN_TICKS } from '../../broker/runtime/store-options.ts';
 import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
 import { CLUSTER_FAULTS, type ClusterFaultKind } from './cluster-faults.ts';
-import { Chance } from './chance.ts';
+import { SimRandom } from './chance.ts';
 import { ENGINE_FAULTS, type EngineFaultKind } from './engine-faults.ts';
 import type { EngineSettings } from './virtual-engine.ts';
 import type { NodeSettings } from './virtual-node.ts';
@@ -69,25 +69,25 @@ export const EPOCH = 1_800_000_000;
 /** The share of runs that get three nodes when the node count is not specified. */
 const CLUSTERS = 1 / 3;
 
-export function swarmOf(seed: number, chance: Chance, acts: number, nodes?: number): Swarm {
-  const count = nodes ?? (chance.fork('nodes').is(CLUSTERS) ? 3 : 1);
-  const swarm = swarmOfOne(seed, chance, acts);
-  return count === 1 ? swarm : clusterOf(swarm, count, chance.fork('cluster'));
+export function createSwarm(seed: number, random: SimRandom, acts: number, nodes?: number): Swarm {
+  const count = nodes ?? (random.fork('nodes').chance(CLUSTERS) ? 3 : 1);
+  const swarm = swarmOfOne(seed, random, acts);
+  return count === 1 ? swarm : clusterOf(swarm, count, random.fork('cluster'));
 }
 
 /** Returns the same run with an engine added, plus engine faults: one of each kind about every `pauseMs`. */
-export function onEngine(swarm: Swarm, pauseMs = 4000): Swarm {
-  const chance = new Chance(swarm.seed).fork('engine');
+export function withEngine(swarm: Swarm, pauseMs = 4000): Swarm {
+  const random = new SimRandom(swarm.seed).fork('engine');
   const { chaosMs } = swarm;
-  const beginsOnEngine = chance.is(0.6);
+  const beginsOnEngine = random.chance(0.6);
   const kinds = ENGINE_FAULTS.filter(
-    (kind) => chance.is(0.5) || (kind === 'move' && !beginsOnEngine),
+    (kind) => random.chance(0.5) || (kind === 'move' && !beginsOnEngine),
   );
   const faults = kinds.flatMap((kind) =>
     Array.from({ length: Math.ceil(chaosMs / pauseMs) }, () => ({
       kind,
-      atMs: chance.unit() * chaosMs,
-      seed: chance.between(1, 2 ** 30),
+      atMs: random.unit() * chaosMs,
+      seed: random.between(1, 2 ** 30),
     })),
   );
   const { limits } = swarm.node;
@@ -97,34 +97,34 @@ export function onEngine(swarm: Swarm, pauseMs = 4000): Swarm {
     node: { ...swarm.node, limits: { ...limits, shards: Math.min(limits.shards, 4) } },
     engine: {
       beginsOnEngine,
-      storageMaxMs: chance.pick([1, 20, 200]),
+      storageMaxMs: random.pick([1, 20, 200]),
       snapshots: {
-        bytesMin: chance.pick([500, 5000, 1 << 20]),
-        ageMs: chance.pick([5000, 60_000, 12 * 3_600_000]),
-        keptMs: chance.pick([0, 1000, 60_000]),
-        lookMs: chance.pick([100, 1000]),
-        partBytes: chance.pick([4096, 1 << 20]),
+        bytesMin: random.pick([500, 5000, 1 << 20]),
+        ageMs: random.pick([5000, 60_000, 12 * 3_600_000]),
+        keptMs: random.pick([0, 1000, 60_000]),
+        lookMs: random.pick([100, 1000]),
+        partBytes: random.pick([4096, 1 << 20]),
       },
     },
   };
 }
 
 /** Returns the same users and phones, running against several nodes. */
-function clusterOf(swarm: Swarm, nodes: number, chance: Chance): Swarm {
+function clusterOf(swarm: Swarm, nodes: number, random: SimRandom): Swarm {
   const { chaosMs, node } = swarm;
-  const kinds = CLUSTER_FAULTS.filter(() => chance.is(0.5));
+  const kinds = CLUSTER_FAULTS.filter(() => random.chance(0.5));
   const faults = kinds.flatMap((kind) =>
     Array.from({ length: Math.ceil(chaosMs / 4000) }, () => ({
       kind,
-      atMs: chance.unit() * chaosMs,
-      seed: chance.between(1, 2 ** 30),
+      atMs: random.unit() * chaosMs,
+      seed: random.between(1, 2 ** 30),
     })),
   );
   return {
     ...swarm,
     nodes,
     spares: kinds.includes('members') ? 1 : 0,
-    gateways: chance.between(1, nodes),
+    gateways: random.between(1, nodes),
     faults: [...swarm.faults, ...faults].sort((a, b) => a.atMs - b.atMs),
     node: {
       ...node,
@@ -132,69 +132,69 @@ function clusterOf(swarm: Swarm, nodes: number, chance: Chance): Swarm {
         ...node.limits,
         // Each shard adds heartbeat traffic.
         shards: Math.min(node.limits.shards, 4),
-        keptLogBytes: chance.pick([4096, 32_768, KEPT_LOG_BYTES]),
+        keptLogBytes: random.pick([4096, 32_768, RETAINED_LOG_BYTES]),
       },
     },
   };
 }
 
-function swarmOfOne(seed: number, chance: Chance, acts: number): Swarm {
-  const kinds = FAULTS.filter(() => chance.is(0.35));
-  const chaosMs = Math.max(2000, acts * chance.between(20, 120));
-  const count = kinds.length === 0 ? 0 : Math.ceil((chaosMs / 1000) * chance.between(1, 3) * 0.4);
+function swarmOfOne(seed: number, random: SimRandom, acts: number): Swarm {
+  const kinds = FAULTS.filter(() => random.chance(0.35));
+  const chaosMs = Math.max(2000, acts * random.between(20, 120));
+  const count = kinds.length === 0 ? 0 : Math.ceil((chaosMs / 1000) * random.between(1, 3) * 0.4);
   const faults = Array.from({ length: count }, () => ({
-    kind: chance.pick(kinds),
-    atMs: chance.unit() * chaosMs,
-    seed: chance.between(1, 2 ** 30),
+    kind: random.pick(kinds),
+    atMs: random.unit() * chaosMs,
+    seed: random.between(1, 2 ** 30),
   })).sort((a, b) => a.atMs - b.atMs);
-  const isAboutPhones = chance.fork('phones').is(0.25);
+  const isAboutPhones = random.fork('phones').chance(0.25);
   return {
     seed,
-    users: chance.between(2, 5),
-    devicesEach: chance.between(1, 2),
-    sdkShare: isAboutPhones ? 1 : chance.pick([0, 0.5, 1]),
+    users: random.between(2, 5),
+    devicesEach: random.between(1, 2),
+    sdkShare: isAboutPhones ? 1 : random.pick([0, 0.5, 1]),
     isAboutPhones,
     nodes: 1,
     spares: 0,
-    gateways: chance.between(1, 2),
+    gateways: random.between(1, 2),
     acts,
-    publishBursts: chance.fork('service').pick([0, 0, 0, 1]),
+    publishBursts: random.fork('service').pick([0, 0, 0, 1]),
     chaosMs,
-    socketDelayMaxMs: chance.pick([2, 30, 200]),
-    isOneProcess: chance.is(0.5),
+    socketDelayMaxMs: random.pick([2, 30, 200]),
+    isOneProcess: random.chance(0.5),
     faults,
-    node: nodeSettings(chance),
+    node: nodeSettings(random),
   };
 }
 
 /** More than the node count of any run, so every node holds everything. */
 const REPLICAS = 16;
 
-function nodeSettings(chance: Chance): NodeSettings {
-  const small = (size: number, often = 0.3): number => (chance.is(often) ? size : 64 << 20);
+function nodeSettings(random: SimRandom): NodeSettings {
+  const small = (size: number, often = 0.3): number => (random.chance(often) ? size : 64 << 20);
   return {
     limits: {
-      shards: chance.pick([1, 2, 4, 16]),
+      shards: random.pick([1, 2, 4, 16]),
       replicas: REPLICAS,
-      flushIntervalMs: chance.pick([40, 250, 1000]),
+      flushIntervalMs: random.pick([40, 250, 1000]),
       flushBytesMax: small(4096),
       residentBytesMax: small(2048),
       hotTailBytesMax: small(2048),
       blockCacheBytesMax: small(2048),
-      uncommittedShardBytesMax: chance.is(0.2) ? 32_768 : 16 << 20,
+      uncommittedShardBytesMax: random.chance(0.2) ? 32_768 : 16 << 20,
       uncommittedStoreBytesMax: 256 << 20,
-      keptLogBytes: KEPT_LOG_BYTES,
-      groupHeadsMembersMin: chance.pick([3, 100]),
+      keptLogBytes: RETAINED_LOG_BYTES,
+      groupHeadsMembersMin: random.pick([3, 100]),
       historyMs: 0,
       undeliveredMs: 0,
       ...LAN_TICKS,
     },
     wal: {
-      segmentBytes: chance.pick([8192, 65_536, 1 << 20]),
-      rollMs: chance.pick([2000, 3_600_000]),
-      retentionBytes: chance.pick([0, 65_536, 1 << 30]),
+      segmentBytes: random.pick([8192, 65_536, 1 << 20]),
+      rollMs: random.pick([2000, 3_600_000]),
+      retentionBytes: random.pick([0, 65_536, 1 << 30]),
       retentionMs: 24 * 3_600_000,
-      reserveBytes: chance.pick([0, 16_384]),
+      reserveBytes: random.pick([0, 16_384]),
       freeShareMin: 0.05,
     },
     settings: {
@@ -208,13 +208,13 @@ function nodeSettings(chance: Chance): NodeSettings {
     },
     connection: {
       ...DEFAULT_LIMITS,
-      socketBufferSoftBytes: chance.is(0.3) ? 2048 : DEFAULT_LIMITS.socketBufferSoftBytes,
-      socketBufferHardBytes: chance.is(0.3) ? 65_536 : DEFAULT_LIMITS.socketBufferHardBytes,
+      socketBufferSoftBytes: random.chance(0.3) ? 2048 : DEFAULT_LIMITS.socketBufferSoftBytes,
+      socketBufferHardBytes: random.chance(0.3) ? 65_536 : DEFAULT_LIMITS.socketBufferHardBytes,
     },
     diskBytes: 2 ** 40,
-    linkWindowBytes: chance.is(0.2) ? 32_768 : 16 << 20,
-    linkDelayMaxMs: chance.pick([0.5, 10, 60]),
-    syncMaxMs: chance.pick([1, 5, 30]),
-    stateMaxMs: chance.pick([0.2, 3, 20]),
+    linkWindowBytes: random.chance(0.2) ? 32_768 : 16 << 20,
+    linkDelayMaxMs: random.pick([0.5, 10, 60]),
+    syncMaxMs: random.pick([1, 5, 30]),
+    stateMaxMs: random.pick([0.2, 3, 20]),
   };
 }

@@ -3,19 +3,19 @@ import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, encodeId } from '../../core/ids.ts';
 import type {
-  Acquaintance,
-  ChosenPresence,
+  Relationship,
+  PresenceSettings,
   IdentityContext,
   IdentityPort,
-  SignInWays,
-  SignupTerms,
+  SignInMethods,
+  SignupPolicy,
   TokenVerifier,
   UserStatus,
 } from '../../gateways/ports.ts';
 import type { IdentityMethod } from '../../gateways/api/method-names.ts';
 import type { Caller } from '../../gateways/api/caller.ts';
-import type { Chance } from './chance.ts';
-import { WORLD_STARTS_MS, type Scope } from './virtual-time.ts';
+import type { SimRandom } from './chance.ts';
+import { SIMULATION_START_MS, type Scope } from './virtual-time.ts';
 
 export interface Account {
   readonly user: Uint8Array;
@@ -23,15 +23,15 @@ export interface Account {
   readonly name: string;
 }
 
-const FOREVER_MS = WORLD_STARTS_MS * 2;
+const FOREVER_MS = SIMULATION_START_MS * 2;
 
 export class VirtualAccounts {
-  readonly #chance: Chance;
+  readonly #random: SimRandom;
   readonly #accounts = new Map<string, Account>();
   readonly #callers = new Map<string, Caller>();
 
-  constructor(chance: Chance) {
-    this.#chance = chance;
+  constructor(random: SimRandom) {
+    this.#random = random;
   }
 
   signUp(name: string): Account {
@@ -61,8 +61,8 @@ export class VirtualAccounts {
   }
 
   /** Returns the accounts as seen from one gateway process. */
-  port(scope: Scope): IdentityPort & TokenVerifier {
-    return new ScopedAccounts(this, scope, this.#chance.fork(scope.name));
+  createPort(scope: Scope): IdentityPort & TokenVerifier {
+    return new ScopedAccounts(this, scope, this.#random.fork(scope.name));
   }
 
   callerOf(token: string): Caller {
@@ -86,7 +86,7 @@ export class VirtualAccounts {
   }
 
   #id(): Uint8Array {
-    const raw = this.#chance.bytes(16);
+    const raw = this.#random.bytes(16);
     raw[6] = ((raw[6] ?? 0) & 15) | 0x70;
     raw[8] = ((raw[8] ?? 0) & 63) | 0x80;
     return raw;
@@ -96,32 +96,32 @@ export class VirtualAccounts {
 class ScopedAccounts implements IdentityPort, TokenVerifier {
   readonly #accounts: VirtualAccounts;
   readonly #scope: Scope;
-  readonly #chance: Chance;
+  readonly #random: SimRandom;
 
-  constructor(accounts: VirtualAccounts, scope: Scope, chance: Chance) {
+  constructor(accounts: VirtualAccounts, scope: Scope, random: SimRandom) {
     this.#accounts = accounts;
     this.#scope = scope;
-    this.#chance = chance;
+    this.#random = random;
   }
 
   verify(token: string): Promise<Caller> {
     return this.#later(() => this.#accounts.callerOf(token));
   }
 
-  unknownUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
+  findUnknownUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
     return this.#later(() => users.filter((user) => !this.#accounts.has(user)));
   }
 
-  disabledUsers(): Promise<readonly Uint8Array[]> {
+  findDisabledUsers(): Promise<readonly Uint8Array[]> {
     return this.#later(() => []);
   }
 
   /** In the simulation, users never hide their receipts. */
-  hidingReads(): Promise<readonly Uint8Array[]> {
+  findHidingReads(): Promise<readonly Uint8Array[]> {
     return this.#later(() => []);
   }
 
-  presences(users: readonly Uint8Array[]): Promise<readonly ChosenPresence[]> {
+  getPresenceSettings(users: readonly Uint8Array[]): Promise<readonly PresenceSettings[]> {
     return this.#later(() =>
       users
         .filter((user) => this.#accounts.has(user))
@@ -136,7 +136,7 @@ class ScopedAccounts implements IdentityPort, TokenVerifier {
   }
 
   /** In the simulation, users do not have friends or block anyone. */
-  acquaintances(): Promise<readonly Acquaintance[]> {
+  getRelationships(): Promise<readonly Relationship[]> {
     return this.#later(() => []);
   }
 
@@ -156,7 +156,7 @@ class ScopedAccounts implements IdentityPort, TokenVerifier {
     });
   }
 
-  endGuests(): Promise<void> {
+  revokeGuests(): Promise<void> {
     return this.#later(() => undefined);
   }
 
@@ -164,11 +164,11 @@ class ScopedAccounts implements IdentityPort, TokenVerifier {
     return Promise.reject(new ParleyError('FEATURE_DISABLED', 'not in this world'));
   }
 
-  signupTerms(): Promise<SignupTerms> {
+  getSignupPolicy(): Promise<SignupPolicy> {
     return Promise.reject(new ParleyError('FEATURE_DISABLED', 'not in this world'));
   }
 
-  signInWays(): Promise<SignInWays> {
+  getSignInMethods(): Promise<SignInMethods> {
     return Promise.reject(new ParleyError('FEATURE_DISABLED', 'not in this world'));
   }
 
@@ -186,7 +186,7 @@ class ScopedAccounts implements IdentityPort, TokenVerifier {
 
   #later<T>(answer: () => T): Promise<T> {
     return new Promise((resolve, reject) => {
-      this.#scope.after(this.#chance.delay(0.05, 5), () => {
+      this.#scope.after(this.#random.delay(0.05, 5), () => {
         try {
           resolve(answer());
         } catch (error) {

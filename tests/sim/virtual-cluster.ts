@@ -5,11 +5,11 @@
 import type { StoreReads } from '../../broker/runtime/contract.ts';
 import type { Store } from '../../broker/runtime/store.ts';
 import { LocalStoreReads } from '../../broker/runtime/store-reads.ts';
-import { PASSING, ParleyError } from '../../core/errors.ts';
+import { TRANSIENT_REASONS, ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
 import type { Link } from '../../core/link.ts';
 import type { VirtualLink } from './virtual-link.ts';
-import { VirtualNode, type NodeNetwork, type NodeParts } from './virtual-node.ts';
+import { VirtualNode, type NodeNetwork, type VirtualNodeOptions } from './virtual-node.ts';
 import type { Scope } from './virtual-time.ts';
 
 /** A connection between two nodes, in the direction in which the Link was opened. */
@@ -33,12 +33,12 @@ export class VirtualCluster implements NodeNetwork {
   readonly #closed = new Map<string, number>();
 
   /** `spares` is the number of machines that may become nodes later. */
-  constructor(parts: NodeParts, here: Scope, spares = 0) {
+  constructor(options: VirtualNodeOptions, here: Scope, spares = 0) {
     this.#here = here;
-    const { replicas } = parts;
+    const { replicas } = options;
     this.wanted = replicas;
     const machines = Array.from({ length: replicas.length + spares }, (_, i) => i + 1);
-    this.nodes = machines.map((replica) => new VirtualNode(parts, replica as ReplicaId, this));
+    this.nodes = machines.map((replica) => new VirtualNode(options, replica as ReplicaId, this));
   }
 
   get first(): VirtualNode {
@@ -82,7 +82,7 @@ export class VirtualCluster implements NodeNetwork {
   /** Returns the store that currently serves this conversation or user. */
   leaderOf(key: Uint8Array): Store | undefined {
     for (const { store } of this.nodes)
-      if (store?.units[store.map.shardOf(key)]?.shard.isServing === true) return store;
+      if (store?.units[store.map.getShard(key)]?.shard.isServing === true) return store;
     return undefined;
   }
 
@@ -93,7 +93,7 @@ export class VirtualCluster implements NodeNetwork {
       try {
         if (store !== undefined) return await work(store.reads);
       } catch (error) {
-        const isPassing = error instanceof ParleyError && PASSING.has(error.reason);
+        const isPassing = error instanceof ParleyError && TRANSIENT_REASONS.has(error.reason);
         if (!isPassing || this.nodes.length === 1) throw error;
       }
       await new Promise<void>((done) => this.#here.after(50, done));
@@ -141,24 +141,24 @@ export class VirtualCluster implements NodeNetwork {
   }
 
   /** Temporarily blocks traffic from one node to the other. The reverse direction stays open. */
-  close(from: VirtualNode, to: VirtualNode, ms: number): void {
+  block(from: VirtualNode, to: VirtualNode, ms: number): void {
     if (from === to) return;
     const untilMs = this.#here.worldMs + ms;
     this.#closed.set(`${from.replica} ${to.replica}`, untilMs);
     for (const way of this.#ways) {
       if (way.from === from && way.to === to) way.link.stall(ms);
-      else if (way.from === to && way.to === from) way.link.stallBack(ms);
+      else if (way.from === to && way.to === from) way.link.stallInbound(ms);
       else continue;
       if (ms > KEEPALIVE_MS) this.#here.after(KEEPALIVE_MS, () => way.link.cut());
     }
   }
 
   /** Breaks all of a node's inbound and outbound Links. */
-  cut(node: VirtualNode): void {
-    for (const link of this.linksOf(node)) link.cut();
+  cutLinks(node: VirtualNode): void {
+    for (const link of this.getLinks(node)) link.cut();
   }
 
-  linksOf(node: VirtualNode): readonly VirtualLink[] {
+  getLinks(node: VirtualNode): readonly VirtualLink[] {
     return this.#ways.flatMap(({ from, to, link }) => (from === node || to === node ? [link] : []));
   }
 
@@ -179,7 +179,7 @@ export class VirtualCluster implements NodeNetwork {
 }
 
 /** Reads from one replica, leader or not, and returns what it would serve as the leader. */
-export function readsOfReplica(store: Store): StoreReads {
+export function createReplicaReads(store: Store): StoreReads {
   const { map, residency, blockReads, budget, units } = store;
   if (residency === undefined || blockReads === undefined)
     throw new TypeError('it has not started');
@@ -190,7 +190,7 @@ export function readsOfReplica(store: Store): StoreReads {
     reads: blockReads,
     budget,
     // Everything has been delivered by now, and these queries do not need the planner.
-    waits: { delivered: () => Promise.resolve() },
+    waits: { wait: () => Promise.resolve() },
     planner: undefined as never,
     shards: units.map((unit) => ({
       shard: { isLeading: true, isStopped: unit.shard.isStopped } as typeof unit.shard,
@@ -204,7 +204,7 @@ export function readsOfReplica(store: Store): StoreReads {
       get unflushedLog() {
         return unit.unflushedLog;
       },
-      unflushedAfter: (after) => unit.unflushedAfter(after),
+      getUnflushedChanges: (after) => unit.getUnflushedChanges(after),
     })),
   });
 }

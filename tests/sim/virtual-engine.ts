@@ -9,7 +9,7 @@ import {
   MemoryLogs,
   type MemoryLogEngine,
 } from '../../storage-engine/log-engines/memory-log-engine.ts';
-import type { Chance } from './chance.ts';
+import type { SimRandom } from './chance.ts';
 import type { Scope } from './virtual-time.ts';
 
 export interface EngineSettings {
@@ -27,22 +27,22 @@ export class VirtualEngine {
   /** The value of PARLEY_LOG_URL that processes see at startup. */
   setting: string | undefined;
   readonly #settings: EngineSettings;
-  readonly #chance: Chance;
+  readonly #random: SimRandom;
   /** The connections of each replica's latest process. */
   readonly #ends = new Map<number, MemoryLogEngine[]>();
   readonly #cutOff = new Set<number>();
 
-  constructor(settings: EngineSettings, scope: Scope, chance: Chance) {
+  constructor(settings: EngineSettings, scope: Scope, random: SimRandom) {
     this.#settings = settings;
-    this.#chance = chance;
-    this.logs = new MemoryLogs({ timers: scope, random: chance.fork('logs'), isWeak: true });
+    this.#random = random;
+    this.logs = new MemoryLogs({ timers: scope, random: random.fork('logs'), isWeak: true });
     this.setting = settings.beginsOnEngine ? ENGINE_URL : undefined;
   }
 
   /** Returns the options for one process of a node. */
-  optionsOf(replica: number, scope: Scope): EngineOptions {
+  buildOptions(replica: number, scope: Scope): EngineOptions {
     const { snapshots, storageMaxMs } = this.#settings;
-    const chance = this.#chance.fork(scope.name);
+    const chance = this.#random.fork(scope.name);
     for (const end of this.#ends.get(replica) ?? []) void end.close();
     const ends: MemoryLogEngine[] = [];
     this.#ends.set(replica, ends);
@@ -58,7 +58,7 @@ export class VirtualEngine {
         seal: (_, bytes) => CHECKSUM_SEAL.wrap(bytes),
         open: (_, bytes) => CHECKSUM_SEAL.unwrap(bytes),
       },
-      snapshots: this.storage.options(
+      snapshots: this.storage.createOptions(
         snapshots,
         (run) => void scope.after(chance.delay(0.1, storageMaxMs), run),
       ),
@@ -66,7 +66,7 @@ export class VirtualEngine {
   }
 
   /** Cuts off or restores this node's access to the engine. */
-  cutOff(replica: number, isCutOff: boolean): void {
+  setCutOff(replica: number, isCutOff: boolean): void {
     if (isCutOff) this.#cutOff.add(replica);
     else this.#cutOff.delete(replica);
     for (const end of this.#ends.get(replica) ?? []) end.isCutOff = isCutOff;
@@ -76,6 +76,6 @@ export class VirtualEngine {
   heal(): void {
     this.logs.isAway = false;
     this.storage.isAway = false;
-    for (const replica of this.#cutOff) this.cutOff(replica, false);
+    for (const replica of this.#cutOff) this.setCutOff(replica, false);
   }
 }

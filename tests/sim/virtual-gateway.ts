@@ -1,16 +1,16 @@
 /** A gateway process. It outlives its sockets and Links, and may share a process with its node's store. */
 import { FEATURES } from '../../gateways/api/offered.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { Gateway } from '../../gateways/gateway.ts';
 import { Origins } from '../../gateways/origins.ts';
 import type { VirtualCluster } from './virtual-cluster.ts';
 import type { VirtualLink } from './virtual-link.ts';
-import type { NodeParts, VirtualNode } from './virtual-node.ts';
+import type { VirtualNodeOptions, VirtualNode } from './virtual-node.ts';
 import type { VirtualSocket } from './virtual-socket.ts';
 import type { Scope } from './virtual-time.ts';
 
 export class VirtualGateway {
-  readonly #parts: NodeParts;
+  readonly #options: VirtualNodeOptions;
   readonly #cluster: VirtualCluster;
   /** The gateway may share a process with this node's store. */
   readonly home: VirtualNode;
@@ -22,13 +22,18 @@ export class VirtualGateway {
   readonly #links: (VirtualLink | undefined)[] = [];
   #lives = 0;
 
-  constructor(parts: NodeParts, cluster: VirtualCluster, name: string, home: VirtualNode) {
-    this.#parts = parts;
+  constructor(
+    options: VirtualNodeOptions,
+    cluster: VirtualCluster,
+    name: string,
+    home: VirtualNode,
+  ) {
+    this.#options = options;
     this.#cluster = cluster;
     this.home = home;
     this.#name = name;
-    this.#scope = parts.time.scope(name);
-    this.#scope.die();
+    this.#scope = options.time.createScope(name);
+    this.#scope.kill();
   }
 
   get scope(): Scope {
@@ -44,7 +49,7 @@ export class VirtualGateway {
   }
 
   /** Returns the Link to a node's store. Defaults to the first node. */
-  link(node = 0): VirtualLink | undefined {
+  getLink(node = 0): VirtualLink | undefined {
     return this.#links[node];
   }
 
@@ -53,11 +58,11 @@ export class VirtualGateway {
   }
 
   start(): void {
-    const { time, chance, accounts, settings, log } = this.#parts;
-    const scope = time.scope(`${this.#name}-${++this.#lives}`);
+    const { time, chance, accounts, settings, log } = this.#options;
+    const scope = time.createScope(`${this.#name}-${++this.#lives}`);
     scope.wallOffsetMs = this.home.wallOffsetMs;
     this.#scope = scope;
-    const identity = accounts.port(scope);
+    const identity = accounts.createPort(scope);
     const { epoch, hashKey } = settings.settings;
     this.#gateway = new Gateway({
       connectStores: this.#cluster.nodes.map(
@@ -75,24 +80,24 @@ export class VirtualGateway {
       limits: settings.connection,
       featureLevel: 1,
       features: FEATURES,
-      origins: new Origins({ allowed: [], httpPort: () => 8080, log: SILENT }),
+      origins: new Origins({ allowed: [], httpPort: () => 8080, log: NOOP_LOGGER }),
     });
     this.#gateway.start();
   }
 
   /** Ends the process, breaking its sockets and Links. */
-  end(): void {
+  kill(): void {
     if (!this.isAlive) return;
-    this.#scope.die();
+    this.#scope.kill();
     for (const link of this.#links.splice(0)) link?.cut();
-    for (const socket of this.#sockets) socket.peerDied();
+    for (const socket of this.#sockets) socket.onPeerExit();
     this.#sockets.clear();
   }
 
   /** Simulates a silent machine failure. Returns the Links that the stores still consider open. */
-  vanish(): readonly (VirtualLink | undefined)[] {
+  failSilently(): readonly (VirtualLink | undefined)[] {
     if (!this.isAlive) return [];
-    this.#scope.die();
+    this.#scope.kill();
     for (const socket of this.#sockets) socket.cut(true);
     this.#sockets.clear();
     return this.#links.splice(0);

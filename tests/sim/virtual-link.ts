@@ -7,11 +7,11 @@
 import { ParleyError } from '../../core/errors.ts';
 import type { Link, LinkEvents } from '../../core/link.ts';
 import { Slab } from '../../core/record.ts';
-import type { Chance } from './chance.ts';
+import type { SimRandom } from './chance.ts';
 import type { Scope } from './virtual-time.ts';
 
 export interface LinkSettings {
-  readonly chance: Chance;
+  readonly chance: SimRandom;
   readonly windowBytes: number;
   readonly delayMaxMs: number;
   /** If true, the Link is between machines, so consumed slabs are not returned for reuse. */
@@ -25,7 +25,7 @@ export class VirtualLink implements Link {
   #other: VirtualLink | undefined;
   #events: LinkEvents | undefined;
   #isClosed = false;
-  #underWay = 0;
+  #inFlight = 0;
   /** Credits that are on their way back from another machine. Stores check for capacity but never wait for it. */
   readonly #credits: { readonly atMs: number; readonly size: number }[] = [];
   #wasFull = false;
@@ -52,24 +52,24 @@ export class VirtualLink implements Link {
 
   get isWritable(): boolean {
     this.#settle();
-    return this.#underWay < this.#settings.windowBytes;
+    return this.#inFlight < this.#settings.windowBytes;
   }
 
   get bytesUnderWay(): number {
     this.#settle();
-    return this.#underWay;
+    return this.#inFlight;
   }
 
   listen(events: LinkEvents): void {
     this.#events = events;
-    for (const slab of this.#waiting.splice(0)) events.slab(slab);
+    for (const slab of this.#waiting.splice(0)) events.onSlab(slab);
   }
 
   send(slab: Slab): void {
     const other = this.#other;
     if (this.#isClosed || other === undefined) return;
     const size = slab.used;
-    this.#underWay += size;
+    this.#inFlight += size;
     if (!this.isWritable) this.#wasFull = true;
     const now = this.#scope.worldMs;
     const { chance, delayMaxMs, isRemote = false } = this.#settings;
@@ -84,9 +84,9 @@ export class VirtualLink implements Link {
     other.#scope.at(atMs, () => other.#arrive(new Slab(buffer), this, size));
   }
 
-  giveBack(slab: Slab): void {
+  recycle(slab: Slab): void {
     if (slab.isEmpty || this.#settings.isRemote === true) return;
-    slab.empty();
+    slab.clear();
     this.send(slab);
   }
 
@@ -106,7 +106,7 @@ export class VirtualLink implements Link {
   }
 
   /** Like `stall`, but for data sent by the other end, which runs out of credit and must report what it dropped. */
-  stallBack(ms: number): void {
+  stallInbound(ms: number): void {
     this.#other?.stall(ms);
   }
 
@@ -124,7 +124,7 @@ export class VirtualLink implements Link {
   #arrive(slab: Slab, from: VirtualLink, size: number): void {
     if (this.#isClosed) return;
     if (this.#events === undefined) this.#waiting.push(slab);
-    else this.#events.slab(slab);
+    else this.#events.onSlab(slab);
     if (from.#isClosed || from.#scope.isDead) return;
     const { chance, isRemote } = this.#settings;
     const delayMs = chance.delay(0.01, 1);
@@ -135,14 +135,14 @@ export class VirtualLink implements Link {
   #settle(): void {
     const credits = this.#credits;
     while (credits[0] !== undefined && credits[0].atMs <= this.#scope.worldMs)
-      this.#underWay -= credits.shift()?.size ?? 0;
+      this.#inFlight -= credits.shift()?.size ?? 0;
   }
 
   #credit(size: number): void {
-    this.#underWay -= size;
+    this.#inFlight -= size;
     if (this.#isClosed || !this.#wasFull || !this.isWritable) return;
     this.#wasFull = false;
-    this.#events?.writable();
+    this.#events?.onWritable();
   }
 
   #ended(reason: ParleyError | undefined): void {

@@ -2,7 +2,7 @@
  * A server node: a disk and a state medium that outlive processes, and a store process on top of them. It is assembled
  * like server/threads/store-thread.ts, but from virtual parts.
  */
-import { sharedChunk } from '../../core/bytes.ts';
+import { allocateSharedChunk } from '../../core/bytes.ts';
 import type { ReplicaId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import { toParleyError } from '../../core/errors.ts';
@@ -12,7 +12,7 @@ import { PackedConversationMachine } from '../../broker/conversation/machine.ts'
 import type { ShardSettings } from '../../broker/placement/shard-settings.ts';
 import { Store } from '../../broker/runtime/store.ts';
 import type { StoreLimits, StoreStorage } from '../../broker/runtime/store-options.ts';
-import { queryHandlerOf } from '../../broker/service/query-service.ts';
+import { createQueryHandler } from '../../broker/service/query-service.ts';
 import { renderConversation } from '../../broker/service/render.ts';
 import type { ConnectionLimits } from '../../gateways/api/limits.ts';
 import type { WalListener, WalRecovery } from '../../storage-engine/contract.ts';
@@ -25,12 +25,12 @@ import { LocalWal } from '../../storage-engine/wal/local-wal.ts';
 import { recoverWal } from '../../storage-engine/wal/recovery.ts';
 import { IDLE_MARK_MS } from '../../storage-engine/wal/sync-loop.ts';
 import { WalWriter, type WalOptions } from '../../storage-engine/wal/wal-writer.ts';
-import type { Chance } from './chance.ts';
+import type { SimRandom } from './chance.ts';
 import type { VirtualAccounts } from './virtual-accounts.ts';
 import type { VirtualEngine } from './virtual-engine.ts';
 import { VirtualLink } from './virtual-link.ts';
 import type { Scope, VirtualTime } from './virtual-time.ts';
-import type { Weakness } from './weak-twins.ts';
+import type { Mutant } from './weak-twins.ts';
 
 export interface NodeSettings {
   readonly limits: StoreLimits;
@@ -44,20 +44,20 @@ export interface NodeSettings {
   readonly stateMaxMs: number;
 }
 
-export interface NodeParts {
+export interface VirtualNodeOptions {
   readonly time: VirtualTime;
-  readonly chance: Chance;
+  readonly chance: SimRandom;
   readonly accounts: VirtualAccounts;
   readonly settings: NodeSettings;
   readonly log: Logger;
   /** The initial members. */
   readonly replicas: readonly ReplicaId[];
   /** Called when the store process exits on its own, because of a disk failure. */
-  readonly ended: (node: VirtualNode, error: Error) => void;
+  readonly onExit: (node: VirtualNode, error: Error) => void;
   /** Called when the store has received state from other nodes and must restart. */
-  readonly renew: (node: VirtualNode) => void;
+  readonly onRestartNeeded: (node: VirtualNode) => void;
   /** The components that are replaced with deliberately faulty versions (weak twins). Empty in a normal run. */
-  readonly weakness: Weakness;
+  readonly weakness: Mutant;
   readonly engine: VirtualEngine | undefined;
 }
 
@@ -70,9 +70,9 @@ export class VirtualNode {
   disk: MemoryDisk;
   medium: StateMedium = new StateMedium();
   readonly replica: ReplicaId;
-  readonly #parts: NodeParts;
+  readonly #options: VirtualNodeOptions;
   readonly #network: NodeNetwork;
-  readonly #chance: Chance;
+  readonly #random: SimRandom;
   #scope: Scope;
   #store: Store | undefined;
   #isUp = false;
@@ -87,15 +87,15 @@ export class VirtualNode {
   stallMs = 0;
   onUp: () => void = () => undefined;
 
-  constructor(parts: NodeParts, replica: ReplicaId, network: NodeNetwork) {
-    this.#parts = parts;
+  constructor(options: VirtualNodeOptions, replica: ReplicaId, network: NodeNetwork) {
+    this.#options = options;
     this.replica = replica;
-    this.voters = parts.replicas;
+    this.voters = options.replicas;
     this.#network = network;
-    this.#chance = parts.chance.fork(replica === 1 ? 'node' : `node-${replica}`);
+    this.#random = options.chance.fork(replica === 1 ? 'node' : `node-${replica}`);
     this.disk = this.#newDisk();
-    this.#scope = parts.time.scope(this.#name);
-    this.#scope.die();
+    this.#scope = options.time.createScope(this.#name);
+    this.#scope.kill();
   }
 
   /** The running store, or undefined if none is running. */
@@ -120,14 +120,14 @@ export class VirtualNode {
     return this.#lives;
   }
 
-  jump(ms: number): void {
+  jumpClock(ms: number): void {
     this.wallOffsetMs += ms;
     this.#scope.wallOffsetMs = this.wallOffsetMs;
   }
 
   start(): void {
-    const { time } = this.#parts;
-    const scope = time.scope(`${this.#name}-${++this.#lives}`);
+    const { time } = this.#options;
+    const scope = time.createScope(`${this.#name}-${++this.#lives}`);
     scope.wallOffsetMs = this.wallOffsetMs;
     this.#scope = scope;
     this.#isUp = false;
@@ -140,33 +140,34 @@ export class VirtualNode {
   }
 
   #begin(scope: Scope): void {
-    const { log, settings } = this.#parts;
+    const { log, settings } = this.#options;
     const weakness = this.#weakness;
     const store = new Store({
-      ...(weakness.log === undefined ? {} : { shardLog: weakness.log }),
+      ...(weakness.log === undefined ? {} : { wrapLog: weakness.log }),
       limits: settings.limits,
-      newChunk: sharedChunk,
+      newChunk: allocateSharedChunk,
       settings: settings.settings,
       storage: this.#storage(scope),
       clock: scope,
       timers: scope,
-      random: this.#chance.fork(`random-${this.#lives}`),
+      random: this.#random.fork(`random-${this.#lives}`),
       log,
       replica: this.replica,
       nodes: this.voters,
       isJoining: this.#isJoining,
-      engines: this.#parts.engine?.optionsOf(this.replica, scope),
+      engines: this.#options.engine?.buildOptions(this.replica, scope),
       connectPeer: (to) => this.#network.connectPeer(this, to),
-      machine:
+      createMachine:
         weakness.machine ??
-        ((): PackedConversationMachine => new PackedConversationMachine({ newChunk: sharedChunk })),
-      accounts: () => new DirectoryMachine(),
+        ((): PackedConversationMachine =>
+          new PackedConversationMachine({ newChunk: allocateSharedChunk })),
+      createAccounts: () => new DirectoryMachine(),
       render: renderConversation,
-      queries: (reads) => queryHandlerOf(reads, log, scope),
+      createQueryHandler: (reads) => createQueryHandler(reads, log, scope),
       restart: () => {
-        if (!scope.isDead) this.#parts.renew(this);
+        if (!scope.isDead) this.#options.onRestartNeeded(this);
       },
-      fatal: (error) => this.#ended(scope, error),
+      onFatal: (error) => this.#ended(scope, error),
     });
     this.#store = store;
     store.start().then(
@@ -181,8 +182,8 @@ export class VirtualNode {
   }
 
   /** Ends the process with SIGKILL, or with a power failure in which any unsynced data may be lost. */
-  end(how: 'kill' | 'power'): void {
-    this.#scope.die();
+  crash(how: 'kill' | 'power'): void {
+    this.#scope.kill();
     this.#isUp = false;
     if (how === 'kill') {
       this.disk.kill();
@@ -190,7 +191,7 @@ export class VirtualNode {
       return;
     }
     this.disk.crash();
-    this.medium.crash(this.#chance);
+    this.medium.crash(this.#random);
   }
 
   /** Gives the machine a new, empty disk. Call this only while the node is down. */
@@ -213,7 +214,7 @@ export class VirtualNode {
     this.#isUp = false;
     const done = (): void => {
       if (scope.isDead) return;
-      scope.die();
+      scope.kill();
       then();
     };
     store.stop().then(done, done);
@@ -223,9 +224,9 @@ export class VirtualNode {
   connect(from: Scope, as: 'gateway' | 'peer' = 'gateway'): VirtualLink {
     const store = this.#store;
     if (store === undefined || this.#scope.isDead) throw new TypeError('no store');
-    const { settings } = this.#parts;
+    const { settings } = this.#options;
     const [near, far] = VirtualLink.pair(from, this.#scope, {
-      chance: this.#chance.fork(`${from.name}-${this.#parts.time.fired}`),
+      chance: this.#random.fork(`${from.name}-${this.#options.time.fired}`),
       windowBytes: settings.linkWindowBytes,
       delayMaxMs: settings.linkDelayMaxMs,
       isRemote: as === 'peer',
@@ -235,8 +236,8 @@ export class VirtualNode {
     return near;
   }
 
-  get #weakness(): Weakness {
-    const { weakness } = this.#parts;
+  get #weakness(): Mutant {
+    const { weakness } = this.#options;
     return weakness.at === undefined || weakness.at === this.replica ? weakness : {};
   }
 
@@ -246,27 +247,27 @@ export class VirtualNode {
 
   #newDisk(): MemoryDisk {
     return new MemoryDisk({
-      random: this.#chance.fork('disk'),
-      capacityBytes: this.#parts.settings.diskBytes,
+      random: this.#random.fork('disk'),
+      capacityBytes: this.#options.settings.diskBytes,
     });
   }
 
   #ended(scope: Scope, error: Error): void {
     if (scope.isDead) return;
-    this.end('kill');
-    this.#parts.ended(this, error);
+    this.crash('kill');
+    this.#options.onExit(this, error);
   }
 
   #storage(scope: Scope): StoreStorage {
-    const { settings } = this.#parts;
+    const { settings } = this.#options;
     const { disk, medium } = this;
-    const chance = this.#chance.fork(`storage-${this.#lives}`);
+    const chance = this.#random.fork(`storage-${this.#lives}`);
     const keys = new KeyRing(disk, testKek(), chance);
     keys.open();
     keys.create('state', scope.nowMs());
     const state = new MemoryStateStore({
       medium,
-      later: (run) =>
+      defer: (run) =>
         void scope.after(
           chance.delay(0.02, settings.stateMaxMs) + this.stallMs * chance.unit(),
           run,
@@ -284,11 +285,11 @@ export class VirtualNode {
   }
 
   #openWal(
-    life: { readonly scope: Scope; readonly keys: KeyRing; readonly chance: Chance },
+    life: { readonly scope: Scope; readonly keys: KeyRing; readonly chance: SimRandom },
     recovery: WalRecovery,
     listener: WalListener,
   ): LocalWal {
-    const { settings } = this.#parts;
+    const { settings } = this.#options;
     const { scope, keys, chance } = life;
     const { disk } = this;
     const key = keys.create('wal', scope.nowMs());
@@ -305,7 +306,7 @@ export class VirtualNode {
     const wal = new LocalWal({
       writer,
       listener,
-      later: (run) =>
+      defer: (run) =>
         void scope.after(chance.delay(0.1, settings.syncMaxMs) + this.stallMs * chance.unit(), run),
     });
     scope.every(IDLE_MARK_MS, () => wal.tick());

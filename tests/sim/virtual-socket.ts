@@ -5,19 +5,19 @@
  */
 import type { Socket, SocketEvents } from '../../gateways/websocket/socket.ts';
 import type { Batch, Format } from '../../gateways/wire.ts';
-import type { Chance } from './chance.ts';
+import type { SimRandom } from './chance.ts';
 import type { Scope } from './virtual-time.ts';
 
 export interface DeviceSocketEvents {
-  opened(): void;
+  onOpen(): void;
   message(text: string): void;
-  closed(code: number, reason: string): void;
+  onClose(code: number, reason: string): void;
 }
 
 export interface SocketParts {
   readonly device: Scope;
   readonly gateway: Scope;
-  readonly chance: Chance;
+  readonly chance: SimRandom;
   readonly delayMaxMs: number;
   readonly events: DeviceSocketEvents;
   /** Called with every message, for the run's digest. */
@@ -60,7 +60,7 @@ export class VirtualSocket implements Socket {
       if (gateway.isDead) return this.#endDevice(1006, '');
       this.#server = accept(this);
       device.after(0.1, () => {
-        if (!this.#isDeviceDone) events.opened();
+        if (!this.#isDeviceDone) events.onOpen();
       });
     });
   }
@@ -77,7 +77,7 @@ export class VirtualSocket implements Socket {
   }
 
   /** The device closes the connection or just disappears. */
-  leave(): void {
+  disconnect(): void {
     if (this.#isDeviceDone) return;
     this.#isDeviceDone = true;
     const { device, gateway } = this.#parts;
@@ -131,7 +131,7 @@ export class VirtualSocket implements Socket {
   }
 
   /** The gateway process has exited. The device notices shortly afterward. */
-  peerDied(): void {
+  onPeerExit(): void {
     this.#isBroken = true;
     const { device, chance } = this.#parts;
     device.after(chance.delay(0.1, 50), () => this.#endDevice(1006, ''));
@@ -143,18 +143,18 @@ export class VirtualSocket implements Socket {
   }
 
   #drained(): void {
-    if (!this.#isServerDone && !this.#isBroken) this.#server?.drained();
+    if (!this.#isServerDone && !this.#isBroken) this.#server?.onDrain();
   }
 
   #endDevice(code: number, reason: string): void {
     if (this.#isDeviceDone) return;
     this.#isDeviceDone = true;
-    this.#parts.events.closed(code, reason);
+    this.#parts.events.onClose(code, reason);
   }
 
   #endServer(): void {
     if (this.#isServerDone) return;
     this.#isServerDone = true;
-    this.#server?.closed();
+    this.#server?.onClose();
   }
 }

@@ -8,7 +8,7 @@
  */
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
 
-export const WORLD_STARTS_MS = 1_800_000_000_000;
+export const SIMULATION_START_MS = 1_800_000_000_000;
 /** Each loop iteration takes a little time, so that code waiting for the next iteration cannot spin forever. */
 const TURN_MS = 0.002;
 /** An iteration of the real event loop costs five times as much as a tick, so it runs only once per this many events. */
@@ -36,7 +36,7 @@ export class VirtualTime {
     return this.#nowMs;
   }
 
-  scope(name: string): Scope {
+  createScope(name: string): Scope {
     return new Scope(this, name);
   }
 
@@ -123,7 +123,7 @@ export class Scope implements Clock, Timers {
   }
 
   nowMs(): number {
-    return Math.floor(WORLD_STARTS_MS + this.#time.nowMs + this.wallOffsetMs);
+    return Math.floor(SIMULATION_START_MS + this.#time.nowMs + this.wallOffsetMs);
   }
 
   monotonicMs(): number {
@@ -159,7 +159,7 @@ export class Scope implements Clock, Timers {
   }
 
   /** Kills the process. Its pending callbacks never run. */
-  die(): void {
+  kill(): void {
     this.isDead = true;
   }
 }

@@ -5,17 +5,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { IS_SOAK } from '../../core/testing/soak.ts';
-import { Chance } from './chance.ts';
-import { swarmOf, type Swarm } from './swarm.ts';
+import { SimRandom } from './chance.ts';
+import { createSwarm, type Swarm } from './swarm.ts';
 import * as twins from './weak-twins.ts';
-import { World } from './world.ts';
+import { Simulation } from './world.ts';
 
 const WORLDS_MAX = 12;
 const ACTS = 60;
 
 /** The only faults are power failures, so any violation is caused by the twin. */
 function swarm(seed: number, nodes = 1): Swarm {
-  const made = swarmOf(seed, new Chance(seed).fork('swarm'), ACTS, nodes);
+  const made = createSwarm(seed, new SimRandom(seed).fork('swarm'), ACTS, nodes);
   const cut = { kind: 'power-cut', atMs: made.chaosMs / 2, seed } as const;
   return {
     ...made,
@@ -30,7 +30,7 @@ function swarm(seed: number, nodes = 1): Swarm {
 
 const BROKEN: readonly {
   readonly name: string;
-  readonly twin: (seed: number) => twins.Weakness;
+  readonly twin: (seed: number) => twins.Mutant;
   readonly seenAs: RegExp;
 }[] = [
   {
@@ -44,10 +44,10 @@ const BROKEN: readonly {
   { name: 'applies sends in another order', twin: twins.reorders, seenAs: /^wrong-answer/ },
   {
     name: 'replays its log in another order',
-    twin: twins.replaysInAnotherOrder,
+    twin: twins.replaysOutOfOrder,
     seenAs: /^replicas-differ|^wrong-answer|^lost/,
   },
-  { name: 'lets marks fall', twin: twins.marksFall, seenAs: /^mark-falls/ },
+  { name: 'lets marks fall', twin: twins.regressesMarkers, seenAs: /^mark-falls/ },
   {
     name: 'delivers to who was removed',
     twin: twins.deliversToFormerMembers,
@@ -65,7 +65,7 @@ describe('deliberately faulty components in the simulation', () => {
     it(`a node that ${name} is detected`, async () => {
       const seen: string[] = [];
       for (let seed = 1; seed <= WORLDS_MAX; seed++) {
-        const { violations } = await new World(swarm(seed), undefined, twin(seed)).run();
+        const { violations } = await new Simulation(swarm(seed), undefined, twin(seed)).run();
         if (violations.some((violation) => seenAs.test(violation))) return;
         seen.push(...violations);
       }
@@ -74,10 +74,10 @@ describe('deliberately faulty components in the simulation', () => {
 
   it('a log that appends a send twice is not treated as broken, and nothing appears twice (G5)', async () => {
     for (let seed = 1; seed <= 4; seed++) {
-      const { violations } = await new World(
+      const { violations } = await new Simulation(
         swarm(seed),
         undefined,
-        twins.repeatsSends(seed),
+        twins.duplicatesSends(seed),
       ).run();
       assert.deepEqual(violations, [], `seed ${seed}`);
     }
@@ -87,8 +87,8 @@ describe('deliberately faulty components in the simulation', () => {
     it('a replica that applies entries differently from the others is detected', async () => {
       const seen: string[] = [];
       for (let seed = 1; seed <= 4; seed++) {
-        const weakness = { ...twins.marksFall(seed), at: 2 };
-        const { violations } = await new World(swarm(seed, 3), undefined, weakness).run();
+        const weakness = { ...twins.regressesMarkers(seed), at: 2 };
+        const { violations } = await new Simulation(swarm(seed, 3), undefined, weakness).run();
         if (violations.some((violation) => /^replica \d holds other/.test(violation))) return;
         seen.push(...violations);
       }
@@ -97,6 +97,6 @@ describe('deliberately faulty components in the simulation', () => {
 
   it('the same runs with correct components have no violations', async () => {
     for (let seed = 1; seed <= 4; seed++)
-      assert.deepEqual((await new World(swarm(seed)).run()).violations, [], `seed ${seed}`);
+      assert.deepEqual((await new Simulation(swarm(seed)).run()).violations, [], `seed ${seed}`);
   });
 });

@@ -3,27 +3,27 @@
  * fail, which proves that the checker works. One twin is weak but valid: a log that may append a send twice, like an
  * engine that retries (the ShardLog contract allows this).
  */
-import { hex, newChunk } from '../../core/bytes.ts';
-import { COMMAND_KIND, SEND_AT, SendView, commandKind } from '../../core/command.ts';
+import { hex, allocateChunk } from '../../core/bytes.ts';
+import { COMMAND_KIND, SEND_OFFSET, SendView, commandKind } from '../../core/command.ts';
 import { BODY_KIND } from '../../core/row.ts';
 import type { ConversationView, MyView } from '../../broker/conversation/contract.ts';
 import { PackedConversationMachine } from '../../broker/conversation/machine.ts';
-import type { AppendResult, LoggedEntry, ShardLog } from '../../broker/runtime/log/shard-log.ts';
+import type { AppendResult, ShardLogEntry, ShardLog } from '../../broker/runtime/log/shard-log.ts';
 import type { ShardId } from '../../core/ids.ts';
 import type {
   Disk,
   DiskFile,
-  ShardRemains,
+  RecoveredShard,
   WalRecord,
   WalRecovery,
 } from '../../storage-engine/contract.ts';
-import { Chance } from './chance.ts';
+import { SimRandom } from './chance.ts';
 
 /** The byte offset of the field that holds the number of the preceding send. */
 const AFTER_AT = 72;
 
 /** The components of a node to replace. */
-export interface Weakness {
+export interface Mutant {
   /** In a cluster, applies only to this node. */
   readonly at?: number;
   readonly log?: (log: ShardLog) => ShardLog;
@@ -34,20 +34,20 @@ export interface Weakness {
 }
 
 /** Appends a send twice under the same number. The send window distinguishes the duplicate from a new send. */
-export function repeatsSends(seed: number): Weakness {
-  const chance = new Chance(seed).fork('repeats');
-  return { log: (log) => new WeakLog(log, (sends) => sends.filter(() => chance.is(0.3))) };
+export function duplicatesSends(seed: number): Mutant {
+  const random = new SimRandom(seed).fork('repeats');
+  return { log: (log) => new WeakLog(log, (sends) => sends.filter(() => random.chance(0.3))) };
 }
 
 /** Behaves as if the send window had forgotten what it accepted. */
-export function appliesTwice(seed: number): Weakness {
-  const chance = new Chance(seed).fork('twice');
+export function appliesTwice(seed: number): Mutant {
+  const random = new SimRandom(seed).fork('twice');
   const again = (sends: readonly Uint8Array[]): Uint8Array[] =>
     sends
-      .filter((send) => new SendView(send).bodyKind === BODY_KIND.message && chance.is(0.1))
+      .filter((send) => new SendView(send).bodyKind === BODY_KIND.message && random.chance(0.1))
       .map((send) => {
         const copy = send.slice();
-        copy.set(chance.uuid(), SEND_AT.outbox);
+        copy.set(random.uuid(), SEND_OFFSET.outbox);
         // Make the copy the first send of its outbox.
         copy.fill(0, AFTER_AT, AFTER_AT + 8);
         return copy;
@@ -56,27 +56,27 @@ export function appliesTwice(seed: number): Weakness {
 }
 
 /** Applies proposals out of order, but responds as if they were applied in order. */
-export function reorders(): Weakness {
+export function reorders(): Mutant {
   return { log: (log) => new ReorderingLog(log, () => []) };
 }
 
 /** Acknowledges data that is not on disk, because half of its syncs are no-ops. */
-export function acknowledgesUnsynced(seed: number): Weakness {
-  const chance = new Chance(seed).fork('syncs');
+export function acknowledgesUnsynced(seed: number): Mutant {
+  const random = new SimRandom(seed).fork('syncs');
   const lying = (file: DiskFile): DiskFile =>
-    instead(file, { sync: () => (chance.is(0.5) ? file.sync() : undefined) });
+    instead(file, { sync: () => (random.chance(0.5) ? file.sync() : undefined) });
   return {
     disk: (disk) => instead(disk, { open: (path, options) => lying(disk.open(path, options)) }),
   };
 }
 
 /** Loses the last entry of each shard on every start. */
-export function losesTail(): Weakness {
+export function losesTail(): Mutant {
   return { recovery: (recovery) => eachLog(recovery, (log) => log.slice(0, -1)) };
 }
 
 /** Applies two adjacent entries in reverse order on every start. */
-export function replaysInAnotherOrder(): Weakness {
+export function replaysOutOfOrder(): Mutant {
   const swapped = (log: readonly WalRecord[]): readonly WalRecord[] => {
     const i = log.findIndex((record, at) => isSend(record) && isSend(log[at + 1]));
     const [a, b] = [log[i], log[i + 1]];
@@ -87,10 +87,10 @@ export function replaysInAnotherOrder(): Weakness {
 }
 
 /** Reports lower read and delivery markers to members than it reported before. */
-export function marksFall(seed: number): Weakness {
-  const chance = new Chance(seed).fork('marks');
+export function regressesMarkers(seed: number): Mutant {
+  const random = new SimRandom(seed).fork('marks');
   const lower = (me: MyView): MyView =>
-    chance.is(0.3) ? { ...me, readThrough: 0, deliveredThrough: 0 } : me;
+    random.chance(0.3) ? { ...me, readThrough: 0, deliveredThrough: 0 } : me;
   return {
     machine: () =>
       new WeakMachine((view) => ({
@@ -103,17 +103,17 @@ export function marksFall(seed: number): Weakness {
 }
 
 /** Makes the row planner treat former members as current members. */
-export function deliversToFormerMembers(): Weakness {
+export function deliversToFormerMembers(): Mutant {
   const known = new Map<string, Map<string, Uint8Array>>();
   return {
     machine: () =>
       new WeakMachine((view) => ({
-        eachMember: (each) => {
+        forEachMember: (each) => {
           const id = hex(view.conversation);
           const before = known.get(id) ?? new Map<string, Uint8Array>();
           known.set(id, before);
           const present = new Set<string>();
-          view.eachMember((user, role) => {
+          view.forEachMember((user, role) => {
             present.add(hex(user));
             before.set(hex(user), user.slice());
             return each(user, role);
@@ -125,7 +125,7 @@ export function deliversToFormerMembers(): Weakness {
 }
 
 /** Logs a delete but leaves the message unchanged. */
-export function servesDeletedText(): Weakness {
+export function servesDeletedText(): Mutant {
   return { machine: () => new UnerasingMachine(() => ({ overlayCount: 0 })) };
 }
 
@@ -153,11 +153,11 @@ class WeakLog implements ShardLog {
     const more = this.#more(sends).map((send) => send.slice());
     return this.#log.append([...payloads, ...more]);
   }
-  entry(index: number): LoggedEntry {
-    return this.#log.entry(index);
+  getEntry(index: number): ShardLogEntry {
+    return this.#log.getEntry(index);
   }
-  applied(index: number): void {
-    this.#log.applied(index);
+  reportApplied(index: number): void {
+    this.#log.reportApplied(index);
   }
   readIndex(context: number): boolean {
     return this.#log.readIndex(context);
@@ -177,7 +177,7 @@ class WeakMachine extends PackedConversationMachine {
   readonly #weaken: Weakening;
 
   constructor(weaken: Weakening) {
-    super({ newChunk });
+    super({ newChunk: allocateChunk });
     this.#weaken = weaken;
   }
 
@@ -222,7 +222,7 @@ function eachLog(
   recovery: WalRecovery,
   change: (log: readonly WalRecord[]) => readonly WalRecord[],
 ): WalRecovery {
-  const shards = new Map<ShardId, ShardRemains>();
+  const shards = new Map<ShardId, RecoveredShard>();
   for (const [shard, remains] of recovery.shards)
     shards.set(shard, { ...remains, log: change(remains.log) });
   return { ...recovery, shards };

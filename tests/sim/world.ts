@@ -10,29 +10,29 @@ import { decodeId, directConversationRaw, type ReplicaId } from '../../core/ids.
 import type { Logger } from '../../core/observe.ts';
 import { hex } from '../../core/bytes.ts';
 import type { HistoryEvent } from '../checker/history.ts';
-import { Chance } from './chance.ts';
-import { directoriesOf, listedBy } from './evidence.ts';
-import { Faults } from './faults.ts';
-import { isAboutToEnd, readConversation, type TrueConversation } from './final-log.ts';
+import { SimRandom } from './chance.ts';
+import { readDirectories, listConversations } from './evidence.ts';
+import { FaultInjector } from './faults.ts';
+import { hasPendingExpiry, readConversation, type ExpectedConversation } from './final-log.ts';
 import { holdReferences } from './held-references.ts';
-import { isBehind, judge } from './judgement.ts';
-import { People } from './people.ts';
-import { judgeReplicas } from './replicas.ts';
+import { isBehind, checkRun } from './judgement.ts';
+import { UserActions } from './people.ts';
+import { checkReplicas } from './replicas.ts';
 import { ScriptedDevice } from './scripted-device.ts';
 import { SdkDevice } from './sdk-device.ts';
-import { judgeSdk, shownBy } from './sdk-judgement.ts';
-import { SdkPeople } from './sdk-people.ts';
+import { checkSdk, readShownRows } from './sdk-judgement.ts';
+import { SdkUserActions } from './sdk-people.ts';
 import { ServicePublisher } from './service-publisher.ts';
 import type { Swarm } from './swarm.ts';
 import { VirtualAccounts, type Account } from './virtual-accounts.ts';
 import { VirtualCluster } from './virtual-cluster.ts';
 import { VirtualEngine } from './virtual-engine.ts';
 import { VirtualGateway } from './virtual-gateway.ts';
-import type { NodeParts, VirtualNode } from './virtual-node.ts';
+import type { VirtualNodeOptions, VirtualNode } from './virtual-node.ts';
 import { VirtualSocket, type DeviceSocketEvents } from './virtual-socket.ts';
 import { VirtualTime, type Scope } from './virtual-time.ts';
-import type { Weakness } from './weak-twins.ts';
-import { text } from './wire.ts';
+import type { Mutant } from './weak-twins.ts';
+import { asString } from './wire.ts';
 
 export interface Outcome {
   readonly seed: number;
@@ -46,26 +46,26 @@ export interface Outcome {
 
 /** A lost hint is detected within five minutes. The rest is a safety margin. */
 const CONVERGE_MS = 700_000;
-const CONVERGE_LOOK_MS = 200;
+const CONVERGE_POLL_MS = 200;
 /** If a run processes this many events after healing, assume that it will never settle. */
 const REST_EVENTS_MAX = 300_000;
 const QUIET_MS = 5000;
 const QUIET_MAX_MS = 60_000;
 
-export class World {
+export class Simulation {
   readonly swarm: Swarm;
   readonly time: VirtualTime = new VirtualTime();
-  readonly chance: Chance;
+  readonly chance: SimRandom;
   readonly accounts: VirtualAccounts;
   readonly users: Account[] = [];
   readonly devices: ScriptedDevice<VirtualSocket>[] = [];
   readonly sdks: SdkDevice[] = [];
-  readonly people: People;
-  readonly sdkPeople: SdkPeople;
+  readonly people: UserActions;
+  readonly sdkPeople: SdkUserActions;
   readonly cluster: VirtualCluster;
   readonly engine: VirtualEngine | undefined;
   readonly gateways: VirtualGateway[] = [];
-  readonly faults: Faults;
+  readonly faults: FaultInjector;
   readonly events: HistoryEvent[] = [];
   readonly violations: string[] = [];
   readonly trace: ((line: string) => void) | undefined;
@@ -75,21 +75,21 @@ export class World {
   #messages = 0;
   #lastDisksLost = false;
 
-  constructor(swarm: Swarm, trace?: (line: string) => void, weakness: Weakness = {}) {
+  constructor(swarm: Swarm, trace?: (line: string) => void, weakness: Mutant = {}) {
     holdReferences();
     this.swarm = swarm;
     this.trace = trace;
-    this.chance = new Chance(swarm.seed).fork('world');
-    this.#here = this.time.scope('world');
+    this.chance = new SimRandom(swarm.seed).fork('world');
+    this.#here = this.time.createScope('world');
     this.time.onThrow = (error, scope) =>
-      this.broken(
+      this.reportViolation(
         `${scope.name} threw: ${error instanceof Error ? (error.stack ?? '') : String(error)}`,
       );
     this.accounts = new VirtualAccounts(this.chance.fork('accounts'));
     this.engine =
       swarm.engine &&
-      new VirtualEngine(swarm.engine, this.time.scope('engine'), this.chance.fork('engine'));
-    const parts: NodeParts = {
+      new VirtualEngine(swarm.engine, this.time.createScope('engine'), this.chance.fork('engine'));
+    const options: VirtualNodeOptions = {
       engine: this.engine,
       time: this.time,
       chance: this.chance.fork('node'),
@@ -97,22 +97,22 @@ export class World {
       settings: swarm.node,
       log: this.#logger(),
       replicas: Array.from({ length: swarm.nodes }, (_, i) => (i + 1) as ReplicaId),
-      ended: (node, error) => this.faults.storeEnded(node, error),
-      renew: (node) => this.faults.renew(node),
+      onExit: (node, error) => this.faults.onStoreExit(node, error),
+      onRestartNeeded: (node) => this.faults.restartStore(node),
       weakness,
     };
-    this.cluster = new VirtualCluster(parts, this.#here, swarm.spares);
+    this.cluster = new VirtualCluster(options, this.#here, swarm.spares);
     const { nodes } = this.cluster;
     for (let i = 0; i < swarm.gateways; i++) {
       const home = nodes[i % swarm.nodes] as VirtualNode;
-      this.gateways.push(new VirtualGateway(parts, this.cluster, `gateway-${i}`, home));
+      this.gateways.push(new VirtualGateway(options, this.cluster, `gateway-${i}`, home));
     }
     for (let i = 0; i < swarm.users; i++) this.users.push(this.accounts.signUp(`user${i}`));
     for (const account of this.users) {
       for (let i = 0; i < swarm.devicesEach; i++) this.#addDevice(account, i);
-      if (this.chance.is(swarm.sdkShare)) this.#addSdk(account);
+      if (this.chance.chance(swarm.sdkShare)) this.#addSdk(account);
     }
-    this.faults = new Faults({
+    this.faults = new FaultInjector({
       swarm,
       here: this.#here,
       cluster: this.cluster,
@@ -121,16 +121,16 @@ export class World {
       devices: this.devices,
       sdks: this.sdks,
       trace,
-      broken: (what) => this.broken(what),
+      reportViolation: (what) => this.reportViolation(what),
     });
-    this.people = new People({
+    this.people = new UserActions({
       chance: this.chance.fork('people'),
       accounts: this.users,
       devices: this.devices,
       nowMs: () => this.time.nowMs,
-      broken: (what) => this.broken(what),
+      reportViolation: (what) => this.reportViolation(what),
     });
-    this.sdkPeople = new SdkPeople({
+    this.sdkPeople = new SdkUserActions({
       chance: this.chance.fork('sdk-people'),
       accounts: this.users,
       groups: this.people.groups,
@@ -146,19 +146,18 @@ export class World {
 
   async run(): Promise<Outcome> {
     const { swarm } = this;
-    this.begin();
+    this.start();
     for (let i = 0; i < swarm.acts; i++)
       this.#here.after(this.chance.unit() * swarm.chaosMs, () => this.act());
     this.#schedulePublishes();
-    for (const fault of swarm.faults)
-      this.#here.after(fault.atMs, () => this.faults.inflict(fault));
+    for (const fault of swarm.faults) this.#here.after(fault.atMs, () => this.faults.inject(fault));
     await this.time.runUntil(swarm.chaosMs, () => this.violations.length > 20);
     this.faults.heal();
     await this.converge();
     return this.finish();
   }
 
-  begin(): void {
+  start(): void {
     for (const node of this.cluster.members) node.start();
     for (const gateway of this.gateways) gateway.start();
     for (const device of this.devices) device.start();
@@ -168,7 +167,7 @@ export class World {
   act(): void {
     const even = this.sdks.length / (this.sdks.length + this.devices.length);
     const share = this.swarm.isAboutPhones ? 0.9 : even;
-    if (this.chance.is(share)) this.sdkPeople.act(this.chance.pick(this.sdks));
+    if (this.chance.chance(share)) this.sdkPeople.act(this.chance.pick(this.sdks));
     else this.people.act();
   }
 
@@ -181,33 +180,33 @@ export class World {
       this.time.nowMs < fromMs + CONVERGE_MS &&
       this.time.fired < eventsMax &&
       !this.faults.isStoreHopeless;
-    while (mayWait() && !isDone()) await this.time.runUntil(this.time.nowMs + CONVERGE_LOOK_MS);
+    while (mayWait() && !isDone()) await this.time.runUntil(this.time.nowMs + CONVERGE_POLL_MS);
     if (!this.cluster.isUp)
-      this.broken(
+      this.reportViolation(
         this.swarm.nodes === 1 ? 'the store did not come up' : 'the stores did not come up',
       );
-    for (const who of this.#laggards()) this.broken(`did not converge: ${who}`);
+    for (const who of this.#laggards()) this.reportViolation(`did not converge: ${who}`);
     // Gaps that a device cannot know about (a join whose push was lost, a rejected marker) are found by the check that
     // runs every five minutes.
     for (let waitMs = QUIET_MS; mayWait(); waitMs = Math.min(waitMs * 2, QUIET_MAX_MS)) {
       await this.time.runUntil(this.time.nowMs + waitMs);
       const logs = await this.readAll();
       if (!logs.some((log) => isBehind(this, log))) return;
-      if (waitMs === QUIET_MAX_MS && logs.some(isAboutToEnd)) this.faults.alignClocks();
+      if (waitMs === QUIET_MAX_MS && logs.some(hasPendingExpiry)) this.faults.alignClocks();
     }
   }
 
   async finish(): Promise<Outcome> {
     const before = await this.readAll();
-    for (const gateway of this.gateways) gateway.end();
+    for (const gateway of this.gateways) gateway.kill();
     const { members } = this.cluster;
     // With an engine, the final power failure also destroys all disks.
     const areDisksLost = this.faults.engine?.mayLoseDisks === true;
-    for (const node of members) node.end('power');
+    for (const node of members) node.crash('power');
     this.engine?.storage.crash();
     if (areDisksLost) for (const node of members) node.replaceDisk();
     this.#lastDisksLost = areDisksLost;
-    for (const node of members) this.cluster.cut(node);
+    for (const node of members) this.cluster.cutLinks(node);
     for (const node of members) node.start();
     for (const gateway of this.gateways) gateway.start();
     await this.time.runUntil(this.time.nowMs + 60_000, () => this.cluster.isUp);
@@ -215,16 +214,16 @@ export class World {
     const all = [...this.devices, ...this.sdks];
     const untilMs = this.time.nowMs + 60_000;
     while (this.time.nowMs < untilMs && !all.every((device) => device.isSettled))
-      await this.time.runUntil(this.time.nowMs + CONVERGE_LOOK_MS);
-    for (const sdk of this.sdks) sdk.conclude();
+      await this.time.runUntil(this.time.nowMs + CONVERGE_POLL_MS);
+    for (const sdk of this.sdks) sdk.finish();
     // Receipts and counts lag behind the rows.
     await this.time.runUntil(this.time.nowMs + QUIET_MS);
     // Devices resend the markers lost in the power failure, so read everything again.
-    await this.#judgeSdks(await this.readAll());
-    const listed = await listedBy(this, after);
-    const directories = await directoriesOf(this);
-    judge({ world: this, before, after, listed, directories });
-    await judgeReplicas(this, after);
+    await this.#checkSdks(await this.readAll());
+    const listed = await listConversations(this, after);
+    const directories = await readDirectories(this);
+    checkRun({ world: this, before, after, listed, directories });
+    await checkReplicas(this, after);
     for (const log of after) this.#hash.update(JSON.stringify(log.rows));
     return {
       seed: this.swarm.seed,
@@ -235,19 +234,19 @@ export class World {
     };
   }
 
-  async #judgeSdks(logs: readonly TrueConversation[]): Promise<void> {
+  async #checkSdks(logs: readonly ExpectedConversation[]): Promise<void> {
     for (const sdk of this.sdks) {
       const { client } = sdk;
-      if (client === undefined) this.broken(`${sdk.name} does not run`);
+      if (client === undefined) this.reportViolation(`${sdk.name} does not run`);
       else
-        await this.whileTimePasses(async () => {
-          const shown = await shownBy(client, logs, sdk);
-          judgeSdk(sdk, logs, shown, (what) => this.broken(what));
+        await this.advanceUntilDone(async () => {
+          const shown = await readShownRows(client, logs, sdk);
+          checkSdk(sdk, logs, shown, (what) => this.reportViolation(what));
         });
     }
   }
 
-  broken(what: string): void {
+  reportViolation(what: string): void {
     this.trace?.(`!! ${what}`);
     if (this.violations.length < 50 && !this.violations.includes(what)) this.violations.push(what);
   }
@@ -264,7 +263,7 @@ export class World {
       gateways: this.gateways,
       events: this.events,
       nowMs: () => this.time.nowMs,
-      broken: (what) => this.broken(what),
+      reportViolation: (what) => this.reportViolation(what),
     });
     this.#publisher = publisher;
     for (let i = 0; i < publishBursts; i++)
@@ -275,7 +274,7 @@ export class World {
 
   #addDevice(account: Account, i: number): void {
     const name = `${account.name}.${i}`;
-    const scope = this.time.scope(name);
+    const scope = this.time.createScope(name);
     const chance = this.chance.fork(name);
     const { token } = this.accounts.signIn(account);
     const device = new ScriptedDevice({
@@ -287,7 +286,7 @@ export class World {
       world: {
         nowMs: () => this.time.nowMs,
         events: this.events,
-        broken: (what) => this.broken(what),
+        reportViolation: (what) => this.reportViolation(what),
         open: (events) => this.#openSocket({ name, scope, chance }, events),
       },
     });
@@ -307,9 +306,9 @@ export class World {
       isRough: this.swarm.isAboutPhones,
       world: {
         nowMs: () => this.time.nowMs,
-        newScope: () => this.time.scope(name),
+        newScope: () => this.time.createScope(name),
         events: this.events,
-        broken: (what) => this.broken(what),
+        reportViolation: (what) => this.reportViolation(what),
         open: (scope, events) => this.#openSocket({ name, scope, chance }, events),
       },
     });
@@ -318,7 +317,7 @@ export class World {
 
   /** Connects to a running gateway. Returns undefined if there is none. */
   #openSocket(
-    from: { readonly name: string; readonly scope: Scope; readonly chance: Chance },
+    from: { readonly name: string; readonly scope: Scope; readonly chance: SimRandom },
     events: DeviceSocketEvents,
   ): VirtualSocket | undefined {
     const { name, scope, chance } = from;
@@ -371,7 +370,7 @@ export class World {
   // ---- final checks
 
   /** Reads every conversation that may exist, in full. */
-  async readAll(): Promise<TrueConversation[]> {
+  async readAll(): Promise<ExpectedConversation[]> {
     const raws = new Map<string, Uint8Array>();
     for (const a of this.users)
       for (const b of this.users) {
@@ -382,9 +381,9 @@ export class World {
       const raw = decodeId('cnv', id);
       if (raw !== undefined) raws.set(hex(raw), raw);
     }
-    const logs: TrueConversation[] = [];
+    const logs: ExpectedConversation[] = [];
     if (!this.cluster.isUp) return logs;
-    await this.whileTimePasses(async () => {
+    await this.advanceUntilDone(async () => {
       for (const raw of raws.values()) {
         const log = await this.cluster.read(raw, (reads) => readConversation(reads, raw));
         if (log !== undefined) logs.push(log);
@@ -394,7 +393,7 @@ export class World {
   }
 
   /** Waits for work that requires virtual time to advance. */
-  async whileTimePasses(work: () => Promise<void>): Promise<void> {
+  async advanceUntilDone(work: () => Promise<void>): Promise<void> {
     let isDone = false;
     const running = work().then(
       () => {
@@ -402,15 +401,15 @@ export class World {
       },
       (error: unknown) => {
         isDone = true;
-        this.broken(`a last read failed: ${String(error)}`);
+        this.reportViolation(`a last read failed: ${String(error)}`);
       },
     );
     await this.time.runUntil(this.time.nowMs + 60_000, () => isDone);
-    if (!isDone) this.broken('a last read did not end');
+    if (!isDone) this.reportViolation('a last read did not end');
     else await running;
   }
 
-  #counts(logs: readonly TrueConversation[]): Record<string, number> {
+  #counts(logs: readonly ExpectedConversation[]): Record<string, number> {
     return {
       events: this.time.fired,
       virtualMs: Math.round(this.time.nowMs),
@@ -453,7 +452,8 @@ export class World {
         // A weak engine fails occasionally, and those failures are logged.
         if (this.engine !== undefined && message.startsWith('the log engine is unavailable'))
           return;
-        if (!this.faults.isDiskGuilty) this.broken(`error: ${message} ${text(fields?.cause)}`);
+        if (!this.faults.isDiskGuilty)
+          this.reportViolation(`error: ${message} ${asString(fields?.cause)}`);
       },
       with: () => log,
     };

@@ -11,11 +11,11 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { DescFile, DescMethod, DescMethodUnary } from '@bufbuild/protobuf';
 import { after, before, describe, it } from 'mocha';
-import { carriersAt } from '../../conformance/carriers/all.ts';
-import { nameOf, type Carrier, type Json } from '../../conformance/carriers/carrier.ts';
-import { ask } from '../../conformance/carriers/http-json.ts';
-import { People, type Account } from '../../conformance/people.ts';
-import { Speaker, textOf } from '../../conformance/speaker.ts';
+import { createTransports } from '../../conformance/carriers/all.ts';
+import { getMethodName, type Carrier, type Json } from '../../conformance/carriers/carrier.ts';
+import { fetchJson } from '../../conformance/carriers/http-json.ts';
+import { AccountPool, type Account } from '../../conformance/people.ts';
+import { TestClient, textBody } from '../../conformance/speaker.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { ConversationsService } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
@@ -129,7 +129,7 @@ const ACCESS: Readonly<Record<string, Access>> = {
     request: ({ conversationId }) => ({
       to: conversationId,
       clientMessageId: randomUUID(),
-      body: textOf('x'),
+      body: textBody('x'),
     }),
   },
   'Messages.List': { serves: MEMBERS, request: inIt },
@@ -226,40 +226,40 @@ describe('the access matrix', () => {
       PARLEY_ENCRYPTION: 'on',
     },
   });
-  let carriers: readonly Carrier[] = [];
-  let people: People;
+  let transports: readonly Carrier[] = [];
+  let people: AccountPool;
   let methods: readonly DescMethod[] = [];
   let late: Account;
-  const speakers: Speaker[] = [];
-  const on = (carrier: Carrier, account: Account): Speaker => {
-    const speaker = new Speaker(account, carrier);
-    speakers.push(speaker);
-    return speaker;
+  const speakers: TestClient[] = [];
+  const on = (transport: Carrier, account: Account): TestClient => {
+    const client = new TestClient(account, transport);
+    speakers.push(client);
+    return client;
   };
 
   before(async () => {
     await server.start();
     const { url } = server;
-    const { body } = await ask(url, { line: 'GET /v1/meta' });
-    carriers = carriersAt(url, String(body['webSocketUrl']));
-    people = new People({ url, inviteCode: '', accounts: [] });
-    [late] = (await people.fresh(1)) as [Account];
+    const { body } = await fetchJson(url, { line: 'GET /v1/meta' });
+    transports = createTransports(url, String(body['webSocketUrl']));
+    people = new AccountPool({ url, inviteCode: '', accounts: [] });
+    [late] = (await people.create(1)) as [Account];
     methods = await allMethods();
   });
   after(async () => {
-    for (const speaker of speakers) speaker.leave();
-    for (const carrier of carriers) carrier.close?.();
+    for (const speaker of speakers) speaker.disconnect();
+    for (const transport of transports) transport.close?.();
     await server.remove();
   });
 
   /** Creates a group for the owner, from which the former member has been removed. */
   async function owned(): Promise<{ owned: Owned; stranger: Account; former: Account }> {
-    const [owner, stranger, former] = (await people.fresh(3)) as [Account, Account, Account];
-    const rest = carriers.find(({ name }) => name === 'REST') as Carrier;
+    const [owner, stranger, former] = (await people.create(3)) as [Account, Account, Account];
+    const rest = transports.find(({ name }) => name === 'REST') as Carrier;
     const speaker = on(rest, owner);
-    const { conversationId, epoch } = await speaker.group([on(rest, former)]);
+    const { conversationId, epoch } = await speaker.createGroup([on(rest, former)]);
     const { removeMember } = ConversationsService.method;
-    await speaker.do(removeMember, { conversationId, userId: former.userId });
+    await speaker.call(removeMember, { conversationId, userId: former.userId });
     return { owned: { conversationId, epoch, owner }, stranger, former };
   }
 
@@ -272,26 +272,28 @@ describe('the access matrix', () => {
 
   /** Asserts that this token is rejected by every method on every transport. */
   async function refusedEverywhere(account: Account, reason: string): Promise<void> {
-    for (const carrier of carriers) {
-      const speaker = on(carrier, account);
-      if (carrier.open !== undefined) {
-        const { reason: told } = await speaker.open({ hello: { token: speaker.token } }).ended();
-        assert.equal(told, reason, `hello on ${carrier.name}`);
+    for (const transport of transports) {
+      const speaker = on(transport, account);
+      if (transport.open !== undefined) {
+        const { reason: told } = await speaker
+          .open({ hello: { token: speaker.token } })
+          .waitForClose();
+        assert.equal(told, reason, `hello on ${transport.name}`);
       }
-      if (carrier.call === undefined) continue;
+      if (transport.call === undefined) continue;
       for (const method of methods) {
-        const name = nameOf(method);
+        const name = getMethodName(method);
         if (method.methodKind !== 'unary' || ACCESS[name]?.serves === 'all') continue;
-        if (carrier.name === 'REST' && name.startsWith('Session.')) continue;
+        if (transport.name === 'REST' && name.startsWith('Session.')) continue;
         const request = name === 'Session.Open' ? { hello: {} } : {};
-        const told = await speaker.refused(method as DescMethodUnary, request);
-        assert.equal(told, reason, `${name} on ${carrier.name}`);
+        const told = await speaker.expectRejection(method as DescMethodUnary, request);
+        assert.equal(told, reason, `${name} on ${transport.name}`);
       }
     }
   }
 
   it('covers every method', () => {
-    const names = methods.map(nameOf);
+    const names = methods.map(getMethodName);
     assert.deepEqual(names.toSorted(), Object.keys(ACCESS).toSorted());
   });
 
@@ -300,16 +302,16 @@ describe('the access matrix', () => {
   });
 
   it('rejects a revoked session', async () => {
-    const [ann] = (await people.fresh(1)) as [Account];
-    const lost = await people.device(ann);
-    const rest = carriers.find(({ name }) => name === 'REST') as Carrier;
+    const [ann] = (await people.create(1)) as [Account];
+    const lost = await people.addDevice(ann);
+    const rest = transports.find(({ name }) => name === 'REST') as Carrier;
     const { sessionId } = lost;
-    await on(rest, ann).do(AuthService.method.revokeSession, { sessionId });
+    await on(rest, ann).call(AuthService.method.revokeSession, { sessionId });
     await refusedEverywhere(lost, 'SESSION_REVOKED');
   });
 
   it('rejects a suspended account, whose sign-in fails with that reason until it is enabled', async () => {
-    const [ann] = (await people.fresh(1)) as [Account];
+    const [ann] = (await people.create(1)) as [Account];
     const { username, password, refreshToken } = ann;
     const operator = (...words: string[]): Promise<unknown> =>
       promisify(execFile)(process.execPath, [PARLEY, 'user', ...words, username], {
@@ -319,18 +321,18 @@ describe('the access matrix', () => {
     await waitFor(() => isRejected(ann), 'the suspension to take effect');
     await refusedEverywhere(ann, 'SESSION_REVOKED');
     const { logIn, refresh } = AuthService.method;
-    const callers = carriers.filter(({ call }) => call !== undefined);
-    for (const carrier of callers) {
-      const speaker = on(carrier, { ...late, accessToken: '' });
+    const callers = transports.filter(({ call }) => call !== undefined);
+    for (const transport of callers) {
+      const speaker = on(transport, { ...late, accessToken: '' });
       const told = [
-        await speaker.refused(logIn, { username, password }),
-        await speaker.refused(refresh, { refreshToken }),
+        await speaker.expectRejection(logIn, { username, password }),
+        await speaker.expectRejection(refresh, { refreshToken }),
       ];
-      assert.deepEqual(told, ['ACCOUNT_SUSPENDED', 'SESSION_REVOKED'], carrier.name);
+      assert.deepEqual(told, ['ACCOUNT_SUSPENDED', 'SESSION_REVOKED'], transport.name);
     }
     await operator('enable');
-    for (const carrier of callers)
-      await on(carrier, { ...late, accessToken: '' }).do(logIn, { username, password });
+    for (const transport of callers)
+      await on(transport, { ...late, accessToken: '' }).call(logIn, { username, password });
   });
 
   for (const [who, place] of [
@@ -340,35 +342,35 @@ describe('the access matrix', () => {
     it(`denies a ${who} member access to other users’ resources identically on every transport`, async () => {
       const found = await owned();
       const wrong: string[] = [];
-      for (const carrier of carriers) {
-        const speaker = on(carrier, found[who]);
+      for (const transport of transports) {
+        const speaker = on(transport, found[who]);
         for (const method of methods) {
-          const name = nameOf(method);
+          const name = getMethodName(method);
           const { serves, request } = ACCESS[name] as Access;
           if (request === undefined) continue;
           if (typeof serves === 'string') {
-            await speaker.do(method as DescMethodUnary, request(found.owned));
+            await speaker.call(method as DescMethodUnary, request(found.owned));
             continue;
           }
           const told = await speaker
-            .refused(method as DescMethodUnary, request(found.owned))
+            .expectRejection(method as DescMethodUnary, request(found.owned))
             .catch(String);
-          if (told !== serves[place]) wrong.push(`${name} on ${carrier.name}: ${told}`);
+          if (told !== serves[place]) wrong.push(`${name} on ${transport.name}: ${told}`);
         }
       }
       assert.deepEqual(wrong, []);
       const { owner, conversationId } = found.owned;
-      const rest = carriers.find(({ name }) => name === 'REST') as Carrier;
-      const group = await on(rest, owner).do(ConversationsService.method.get, { conversationId });
+      const rest = transports.find(({ name }) => name === 'REST') as Carrier;
+      const group = await on(rest, owner).call(ConversationsService.method.get, { conversationId });
       assert.deepEqual([group.name, group.memberCount, group.closed], ['a group', 1, false]);
     });
 
   it("treats another device's connection as unknown, even for the same user", async () => {
-    const [ann, bob] = (await people.fresh(2)) as [Account, Account];
-    const tablet = await people.device(ann);
+    const [ann, bob] = (await people.create(2)) as [Account, Account];
+    const tablet = await people.addDevice(ann);
     const { url } = server;
     const post = async (what: string, token: string, body: Json): Promise<Json> =>
-      (await ask(url, { line: `POST ${what}`, token, body })).body;
+      (await fetchJson(url, { line: `POST ${what}`, token, body })).body;
     const opened = await post('/v1/session:open', ann.accessToken, { id: 1, hello: {} });
     const { connectionId } = opened['ready'] as Json;
     for (const { accessToken } of [tablet, bob])

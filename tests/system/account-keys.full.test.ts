@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import type { Caller } from '../../services/identity/contract.ts';
 import type { Identity } from '../../services/identity/identity.ts';
-import { freshIdentity, HOME, PASSWORD } from './fresh-identity.ts';
-import { callerOf, type Node } from './identity-bench.ts';
-import { refusal, refused } from './refusal.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './fresh-identity.ts';
+import { toCaller, type Node } from './identity-bench.ts';
+import { captureRejection, assertRejected } from './refusal.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const KEY = new Uint8Array(32).fill(1);
@@ -21,13 +21,13 @@ const put = (packages: readonly string[], lastPackage = '', replace = false): Pu
 type PutKeysRequest = Parameters<Identity['putKeys']>[1];
 
 describe('account keys', () => {
-  const fixture = freshIdentity();
+  const fixture = useFreshIdentity();
   let node: Node;
   let [ann, bob] = [{}, {}] as [Caller, Caller];
   beforeEach(async () => {
     ({ node } = fixture);
     const made = await Promise.all(['ann', 'bob'].map((name) => fixture.signUp(name)));
-    [ann, bob] = made.map(({ tokens }) => callerOf(tokens)) as [Caller, Caller];
+    [ann, bob] = made.map(({ tokens }) => toCaller(tokens)) as [Caller, Caller];
   });
 
   const claimed = async (...users: readonly Caller[]): Promise<string[]> => {
@@ -41,8 +41,8 @@ describe('account keys', () => {
   const isReady = async (of: Caller): Promise<boolean | undefined> =>
     (await node.identity.findKeys(bob, [of.userId]))[0]?.ready;
   const anotherDevice = async (username: string): Promise<Caller> => {
-    const { tokens } = await node.identity.logIn({ username, password: PASSWORD }, HOME);
-    return callerOf(tokens);
+    const { tokens } = await node.identity.logIn({ username, password: PASSWORD }, CLIENT_ORIGIN);
+    return toCaller(tokens);
   };
 
   it('each package goes to only one caller, even concurrently, and then all callers get the last-resort package', async () => {
@@ -62,11 +62,11 @@ describe('account keys', () => {
   it('a user without packages is reported, and the other users keep theirs', async () => {
     const { identity } = node;
     await identity.putKeys(ann, put(['a']));
-    const { reason, details } = await refusal(claimed(ann, bob));
+    const { reason, details } = await captureRejection(claimed(ann, bob));
     assert.deepEqual([reason, details], ['KEYS_EXHAUSTED', { userId: bob.userId }]);
     await identity.putKeys(bob, put(['b']));
     assert.deepEqual(await claimed(bob, ann), ['b', 'a']);
-    await refused(claimed(ann), 'KEYS_EXHAUSTED');
+    await assertRejected(claimed(ann), 'KEYS_EXHAUSTED');
   });
 
   it('a claimed package is not restored by a repeated call', async () => {
@@ -93,7 +93,7 @@ describe('account keys', () => {
   });
 
   it('an account is ready when every active device has uploaded keys', async () => {
-    node = await fixture.bench.nodeOn(fixture.stores, {
+    node = await fixture.bench.createNodeOnPool(fixture.stores, {
       refreshTtlMs: 300 * DAY_MS,
       refreshTotalTtlMs: 300 * DAY_MS,
     });
@@ -115,7 +115,7 @@ describe('account keys', () => {
     assert.equal(await isReady(ann), false, 'it was there 29 days ago');
     await clock.advance(2 * DAY_MS);
     assert.equal(await isReady(ann), true, 'it was there 31 days ago');
-    await identity.recordSeen([{ ...tablet, timeMs: clock.nowMs() }]);
+    await identity.recordLastSeen([{ ...tablet, timeMs: clock.nowMs() }]);
     assert.equal(await isReady(ann), false, 'it is back');
     await identity.removeDevice(ann, tablet.deviceId);
     assert.equal(await isReady(ann), true, 'it was removed');
@@ -129,7 +129,7 @@ describe('account keys', () => {
     const since = clock.nowMs();
     await clock.advance(5000);
     const other = { ...put([], 'new last'), accountKey: new Uint8Array(32).fill(2) };
-    await refused(identity.putKeys(phone, other), 'VERSION_CONFLICT');
+    await assertRejected(identity.putKeys(phone, other), 'VERSION_CONFLICT');
     const found = async (): Promise<object | undefined> =>
       (await identity.findKeys(ann, [ann.userId]))[0];
     const { userId } = ann;
@@ -140,7 +140,7 @@ describe('account keys', () => {
     const after = { userId, accountKey, ready: false, sinceTimeMs: since + 5000, packages: 0 };
     assert.deepEqual(await found(), after);
     assert.deepEqual(await claimed(ann), ['new last']);
-    await refused(identity.putKeys(ann, put([])), 'VERSION_CONFLICT');
+    await assertRejected(identity.putKeys(ann, put([])), 'VERSION_CONFLICT');
   });
 
   it('malformed keys are rejected', async () => {
@@ -154,7 +154,7 @@ describe('account keys', () => {
     ];
     for (const [wrong, reason] of asked)
       assert.equal(
-        (await refusal(identity.putKeys(ann, { ...put([]), ...wrong }))).reason,
+        (await captureRejection(identity.putKeys(ann, { ...put([]), ...wrong }))).reason,
         reason,
         JSON.stringify(Object.keys(wrong)),
       );
@@ -186,7 +186,7 @@ describe('account keys', () => {
       const outcomes = await Promise.all(all);
       const written = outcomes.filter((one) => !(one instanceof Error));
       assert.deepEqual(written, [{ version: 2 }]);
-      const { reason, details } = await refusal(write('recovery', 'd'));
+      const { reason, details } = await captureRejection(write('recovery', 'd'));
       assert.deepEqual([reason, details], ['VERSION_CONFLICT', { version: 2 }]);
       assert.deepEqual(await read(bob, ['recovery']), []);
     });
@@ -208,7 +208,7 @@ describe('account keys', () => {
       assert.deepEqual(await write('packages', '', 1), { version: 0 });
       assert.deepEqual(await read(ann, []), []);
       assert.deepEqual(await write('packages', 'b'), { version: 3 });
-      await refused(write('packages', 'c', 1), 'VERSION_CONFLICT');
+      await assertRejected(write('packages', 'c', 1), 'VERSION_CONFLICT');
     });
 
     it('entries are found by name or prefix, with pagination', async () => {
@@ -227,14 +227,14 @@ describe('account keys', () => {
         pageToken = nextPageToken;
       }
       assert.deepEqual(pages, [['c/1', 'c/2'], ['c/3']]);
-      await refused(write('large', `${large}x`), 'PAYLOAD_TOO_LARGE');
+      await assertRejected(write('large', `${large}x`), 'PAYLOAD_TOO_LARGE');
     });
 
     it('a full vault accepts only writes that make it smaller', async () => {
-      node = await fixture.bench.nodeOn(fixture.stores, { vaultBytesMax: 1000 });
+      node = await fixture.bench.createNodeOnPool(fixture.stores, { vaultBytesMax: 1000 });
       await write('a', 'x'.repeat(400));
-      await refused(write('b', 'x'.repeat(100)), 'QUOTA_EXCEEDED');
-      await refused(write('a', 'x'.repeat(800), 1), 'QUOTA_EXCEEDED');
+      await assertRejected(write('b', 'x'.repeat(100)), 'QUOTA_EXCEEDED');
+      await assertRejected(write('a', 'x'.repeat(800), 1), 'QUOTA_EXCEEDED');
       await write('a', 'x'.repeat(200), 1);
       await write('b', 'x'.repeat(100));
     });
@@ -247,19 +247,19 @@ describe('account keys', () => {
       await node.identity.removeDevice(ann, phone.deviceId);
       assert.deepEqual(await read(ann, []), [['recovery', 1, 'x']]);
       for (const id of [phone.deviceId, bob.deviceId])
-        await refused(write(`device/${id}`, 'x'), 'DEVICE_UNKNOWN');
-      await refused(write('keys/x', 'x'), 'BAD_ID');
-      await refused(write('a name', 'x'), 'BAD_FIELD');
+        await assertRejected(write(`device/${id}`, 'x'), 'DEVICE_UNKNOWN');
+      await assertRejected(write('keys/x', 'x'), 'BAD_ID');
+      await assertRejected(write('a name', 'x'), 'BAD_FIELD');
     });
   });
 
   it('everything is removed with the account', async () => {
     await node.identity.putKeys(ann, put(['a']));
     await node.identity.putVault(ann, { name: 'recovery', sealed: KEY, version: 0 });
-    await fixture.bench.sql(fixture.target, 'delete from users');
+    await fixture.bench.query(fixture.target, 'delete from users');
     const tables = ['account_keys', 'key_packages', 'keyed_devices', 'vault_entries'];
     const left = tables.map((table) => `(select count(*) from ${table})`).join(' + ');
-    const [row] = await fixture.bench.sql(fixture.target, `select ${left} as count`);
+    const [row] = await fixture.bench.query(fixture.target, `select ${left} as count`);
     assert.equal(Number(row?.['count']), 0);
   });
 });

@@ -7,14 +7,14 @@ import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { ParleyError } from '../../core/errors.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { startAccounts, type Accounts } from '../../server/accounts/accounts.ts';
 import { defaultConfig } from '../../server/testing/default-config.ts';
 import type { Config } from '../../server/config/config-table.ts';
-import { takeDataDirectory } from '../../server/storage/data-directory.ts';
-import { runningPostgres } from '../../server/postgres/embedded-postgres.ts';
-import { secretWrap } from '../../server/storage/key-wrap.ts';
+import { lockDataDirectory } from '../../server/storage/data-directory.ts';
+import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
+import { createSecretWrap } from '../../server/storage/key-wrap.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { Secret } from '../../services/system/secret.ts';
 import { AuditWriter } from '../../services/audit/audit-writer.ts';
@@ -41,11 +41,11 @@ describe('the accounts service and the admin commands', () => {
   const start = (with_: Config = config): Promise<Accounts> =>
     startAccounts({
       config: with_,
-      keyWrap: secretWrap(SECRET),
+      keyWrap: createSecretWrap(SECRET),
       clock: REAL_CLOCK,
-      log: SILENT,
-      audit: new AuditWriter({ clock: REAL_CLOCK, timers: REAL_TIMERS, log: SILENT }),
-      tellLog: () => Promise.resolve(),
+      log: NOOP_LOGGER,
+      audit: new AuditWriter({ clock: REAL_CLOCK, timers: REAL_TIMERS, log: NOOP_LOGGER }),
+      propagateContact: () => Promise.resolve(),
       chats: () => undefined,
       areNodesUpgraded: () => Promise.resolve(true),
     });
@@ -63,7 +63,7 @@ describe('the accounts service and the admin commands', () => {
   }
 
   function externalUrl(): string {
-    const { user, database, password, host } = runningPostgres(dataDir) ?? assert.fail();
+    const { user, database, password, host } = findRunningPostgres(dataDir) ?? assert.fail();
     return `postgresql://${user}:${password.reveal()}@${encodeURIComponent(host)}:5432/${database}`;
   }
 
@@ -97,10 +97,10 @@ describe('the accounts service and the admin commands', () => {
 
   it('the same commands work while no server is running, and leave nothing running', async () => {
     await running?.stop();
-    assert.equal(runningPostgres(dataDir), undefined);
+    assert.equal(findRunningPostgres(dataDir), undefined);
     const made = parley('--data-dir', dataDir, 'token', 'create', '--scope', 'chat', '--name', 'b');
     assert.equal(made.status, 0, made.said);
-    assert.equal(runningPostgres(dataDir), undefined);
+    assert.equal(findRunningPostgres(dataDir), undefined);
     assert.ok(!existsSync(join(dataDir, 'lock')), 'and the directory is given up');
     running = await start();
     assert.equal((await running.identity.verifyServiceToken(made.out.trim())).name, 'b');
@@ -118,7 +118,7 @@ describe('the accounts service and the admin commands', () => {
     } finally {
       await second.stop();
     }
-    assert.ok(runningPostgres(dataDir) !== undefined, 'an external database is not stopped');
+    assert.ok(findRunningPostgres(dataDir) !== undefined, 'an external database is not stopped');
   });
 
   it('an external database that hangs while old names are being encrypted does not block shutdown', async () => {
@@ -142,7 +142,7 @@ describe('the accounts service and the admin commands', () => {
 
   it('while a server is starting, the commands fail immediately and report which process holds the directory', async () => {
     await running?.stop();
-    const server = takeDataDirectory(dataDir);
+    const server = lockDataDirectory(dataDir);
     const { status, said } = parley('token', 'list');
     server.release();
     running = await start();

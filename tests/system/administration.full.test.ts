@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { newId } from '../../core/ids.ts';
 import { Administration } from '../../services/identity/administration.ts';
-import { freshIdentity, HOME, PASSWORD } from './fresh-identity.ts';
-import { callerOf } from './identity-bench.ts';
-import { refused } from './refusal.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './fresh-identity.ts';
+import { toCaller } from './identity-bench.ts';
+import { assertRejected } from './refusal.ts';
 
 const ALL = { after: '', limit: 0 };
 
 describe('account administration on PostgreSQL', () => {
-  const fixture = freshIdentity();
+  const fixture = useFreshIdentity();
   let administration: Administration;
 
   beforeEach(() => {
@@ -19,7 +19,7 @@ describe('account administration on PostgreSQL', () => {
       passwords: fixture.bench.passwords,
       clock,
       onRevoked: (each) => revoked.push(...each),
-      forgetFailures: (userId) => identity.forgetFailures(userId),
+      clearFailures: (userId) => identity.clearFailures(userId),
       erasedMs: 28 * 24 * 3_600_000,
       mailer: undefined,
       publicUrl: '',
@@ -27,12 +27,12 @@ describe('account administration on PostgreSQL', () => {
   });
 
   const logIn = (username: string, password: string): Promise<unknown> =>
-    fixture.node.identity.logIn({ username, password }, HOME);
+    fixture.node.identity.logIn({ username, password }, CLIENT_ORIGIN);
 
   it('resetting a forgotten password invalidates the old one, ends all sessions and clears failed attempts', async () => {
     const { tokens } = await fixture.signUp('ann');
-    for (let i = 0; i < 10; i++) await refused(logIn('ann', 'guess'), 'LOGIN_FAILED');
-    await refused(logIn('ann', PASSWORD), 'RATE_LIMITED');
+    for (let i = 0; i < 10; i++) await assertRejected(logIn('ann', 'guess'), 'LOGIN_FAILED');
+    await assertRejected(logIn('ann', PASSWORD), 'RATE_LIMITED');
     const { password, ended, user } = await administration.resetPassword('ann', '');
     assert.match(password, /^([a-z2-9]{4}-){3}[a-z2-9]{4}$/);
     assert.deepEqual([ended, user.username], [1, 'ann']);
@@ -40,9 +40,9 @@ describe('account administration on PostgreSQL', () => {
       fixture.node.revoked.map(({ sessionId }) => sessionId),
       [tokens.sessionId],
     );
-    await refused(fixture.node.identity.refresh(tokens.refreshToken), 'SESSION_REVOKED');
+    await assertRejected(fixture.node.identity.refresh(tokens.refreshToken), 'SESSION_REVOKED');
     await logIn('ann', password);
-    await refused(logIn('ann', PASSWORD), 'LOGIN_FAILED');
+    await assertRejected(logIn('ann', PASSWORD), 'LOGIN_FAILED');
   });
 
   it('an operator-created account can sign in with its password and cannot take an existing name', async () => {
@@ -53,15 +53,15 @@ describe('account administration on PostgreSQL', () => {
       ['ann', 'Ann Müller'],
     );
     await logIn('ann', password);
-    await refused(administration.office.create(wanted), 'USERNAME_TAKEN');
+    await assertRejected(administration.office.create(wanted), 'USERNAME_TAKEN');
     await logIn('ann', password);
-    await refused(administration.office.create({ ...wanted, username: 'a b' }), 'BAD_TEXT');
+    await assertRejected(administration.office.create({ ...wanted, username: 'a b' }), 'BAD_TEXT');
   });
 
   it('“Mueller” finds Müller, for operators as well as users', async () => {
     const wanted = { username: 'ann', displayName: 'Ann Müller', hasPassword: false };
     const { userId } = await administration.office.create(wanted);
-    const caller = callerOf((await fixture.signUp('bob')).tokens);
+    const caller = toCaller((await fixture.signUp('bob')).tokens);
     for (const search of ['Mueller', 'muller', 'MÜLLER', 'ann mue']) {
       const { items } = await administration.listUsers({ ...ALL, search, disabledOnly: false });
       const found = await fixture.node.identity.searchUsers(caller, { query: search });
@@ -82,20 +82,20 @@ describe('account administration on PostgreSQL', () => {
       ['default', undefined],
     ] as const) {
       await office.setQuota(userId, size);
-      assert.equal((await office.fileUse(userId)).ownBytesMax, bytes, size);
+      assert.equal((await office.getFileUsage(userId)).ownBytesMax, bytes, size);
     }
     for (const size of ['', '5', '-1 GB', '1,000 MB', 'much', '2000 TB'])
-      await refused(office.setQuota(userId, size), 'BAD_FIELD');
+      await assertRejected(office.setQuota(userId, size), 'BAD_FIELD');
   });
 
   it('a supplied password must meet the same rules and is not echoed', async () => {
     const { user } = await fixture.signUp('ann');
-    await refused(administration.resetPassword('ann', 'short'), 'WEAK_PASSWORD');
-    await refused(administration.resetPassword('ann', 'password1'), 'WEAK_PASSWORD');
+    await assertRejected(administration.resetPassword('ann', 'short'), 'WEAK_PASSWORD');
+    await assertRejected(administration.resetPassword('ann', 'password1'), 'WEAK_PASSWORD');
     const answer = await administration.resetPassword(user.userId, 'a given password');
     assert.equal(answer.password, '');
     await logIn('ann', 'a given password');
-    await refused(administration.resetPassword('nobody', ''), 'USER_UNKNOWN');
+    await assertRejected(administration.resetPassword('nobody', ''), 'USER_UNKNOWN');
   });
 
   it('a disabled user is signed out and locked out until enabled, and repeating the command is reported', async () => {
@@ -103,9 +103,9 @@ describe('account administration on PostgreSQL', () => {
     const first = await administration.disable('ann');
     assert.deepEqual([first.changed, first.ended], [true, 1]);
     assert.equal(first.user.disableTimeMs, fixture.node.clock.nowMs());
-    await refused(fixture.node.identity.refresh(tokens.refreshToken), 'SESSION_REVOKED');
-    await refused(logIn('ann', PASSWORD), 'ACCOUNT_SUSPENDED');
-    await refused(logIn('ann', 'wrong'), 'LOGIN_FAILED');
+    await assertRejected(fixture.node.identity.refresh(tokens.refreshToken), 'SESSION_REVOKED');
+    await assertRejected(logIn('ann', PASSWORD), 'ACCOUNT_SUSPENDED');
+    await assertRejected(logIn('ann', 'wrong'), 'LOGIN_FAILED');
     fixture.node.clock.skip(1000);
     const again = await administration.disable('ann');
     assert.deepEqual([again.changed, again.user.disableTimeMs], [false, first.user.disableTimeMs]);
@@ -120,7 +120,7 @@ describe('account administration on PostgreSQL', () => {
       fixture.node.clock.skip(1000);
       await fixture.node.identity.signUp(
         { username: name, password: PASSWORD, displayName: `${name} O’Neill` },
-        HOME,
+        CLIENT_ORIGIN,
       );
     }
     await administration.disable('cat');
@@ -142,7 +142,7 @@ describe('account administration on PostgreSQL', () => {
     const { user } = await fixture.signUp('ann');
     await fixture.signUp(user.userId);
     assert.equal((await administration.user(user.userId)).username, 'ann');
-    await refused(administration.user(newId('usr', 1)), 'USER_UNKNOWN');
+    await assertRejected(administration.user(newId('usr', 1)), 'USER_UNKNOWN');
   });
 
   it('sessions are listed newest first and revoked individually or all at once, and already ended sessions are reported', async () => {
@@ -157,17 +157,17 @@ describe('account administration on PostgreSQL', () => {
     assert.deepEqual(await ids({}), [newest, oldest]);
     assert.deepEqual(await ids({ limit: 1 }), [newest]);
     assert.deepEqual(await ids({ after: newest }), [oldest]);
-    assert.equal((await administration.endSession(oldest)).ended, 1);
-    assert.equal((await administration.endSession(oldest)).ended, 0);
-    await refused(administration.endSession(newId('ses', 1)), 'BAD_FIELD');
-    assert.equal((await administration.endSessionsOf('ann')).ended, 1);
+    assert.equal((await administration.revokeSession(oldest)).ended, 1);
+    assert.equal((await administration.revokeSession(oldest)).ended, 0);
+    await assertRejected(administration.revokeSession(newId('ses', 1)), 'BAD_FIELD');
+    assert.equal((await administration.revokeUserSessions('ann')).ended, 1);
     assert.deepEqual(await ids({}), []);
   });
 
   it('an invite is listed without its code, and once revoked admits nobody', async () => {
-    const node = await fixture.bench.nodeOn(fixture.stores, { signup: 'invite' });
+    const node = await fixture.bench.createNodeOnPool(fixture.stores, { signup: 'invite' });
     const signUp = (username: string, inviteCode: string): Promise<unknown> =>
-      node.identity.signUp({ username, password: PASSWORD, inviteCode }, HOME);
+      node.identity.signUp({ username, password: PASSWORD, inviteCode }, CLIENT_ORIGIN);
     const { code, invite } = await administration.createInvite(2);
     fixture.node.clock.skip(1000);
     const other = await administration.createInvite(1);
@@ -185,16 +185,16 @@ describe('account administration on PostgreSQL', () => {
     assert.deepEqual([behind.items[0]?.inviteId, behind.hasMore], [invite.inviteId, false]);
     assert.equal((await administration.revokeInvite(code)).changed, true);
     assert.equal((await administration.revokeInvite(invite.inviteId)).changed, false);
-    await refused(signUp('bob', code), 'SIGNUP_CLOSED');
+    await assertRejected(signUp('bob', code), 'SIGNUP_CLOSED');
     await signUp('bob', other.code);
-    await refused(administration.revokeInvite('nothing'), 'BAD_FIELD');
+    await assertRejected(administration.revokeInvite('nothing'), 'BAD_FIELD');
   });
 
   it('codes from an older version are listed, admit users and can be revoked', async () => {
     const { target, bench } = fixture;
     const hash = `decode(repeat('ab', 32), 'hex')`;
     const columns = 'code_hash, uses_left, created_at';
-    await bench.sql(target, `insert into signup_codes (${columns}) values (${hash}, 3, now())`);
+    await bench.query(target, `insert into signup_codes (${columns}) values (${hash}, 3, now())`);
     const [old] = (await administration.listInvites(ALL)).items;
     assert.deepEqual([old?.inviteId, old?.uses, old?.usesLeft], ['ab'.repeat(8), undefined, 3]);
     assert.equal((await administration.revokeInvite('ab'.repeat(8))).changed, true);
@@ -214,6 +214,6 @@ describe('account administration on PostgreSQL', () => {
     assert.equal((await administration.revokeToken(last.tokenId)).changed, true);
     fixture.node.clock.skip(1000);
     assert.equal((await administration.revokeToken(last.tokenId)).changed, false);
-    await refused(administration.listTokens({ after: 'x', limit: 2 }), 'BAD_FIELD');
+    await assertRejected(administration.listTokens({ after: 'x', limit: 2 }), 'BAD_FIELD');
   });
 });

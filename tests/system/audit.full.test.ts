@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import type { AuditQuery, TimedAct } from '../../services/audit/contract.ts';
-import { freshIdentity, HOME, PASSWORD } from './fresh-identity.ts';
-import { callerOf } from './identity-bench.ts';
+import type { AuditQuery, TimedAuditEvent } from '../../services/audit/contract.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './fresh-identity.ts';
+import { toCaller } from './identity-bench.ts';
 
 const ANA = 'usr_00000000000000000000000001';
 const ALL: AuditQuery = {
@@ -18,15 +18,15 @@ const ALL: AuditQuery = {
 };
 const START = Date.UTC(2026, 0);
 
-function did(act: string, more: Partial<TimedAct> = {}): TimedAct {
+function did(act: string, more: Partial<TimedAuditEvent> = {}): TimedAuditEvent {
   const about = { by: 'system root', from: 'node 1', about: ANA, outcome: 'done' };
   return { act, timeMs: START, ...about, ...more };
 }
 
 describe('the audit log', () => {
-  const fresh = freshIdentity();
+  const fresh = useFreshIdentity();
   const sql = (text: string): Promise<Record<string, unknown>[]> =>
-    fresh.bench.sql(fresh.target, text);
+    fresh.bench.query(fresh.target, text);
   const acts = async (query: Partial<AuditQuery> = {}): Promise<string[]> =>
     (await fresh.stores.audit.list({ ...ALL, ...query })).map(({ act }) => act);
   const fault = async (): Promise<string> => (await fresh.stores.audit.verify('')).fault;
@@ -68,7 +68,7 @@ describe('the audit log', () => {
   });
 
   it('chains the entries of two nodes together even if their clocks differ', async () => {
-    const other = await fresh.bench.node(fresh.target);
+    const other = await fresh.bench.createNode(fresh.target);
     const many = Array.from({ length: 40 }, (_, i) =>
       (i % 2 === 0 ? fresh.stores : other.stores).audit.append([
         did(`act-${i}`, { timeMs: START - (i % 2) * 30_000 }),
@@ -116,9 +116,9 @@ describe('the audit log', () => {
   it('R192 records sign-ins, sign-in attempts and account changes', async () => {
     const { identity, acts } = fresh.node;
     const { tokens } = await fresh.signUp('ana');
-    const caller = callerOf(tokens);
+    const caller = toCaller(tokens);
     const wrong = (username: string): Promise<unknown> =>
-      assert.rejects(identity.logIn({ username, password: 'hunter22hunter22' }, HOME));
+      assert.rejects(identity.logIn({ username, password: 'hunter22hunter22' }, CLIENT_ORIGIN));
     await wrong(' Ana');
     await wrong('hunter22');
     const change = (oldPassword: string): Promise<unknown> =>
@@ -138,10 +138,10 @@ describe('the audit log', () => {
       `password.changed ana ${deviceId} ana done`,
       `password.failed ana ${deviceId} ana LOGIN_FAILED`,
       `session.ended ana ${deviceId} ana done`,
-      `sign-in ana ${HOME.address} ana done`,
-      `sign-in.failed  ${HOME.address}  LOGIN_FAILED`,
-      `sign-in.failed  ${HOME.address} ana LOGIN_FAILED`,
-      `sign-up ana ${HOME.address} ana done`,
+      `sign-in ana ${CLIENT_ORIGIN.address} ana done`,
+      `sign-in.failed  ${CLIENT_ORIGIN.address}  LOGIN_FAILED`,
+      `sign-in.failed  ${CLIENT_ORIGIN.address} ana LOGIN_FAILED`,
+      `sign-up ana ${CLIENT_ORIGIN.address} ana done`,
     ]);
     assert.doesNotMatch(JSON.stringify(acts), /hunter22|correct horse/);
   });

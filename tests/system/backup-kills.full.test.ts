@@ -3,29 +3,29 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, renameSync } from 'node:fs';
 import { after, describe, it } from 'mocha';
-import { processTree } from '../../bench/machine.ts';
+import { getProcessTree } from '../../bench/machine.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { check } from '../checker/chat-checker.ts';
+import { checkHistory } from '../checker/chat-checker.ts';
 import type { HistoryEvent } from '../checker/history.ts';
-import { BackupKit, ended } from './backup-kit.ts';
-import { answered, beginLoad, NEMESIS_ENV, seeded, type Load } from './nemesis-run.ts';
+import { BackupRunner, waitForExit } from './backup-kit.ts';
+import { waitForResponse, startLoad, NEMESIS_ENV, createRandom, type Load } from './nemesis-run.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 describe('backups taken while users write and processes are killed', function () {
   this.timeout(500_000);
   const server = new ServerUnderTest({ env: NEMESIS_ENV });
-  const kit = new BackupKit(server);
-  const random = seeded(7);
+  const kit = new BackupRunner(server);
+  const random = createRandom(7);
   after(() => server.remove());
 
   it('contain every message acknowledged before their timestamp', async () => {
     await server.start();
-    const load = await beginLoad({ server, random });
-    await answered(load.events);
+    const load = await startLoad({ server, random });
+    await waitForResponse(load.events);
     for (let kill = 0; kill < (IS_SOAK ? 3 : 1); kill++) {
-      const killed = ended(kit.begin(['backup', 'to', kit.place]));
+      const killed = waitForExit(kit.start(['backup', 'to', kit.place]));
       await waitFor(() => backupProcess(server.pid) !== undefined, 'its process', {
         timeoutMs: 60_000,
       });
@@ -37,9 +37,9 @@ describe('backups taken while users write and processes are killed', function ()
     }
     const whole = await kit.run(['backup', 'list', kit.place, '--json']);
     assert.equal(whole.code, 0, whole.said);
-    await kit.make();
+    await kit.create();
     // The server dies during a backup, which also terminates the backup.
-    const orphan = ended(kit.begin(['backup', 'to', kit.place]));
+    const orphan = waitForExit(kit.start(['backup', 'to', kit.place]));
     await waitFor(() => backupProcess(server.pid) !== undefined, 'its process', {
       timeoutMs: 60_000,
     });
@@ -48,9 +48,9 @@ describe('backups taken while users write and processes are killed', function ()
     await server.start();
     const { code, said } = await orphan;
     assert.ok(code === 0 || /^parley: .* \(BACKEND_UNAVAILABLE\)$/m.test(said), said);
-    await answered(load.events);
-    const { timeMs } = await kit.make();
-    await answered(load.events);
+    await waitForResponse(load.events);
+    const { timeMs } = await kit.create();
+    await waitForResponse(load.events);
     assert.equal(await load.stop(), 0);
     await server.killAll();
     renameSync(server.dataDir, `${server.dataDir}-lost`);
@@ -68,7 +68,7 @@ async function judge(load: Load, timeMs: number): Promise<void> {
   const isBefore = (event: HistoryEvent): boolean =>
     event.is === 'invoked' || event.at + clockMs < timeMs;
   const events = load.events.filter(isBefore);
-  const { violations, counts } = check({ events, finals: await load.readAll() });
+  const { violations, counts } = checkHistory({ events, finals: await load.readAll() });
   assert.deepEqual(violations, []);
   assert.ok(counts.committed > 100, JSON.stringify(counts));
   assert.ok(counts.rows < load.events.length, JSON.stringify(counts));
@@ -76,7 +76,7 @@ async function judge(load: Load, timeMs: number): Promise<void> {
 
 /** Returns the pid of the backup that this server is running. */
 function backupProcess(server: number): number | undefined {
-  return processTree(server).find((pid) => {
+  return getProcessTree(server).find((pid) => {
     try {
       return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('backup-process');
     } catch {

@@ -12,7 +12,7 @@ export interface Ran {
   readonly said: string;
 }
 
-export class BackupKit {
+export class BackupRunner {
   readonly #server: ServerUnderTest;
 
   constructor(server: ServerUnderTest) {
@@ -23,7 +23,7 @@ export class BackupKit {
     return join(this.#server.root, 'backups');
   }
 
-  begin(args: readonly string[], more: Readonly<Record<string, string>> = {}): ChildProcess {
+  start(args: readonly string[], more: Readonly<Record<string, string>> = {}): ChildProcess {
     return spawn(process.execPath, ['--disable-warning=ExperimentalWarning', PARLEY, ...args], {
       env: { ...process.env, ...this.#server.settings, ...more },
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -31,18 +31,18 @@ export class BackupKit {
   }
 
   run(args: readonly string[], more: Readonly<Record<string, string>> = {}): Promise<Ran> {
-    return ended(this.begin(args, more));
+    return waitForExit(this.start(args, more));
   }
 
   /** Creates a backup and returns its details. Throws the command's output if it fails. */
-  async make(): Promise<{ readonly timeMs: number; readonly newBytes: number }> {
+  async create(): Promise<{ readonly timeMs: number; readonly newBytes: number }> {
     const { code, out, said } = await this.run(['backup', 'to', this.place, '--json']);
     if (code !== 0) throw new TypeError(said);
     return JSON.parse(out) as { timeMs: number; newBytes: number };
   }
 }
 
-export function ended(child: ChildProcess): Promise<Ran> {
+export function waitForExit(child: ChildProcess): Promise<Ran> {
   let [out, said] = ['', ''];
   child.stdout?.on('data', (bytes: Buffer) => (out += bytes.toString()));
   child.stderr?.on('data', (bytes: Buffer) => (said += bytes.toString()));

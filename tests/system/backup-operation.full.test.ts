@@ -4,20 +4,20 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { BackupKit } from './backup-kit.ts';
-import { Sender, someBytes } from './media-kit.ts';
+import { BackupRunner } from './backup-kit.ts';
+import { MediaClient, createRandomBytes } from './media-kit.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 describe('operating backups', () => {
   const server = new ServerUnderTest();
-  const kit = new BackupKit(server);
+  const kit = new BackupRunner(server);
 
   before(async () => {
     await server.start();
-    const ana = await Sender.signUp(server, 'ana');
-    const bob = await Sender.signUp(server, 'bob');
-    await ana.send(`direct:${bob.userId}`, await ana.upload(someBytes(300_000)));
-    await kit.make();
+    const ana = await MediaClient.signUp(server, 'ana');
+    const bob = await MediaClient.signUp(server, 'bob');
+    await ana.send(`direct:${bob.userId}`, await ana.upload(createRandomBytes(300_000)));
+    await kit.create();
   });
   after(() => server.remove());
 
@@ -26,24 +26,24 @@ describe('operating backups', () => {
     const other = join(server.root, 'other');
     const to = { PARLEY_DATA_DIR: join(other, 'data') };
     mkdirSync(other);
-    const refusal = async (more = {}): Promise<string> =>
+    const rejection = async (more = {}): Promise<string> =>
       (await kit.run(['restore', kit.place], { ...to, ...more })).said;
-    assert.match(await refusal(), /other\/data\.key is missing: restore your saved copy/);
+    assert.match(await rejection(), /other\/data\.key is missing: restore your saved copy/);
     writeFileSync(join(other, 'data.key'), readFileSync(`${server.dataDir}.key`));
     const stranger = new ServerUnderTest();
     await stranger.start();
     await stranger.stop();
     const theirs = { PARLEY_KEY_FILE: `${stranger.dataDir}.key` };
-    assert.match(await refusal(theirs), /does not match the backup from/);
-    const theirBackup = new BackupKit(stranger).run(['backup', 'to', kit.place]);
+    assert.match(await rejection(theirs), /does not match the backup from/);
+    const theirBackup = new BackupRunner(stranger).run(['backup', 'to', kit.place]);
     assert.match((await theirBackup).said, /holds the backups of another server/);
     await stranger.remove();
     const [part = ''] = largestPart(kit.place);
     const bytes = readFileSync(part);
     writeFileSync(part, Buffer.alloc(bytes.length));
-    assert.match(await refusal(), /parts\/.*, a part of (store-0|media)\/.*, is corrupt/);
+    assert.match(await rejection(), /parts\/.*, a part of (store-0|media)\/.*, is corrupt/);
     rmSync(part);
-    assert.match(await refusal(), /a part of (store-0|media)\/.*, is missing/);
+    assert.match(await rejection(), /a part of (store-0|media)\/.*, is missing/);
     writeFileSync(part, bytes);
     assert.ok(!existsSync(to.PARLEY_DATA_DIR) || readdirSync(to.PARLEY_DATA_DIR).length === 0);
     assert.match(

@@ -6,13 +6,13 @@ import pg from 'pg';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { DURABLE_TABLES } from '../../services/backup/durable-tables.ts';
-import { runningPostgres } from '../../server/postgres/embedded-postgres.ts';
-import { BackupKit } from './backup-kit.ts';
-import { Sender, someBytes } from './media-kit.ts';
+import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
+import { BackupRunner } from './backup-kit.ts';
+import { MediaClient, createRandomBytes } from './media-kit.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 /** Data that is rebuilt from the log at startup. */
-const MADE_ANEW = ['parley_consumers', 'parley_push', 'parley_search', 'parley_tables'];
+const REBUILT = ['parley_consumers', 'parley_push', 'parley_search', 'parley_tables'];
 
 interface Message {
   readonly content?: { readonly message?: { readonly text?: { readonly body?: string } } };
@@ -20,31 +20,33 @@ interface Message {
 
 describe('backups of a running server', () => {
   const server = new ServerUnderTest();
-  const kit = new BackupKit(server);
-  let ana: Sender;
-  let bob: Sender;
-  const file = someBytes(300_000);
+  const kit = new BackupRunner(server);
+  let ana: MediaClient;
+  let bob: MediaClient;
+  const file = createRandomBytes(300_000);
   let mediaId = '';
   /** A point in time between two messages. No backup was taken at this time. */
   let betweenMs = 0;
 
   before(async () => {
     await server.start();
-    ana = await Sender.signUp(server, 'ana');
-    bob = await Sender.signUp(server, 'bob');
+    ana = await MediaClient.signUp(server, 'ana');
+    bob = await MediaClient.signUp(server, 'bob');
   });
   after(() => server.remove());
 
   async function say(...texts: readonly string[]): Promise<void> {
     for (const body of texts)
-      await ana.get(`POST /v1/conversations/direct:${bob.userId}/messages`, {
+      await ana.requestOk(`POST /v1/conversations/direct:${bob.userId}/messages`, {
         body: { message: { text: { body } } },
       });
   }
 
-  async function texts(by: Sender): Promise<readonly string[]> {
+  async function texts(by: MediaClient): Promise<readonly string[]> {
     const other = by === ana ? bob : ana;
-    const { messages } = await by.get(`GET /v1/conversations/direct:${other.userId}/messages`);
+    const { messages } = await by.requestOk(
+      `GET /v1/conversations/direct:${other.userId}/messages`,
+    );
     return (messages as readonly Message[]).flatMap(
       ({ content }) => content?.message?.text?.body ?? [],
     );
@@ -54,20 +56,20 @@ describe('backups of a running server', () => {
     mediaId = await ana.upload(file);
     await ana.send(`direct:${bob.userId}`, mediaId);
     await say('one');
-    const first = await kit.make();
+    const first = await kit.create();
     assert.ok(first.newBytes > file.length);
     await say('two');
     betweenMs = Date.now();
     await new Promise((done) => setTimeout(done, 20));
     await say('three');
-    const second = await kit.make();
+    const second = await kit.create();
     assert.ok(second.newBytes < first.newBytes - file.length / 2, JSON.stringify([first, second]));
     const { out } = await kit.run(['backup', 'list', kit.place]);
     assert.match(out, /^TIME .*\n.*2 +not tested\n.*2 +not tested\n$/);
   });
 
   it('every table is included or can be rebuilt', async () => {
-    const connection = runningPostgres(server.dataDir);
+    const connection = findRunningPostgres(server.dataDir);
     assert.ok(connection !== undefined);
     const client = new pg.Client({ ...connection, password: connection.password.reveal() });
     await client.connect();
@@ -75,7 +77,7 @@ describe('backups of a running server', () => {
       "select nspname from pg_namespace where nspname like 'parley%'",
     );
     await client.end();
-    const known = [...DURABLE_TABLES.map(({ schema }) => schema), ...MADE_ANEW];
+    const known = [...DURABLE_TABLES.map(({ schema }) => schema), ...REBUILT];
     assert.deepEqual(
       rows.map(({ nspname }) => nspname).filter((schema) => !known.includes(schema)),
       [],
@@ -102,11 +104,11 @@ describe('backups of a running server', () => {
     await say('four');
     assert.deepEqual((await texts(ana)).toSorted(), ['four', 'one', 'two']);
     const found = async (): Promise<number> => {
-      const { results } = await bob.get('GET /search-messages?q=two');
+      const { results } = await bob.requestOk('GET /search-messages?q=two');
       return (results as readonly unknown[]).length;
     };
     await waitFor(async () => (await found()) === 1, 'the index to be filled');
-    const { url } = await bob.get(`GET /v1/media/${mediaId}`);
-    assert.ok((await bob.bytesAt(url)).equals(file));
+    const { url } = await bob.requestOk(`GET /v1/media/${mediaId}`);
+    assert.ok((await bob.download(url)).equals(file));
   });
 });

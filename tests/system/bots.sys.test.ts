@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { call } from '../../bench/accounts.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { person, type Account } from './conformance/accounts.ts';
+import { createUser, type Account } from './conformance/accounts.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -20,14 +20,14 @@ interface Message {
   readonly content?: { readonly message?: { readonly text?: { readonly body: string } } };
 }
 
-interface Heard {
+interface ReceivedRequest {
   readonly headers: IncomingMessage['headers'];
   readonly body: string;
 }
 
 /** This test's receiver, listening on a free local port. */
 class Receiver {
-  readonly heard: Heard[] = [];
+  readonly heard: ReceivedRequest[] = [];
   answer: (body: string) => readonly [status: number, body: string] = () => [200, ''];
   readonly #server: Server = createServer((request, response) => {
     let body = '';
@@ -67,7 +67,7 @@ describe('bots', () => {
       },
     });
     await server.start({}, 240_000);
-    ana = await person(server.url, 'ana');
+    ana = await createUser(server.url, 'ana');
   });
   after(async () => {
     await server.remove();
@@ -193,7 +193,7 @@ describe('bots', () => {
   });
 
   it('a webhook posts to its group, and nobody waits for it to read', async () => {
-    const bob = await person(server.url, 'bob');
+    const bob = await createUser(server.url, 'bob');
     const at = await groupWith(bob.userId);
     const hook = await api(ana.accessToken, `POST /v1/conversations/${at}/hooks`, { name: 'CI' });
     const posted = await fetch(`${server.url}${String(hook['path'])}`, {
@@ -215,7 +215,7 @@ describe('bots', () => {
   });
 
   it("the operator's own rules see users’ messages and can reject them", async () => {
-    const cid = await person(server.url, 'cid');
+    const cid = await createUser(server.url, 'cid');
     rules.answer = (body) => [
       200,
       body.includes('secret') ? '{"action":"refuse","text":"Not here"}' : '',

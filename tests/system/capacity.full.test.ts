@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import type { Plan, Question } from '../../cli/capacity/plan.ts';
+import type { Plan, PlanRequest } from '../../cli/capacity/plan.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
-import type { Fitting } from '../../cli/capacity/this-machine.ts';
+import type { MachineCapacity } from '../../cli/capacity/this-machine.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 
@@ -52,7 +52,7 @@ describe('parley capacity', function () {
     const { status, out, said } = await capacity('--json');
     assert.equal(status, 0, said);
     assert.ok(said.includes(`a temporary server in ${folder}.`), said);
-    const { users, limits, tried } = JSON.parse(out) as Fitting;
+    const { users, limits, tried } = JSON.parse(out) as MachineCapacity;
     assert.ok(tried.some((one) => one.messagesPerSecond > 0 && one.cores > 0 && one.p99Ms > 0));
     assert.equal(users, Math.min(...limits.map((one) => one.users)));
     leftNothing();
@@ -70,7 +70,9 @@ describe('parley capacity', function () {
     const { out } = await capacity(flags);
     for (const line of [/^nodes +3, /m, /^disks +3 of 173 GB/m, /^P99 +[\d.,]+ ms/m, /sends 10 m/])
       assert.match(out, line);
-    const plan = JSON.parse((await capacity(`${flags} --json`)).out) as Plan & { inputs: Question };
+    const plan = JSON.parse((await capacity(`${flags} --json`)).out) as Plan & {
+      inputs: PlanRequest;
+    };
     assert.deepEqual([plan.nodes, plan.connections, plan.inputs.users], [3, 20_000, 100_000]);
   });
 

@@ -10,7 +10,7 @@ export interface Employee {
   readonly email?: string;
 }
 
-export class CompanyProvider {
+export class SsoProvider {
   /** Keyed by the name that users type on the provider's sign-in page. */
   readonly people: Map<string, Employee> = new Map();
   readonly #server: Server = createServer();

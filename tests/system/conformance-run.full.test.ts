@@ -16,7 +16,7 @@ import { ServerUnderTest } from './server-under-test.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../conformance/main.ts', import.meta.url));
 const CASES = new URL('../../docs/design/conformance.md', import.meta.url);
-const CARRIERS = 7;
+const TRANSPORTS = 7;
 /** Cases that a client cannot trigger on its own. */
 const OUTSIDE = [5, 19, 25, 30, 31, 62];
 
@@ -54,10 +54,10 @@ describe('npm run conformance', function () {
   });
 
   it('runs every case, and all of them pass on every transport', async () => {
-    const { code, report } = await judged(['--url', wide?.url ?? '']);
+    const { code, report } = await runConformance(['--url', wide?.url ?? '']);
     assert.deepEqual(failuresIn(report), []);
     assert.equal(code, 0);
-    assert.equal(report.carriers.length, CARRIERS);
+    assert.equal(report.carriers.length, TRANSPORTS);
     const listed = [...readFileSync(CASES, 'utf8').matchAll(/^(\d+) (.+)$/gm)];
     assert.deepEqual(
       report.cases.map(({ number, title }) => [String(number), title]),
@@ -76,7 +76,7 @@ describe('npm run conformance', function () {
 
   it('passes without editing and profiles, skipping their cases', async () => {
     const cases = IS_SOAK ? [] : ['--cases', ...[...OFF_CASES, SWITCHED_CASE].map(String)];
-    const { code, report } = await judged(['--url', bare?.url ?? '', ...cases]);
+    const { code, report } = await runConformance(['--url', bare?.url ?? '', ...cases]);
     assert.deepEqual(failuresIn(report), []);
     assert.equal(code, 0);
     const verdictsOf = (number: number): string[] => {
@@ -88,7 +88,7 @@ describe('npm run conformance', function () {
   });
 
   it('checks tokens, groups and rates on a server with low limits', async () => {
-    const { code, report } = await judged([
+    const { code, report } = await runConformance([
       '--url',
       narrow?.url ?? '',
       '--cases',
@@ -106,7 +106,7 @@ describe('npm run conformance', function () {
         // Nodes poll for each other every few seconds.
         for (const { url } of cluster.nodes)
           await waitFor(async () => (await gatewaysOf(url)).length >= cluster.nodes.length);
-        const { code, report } = await judged([
+        const { code, report } = await runConformance([
           '--url',
           cluster.url,
           '--cases',
@@ -137,16 +137,16 @@ async function gatewaysOf(url: string): Promise<readonly unknown[]> {
   return (await (await fetch(`${url}/v1/gateways`)).json()) as readonly unknown[];
 }
 
-async function judged(
+async function runConformance(
   flags: readonly string[],
 ): Promise<{ readonly code: unknown; readonly report: Report }> {
   const child = spawn(process.execPath, [PROGRAM, '--json', ...flags]);
-  const [said, trouble, [code]] = await Promise.all([
+  const [said, problem, [code]] = await Promise.all([
     text(child.stdout),
     text(child.stderr),
     once(child, 'exit') as Promise<unknown[]>,
   ]);
-  assert.notEqual(said, '', trouble);
+  assert.notEqual(said, '', problem);
   return { code, report: JSON.parse(said) as Report };
 }
 
@@ -154,6 +154,6 @@ function failuresIn({ cases }: Report): string[] {
   return cases.flatMap(({ number, verdicts }) =>
     Object.entries(verdicts)
       .filter(([, { is }]) => is === 'failed')
-      .map(([carrier, { why }]) => `${number} on ${carrier}: ${why}`),
+      .map(([transport, { why }]) => `${number} on ${transport}: ${why}`),
   );
 }

@@ -2,24 +2,24 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { NotHeld } from '../../services/consumers/contract.ts';
+import { LeaseLostError } from '../../services/consumers/contract.ts';
 import { SharedPositions } from '../../services/consumers/shared-positions.ts';
 import { Database } from '../../services/database/database.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
-import { IdentityBench } from './identity-bench.ts';
-import { StandingDatabase } from './standing-database.ts';
+import { IdentityFixture } from './identity-bench.ts';
+import { StallingDatabase } from './standing-database.ts';
 
 const SHARDS = 16;
 
 describe('workers that share shards', () => {
-  const bench = new IdentityBench();
+  const bench = new IdentityFixture();
   const databases: Database[] = [];
   let target: DatabaseTarget;
 
   before(() => bench.start());
   after(() => bench.stop());
   beforeEach(async () => {
-    target = await bench.newDatabase();
+    target = await bench.createDatabase();
   });
   afterEach(async () => {
     for (const database of databases.splice(0)) await database.stop();
@@ -38,10 +38,10 @@ describe('workers that share shards', () => {
   }
 
   const shardsOf = async (positions: SharedPositions): Promise<readonly number[]> =>
-    (await positions.hold()).map((each) => (typeof each === 'number' ? each : each.shard));
+    (await positions.acquire()).map((each) => (typeof each === 'number' ? each : each.shard));
   /** Ages all leases by the given time. */
   const pass = (ms: number): Promise<unknown> =>
-    bench.sql(
+    bench.query(
       target,
       `update parley_consumers.positions set held_until = held_until - interval '${ms} ms';
        update parley_consumers.workers set seen_until = seen_until - interval '${ms} ms'`,
@@ -62,18 +62,18 @@ describe('workers that share shards', () => {
 
   it('cannot save a position that was reset while they were working on it', async () => {
     const one = await worker('one');
-    await one.hold();
+    await one.acquire();
     await one.save([at(3, 77)]);
-    await one.forget();
-    await assert.rejects(one.save([at(3, 78)]), NotHeld);
-    assert.equal((await one.hold())[3], 3);
+    await one.reset();
+    await assert.rejects(one.save([at(3, 78)]), LeaseLostError);
+    assert.equal((await one.acquire())[3], 3);
   });
 
   it('take over a dead worker’s shards at its positions within 10 s', async () => {
     const [one, two] = [await worker('one'), await worker('two')];
-    for (const each of [one, two]) await each.hold();
+    for (const each of [one, two]) await each.acquire();
     const renewedMs = performance.now();
-    for (const each of [one, two]) await each.hold();
+    for (const each of [one, two]) await each.acquire();
     await one.save([at(3, 77)]);
     await pass(6000);
     const before = (await shardsOf(two)).length;
@@ -81,22 +81,22 @@ describe('workers that share shards', () => {
     const passedMs = 6000 + performance.now() - renewedMs;
     assert.ok(before < SHARDS || passedMs >= 7000, 'not while it may live');
     await pass(4000);
-    const held = await two.hold();
+    const held = await two.acquire();
     assert.equal(held.length, SHARDS);
     assert.deepEqual(held[3], at(3, 77));
-    await assert.rejects(one.save([at(3, 78)]), NotHeld);
+    await assert.rejects(one.save([at(3, 78)]), LeaseLostError);
   });
 
   it('take over the shards of a hung worker that holds their row locks', async () => {
-    const database = new StandingDatabase({ target, poolMax: 1 });
+    const database = new StallingDatabase({ target, poolMax: 1 });
     const [one, two] = [await worker('one', false, database), await worker('two')];
-    await one.hold();
-    const stands = database.standStill();
+    await one.acquire();
+    const stands = database.stallBeforeCommit();
     const late = assert.rejects(one.save([at(3, 77)]), { reason: 'BACKEND_UNAVAILABLE' });
     const goOn = await stands;
     await waitFor(async () => (await shardsOf(two)).length === SHARDS, 'all shards').finally(goOn);
     await late;
-    assert.equal((await two.hold())[3], 3);
+    assert.equal((await two.acquire())[3], 3);
   });
 
   it('renew all shards with one statement when alone, until anything changes', async () => {
@@ -105,31 +105,31 @@ describe('workers that share shards', () => {
     await one.save(all);
     for (let round = 0; round < 3; round++) {
       await pass(2500);
-      assert.ok(await one.holdAsBefore());
+      assert.ok(await one.renewIfSettled());
     }
-    await one.forget(3);
-    assert.ok(!(await one.holdAsBefore()), 'a position was forgotten');
-    await one.hold();
+    await one.reset(3);
+    assert.ok(!(await one.renewIfSettled()), 'a position was forgotten');
+    await one.acquire();
     await one.save(all);
     await pass(8000);
-    assert.ok(!(await one.holdAsBefore()), 'its leases ran out');
-    await one.hold();
-    assert.ok(await one.holdAsBefore());
+    assert.ok(!(await one.renewIfSettled()), 'its leases ran out');
+    await one.acquire();
+    assert.ok(await one.renewIfSettled());
     assert.deepEqual(await shardsOf(await worker('two')), []);
-    assert.ok(!(await one.holdAsBefore()), 'another one waits for its part');
+    assert.ok(!(await one.renewIfSettled()), 'another one waits for its part');
   });
 
   it('detect a shard reassignment during long-running work', async () => {
     const one = await worker('one');
-    await one.hold();
+    await one.acquire();
     assert.ok(await one.isSettled(SHARDS));
-    await one.forget(3);
+    await one.reset(3);
     assert.ok(!(await one.isSettled(SHARDS)), 'a position was forgotten');
-    await one.hold();
+    await one.acquire();
     const two = await worker('two');
-    await two.hold();
+    await two.acquire();
     assert.ok(!(await one.isSettled(SHARDS)), 'another one waits for its part');
-    for (const each of [one, two]) await each.hold();
+    for (const each of [one, two]) await each.acquire();
     assert.ok(await one.isSettled(SHARDS / 2));
     await two.release();
     assert.ok(!(await one.isSettled(SHARDS / 2)), 'shards are free');
@@ -137,7 +137,7 @@ describe('workers that share shards', () => {
 
   it('release their shards immediately when they leave', async () => {
     const [one, two] = [await worker('one'), await worker('two')];
-    await one.hold();
+    await one.acquire();
     await one.release();
     assert.equal((await shardsOf(two)).length, SHARDS);
   });
@@ -146,7 +146,7 @@ describe('workers that share shards', () => {
     const helper = await worker('helper', true);
     assert.equal((await shardsOf(helper)).length, SHARDS);
     const own = await worker('own');
-    await own.hold();
+    await own.acquire();
     assert.deepEqual(await shardsOf(helper), []);
     assert.equal((await shardsOf(own)).length, SHARDS);
   });

@@ -4,38 +4,38 @@ import { randomUUID } from 'node:crypto';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import type { Caller, ContactChange, ReportRequest } from '../../services/identity/contract.ts';
-import { freshIdentity } from './fresh-identity.ts';
-import { callerOf } from './identity-bench.ts';
-import { refused } from './refusal.ts';
+import { useFreshIdentity } from './fresh-identity.ts';
+import { toCaller } from './identity-bench.ts';
+import { assertRejected } from './refusal.ts';
 
 describe('contacts', () => {
-  const fixture = freshIdentity();
+  const fixture = useFreshIdentity();
   let [ann, bob, cid] = [{}, {}, {}] as [Caller, Caller, Caller];
   beforeEach(async () => {
     const made = await Promise.all(['ann', 'bob', 'cid'].map((name) => fixture.signUp(name)));
-    [ann, bob, cid] = made.map(({ tokens }) => callerOf(tokens)) as [Caller, Caller, Caller];
+    [ann, bob, cid] = made.map(({ tokens }) => toCaller(tokens)) as [Caller, Caller, Caller];
   });
   afterEach(() => {
-    fixture.bench.tellLog = () => Promise.resolve();
+    fixture.bench.propagateContact = () => Promise.resolve();
   });
 
   it('apply a block once the log has it, and resend a block that the log missed', async () => {
     const { identity, clock } = fixture.node;
     const told: string[] = [];
     let isAway = true;
-    fixture.bench.tellLog = ({ state }: ContactChange) => {
+    fixture.bench.propagateContact = ({ state }: ContactChange) => {
       told.push(state);
       return isAway
         ? Promise.reject(new ParleyError('SHARD_UNAVAILABLE', 'nobody leads'))
         : Promise.resolve();
     };
-    await refused(identity.setContact(ann, bob.userId, 'blocked'), 'SHARD_UNAVAILABLE');
+    await assertRejected(identity.setContact(ann, bob.userId, 'blocked'), 'SHARD_UNAVAILABLE');
     isAway = false;
-    await identity.settleContacts();
+    await identity.reconcileContacts();
     assert.deepEqual(told, ['blocked'], 'a call may still be under way');
     await clock.advance(61_000);
-    await identity.settleContacts();
-    await identity.settleContacts();
+    await identity.reconcileContacts();
+    await identity.reconcileContacts();
     assert.deepEqual(told, ['blocked', 'blocked']);
   });
 
@@ -71,15 +71,15 @@ describe('contacts', () => {
     );
     await clock.advance(32 * 24 * 3_600_000);
     assert.equal((await list(second.syncToken, '', 0)).whole, true);
-    await refused(list('', 'made up'), 'BAD_PAGE_TOKEN');
+    await assertRejected(list('', 'made up'), 'BAD_PAGE_TOKEN');
   });
 
   it('reject the user themselves, unknown users and invalid states', async () => {
     const { identity } = fixture.node;
-    await refused(identity.setContact(ann, ann.userId, 'blocked'), 'BAD_FIELD');
-    await refused(identity.setContact(ann, 'usr_x', 'blocked'), 'BAD_ID');
-    await refused(identity.setContact(ann, `usr_0${'1'.repeat(25)}`, 'friend'), 'BAD_ID');
-    await refused(identity.setContact(ann, bob.userId, 'enemy'), 'UNKNOWN_FIELD');
+    await assertRejected(identity.setContact(ann, ann.userId, 'blocked'), 'BAD_FIELD');
+    await assertRejected(identity.setContact(ann, 'usr_x', 'blocked'), 'BAD_ID');
+    await assertRejected(identity.setContact(ann, `usr_0${'1'.repeat(25)}`, 'friend'), 'BAD_ID');
+    await assertRejected(identity.setContact(ann, bob.userId, 'enemy'), 'UNKNOWN_FIELD');
   });
 
   it('store a report once for operators with the reported user, and allow ten reports an hour', async () => {
@@ -96,11 +96,11 @@ describe('contacts', () => {
     const about = request({ messages: [{ sequence: 3, timeMs: 5, text: 'what he said' }] });
     const made = await identity.report(ann, about);
     assert.deepEqual(await identity.report(ann, about), made);
-    await refused(identity.report(ann, request({ text: ' \n ' })), 'BAD_TEXT');
-    await refused(identity.report(ann, request({ text: 'x'.repeat(1_001) })), 'BAD_TEXT');
-    await refused(identity.report(ann, request({ userId: ann.userId })), 'BAD_FIELD');
+    await assertRejected(identity.report(ann, request({ text: ' \n ' })), 'BAD_TEXT');
+    await assertRejected(identity.report(ann, request({ text: 'x'.repeat(1_001) })), 'BAD_TEXT');
+    await assertRejected(identity.report(ann, request({ userId: ann.userId })), 'BAD_FIELD');
     for (let i = 1; i < 10; i++) await identity.report(ann, request());
-    await refused(identity.report(ann, request()), 'RATE_LIMITED');
+    await assertRejected(identity.report(ann, request()), 'RATE_LIMITED');
     await identity.report(cid, request());
     const kept = await reports.findReport(made.reportId);
     assert.deepEqual([kept?.userId, kept?.messages], [bob.userId, about.messages]);

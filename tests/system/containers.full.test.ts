@@ -9,12 +9,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, describe, it } from 'mocha';
 import { call } from '../../bench/accounts.ts';
-import { processTree } from '../../bench/machine.ts';
+import { getProcessTree } from '../../bench/machine.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { readPostmaster } from '../../server/postgres/postmaster.ts';
-import { person, type Account } from './conformance/accounts.ts';
-import { isAlive, runToEnd } from './life-kit.ts';
+import { createUser, type Account } from './conformance/accounts.ts';
+import { isAlive, runUntilExit } from './life-kit.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 /** Runs a command as if in another container, where it cannot see this container's processes. */
@@ -27,8 +27,8 @@ describe("starting a second container on a server's data", () => {
 
   it("finds the store locked until the first server's PostgreSQL has exited", async () => {
     await server.start();
-    const ana = await person(server.url, 'ana');
-    const checkpointer = checkpointerOf(server.postmasterPid() ?? assert.fail());
+    const ana = await createUser(server.url, 'ana');
+    const checkpointer = checkpointerOf(server.readPostmasterPid() ?? assert.fail());
     process.kill(checkpointer, 'SIGSTOP');
     const ended = server.stop();
     try {
@@ -40,7 +40,7 @@ describe("starting a second container on a server's data", () => {
         join(server.dataDir, 'lock'),
         '{"pid":1,"startedAt":"1","pidNamespace":"pid:[1]"}',
       );
-      const second = await runToEnd({ ...server.settings, PARLEY_HTTP_PORT: '0' });
+      const second = await runUntilExit({ ...server.settings, PARLEY_HTTP_PORT: '0' });
       assert.equal(second.code, 1);
       assert.match(second.stderr, /state is in use by another process; stop that server/);
     } finally {
@@ -53,11 +53,11 @@ describe("starting a second container on a server's data", () => {
 
   it('loses nothing if PostgreSQL does not exit, because the store still closes cleanly', async () => {
     await server.start({ PARLEY_DRAIN_DEADLINE_MS: '12000' });
-    const ana = await person(server.url, 'ana');
-    const postmaster = server.postmasterPid() ?? assert.fail();
+    const ana = await createUser(server.url, 'ana');
+    const postmaster = server.readPostmasterPid() ?? assert.fail();
     // Stop the postmaster first, so that no child starts or exits after the children are listed.
     process.kill(postmaster, 'SIGSTOP');
-    const postgres = processTree(postmaster);
+    const postgres = getProcessTree(postmaster);
     for (const pid of postgres) process.kill(pid, 'SIGSTOP');
     await deliberatePause(1500, 'PostgreSQL is frozen for long enough that worker queries hang');
     const code = await server.stop();
@@ -71,16 +71,16 @@ describe("starting a second container on a server's data", () => {
 
   it('is rejected without data loss if the first server got SIGKILL and its PostgreSQL is still running', async () => {
     await server.start();
-    const ana = await person(server.url, 'ana');
-    const postmaster = server.postmasterPid() ?? assert.fail();
+    const ana = await createUser(server.url, 'ana');
+    const postmaster = server.readPostmasterPid() ?? assert.fail();
     await server.kill();
-    const second = await runToEnd(server.settings, [], ELSEWHERE);
+    const second = await runUntilExit(server.settings, [], ELSEWHERE);
     assert.equal(second.code, 1, second.stderr);
     assert.match(second.stderr, /another container is running PostgreSQL on .*start again/);
     assert.ok(isAlive(postmaster));
     await server.start();
     assert.ok(!isAlive(postmaster), 'ended where it can be seen');
-    const bob = await person(server.url, 'bob');
+    const bob = await createUser(server.url, 'bob');
     await server.killAll();
     await server.start();
     await isKnown(ana);
@@ -101,5 +101,5 @@ describe("starting a second container on a server's data", () => {
 function checkpointerOf(postmaster: number): number {
   const isIt = (pid: number): boolean =>
     readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('checkpointer');
-  return processTree(postmaster).find(isIt) ?? assert.fail('no checkpointer');
+  return getProcessTree(postmaster).find(isIt) ?? assert.fail('no checkpointer');
 }

@@ -5,7 +5,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import { EmbeddedPostgres, postgresUrlOf } from '../../server/postgres/embedded-postgres.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
@@ -22,7 +22,7 @@ describe('accounts copied to another PostgreSQL', () => {
     const dataDir = join(server.root, 'other');
     mkdirSync(dataDir);
     other = new EmbeddedPostgres({ dataDir });
-    url = postgresUrlOf(await other.start());
+    url = formatPostgresUrl(await other.start());
   });
   after(async () => {
     await server.stop();

@@ -10,8 +10,8 @@ import { nodeWebSocket } from '@parley/sdk/node';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
-import { person } from './conformance/accounts.ts';
-import { Sender, someBytes, type Json } from './media-kit.ts';
+import { createUser } from './conformance/accounts.ts';
+import { MediaClient, createRandomBytes, type Json } from './media-kit.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 /** The interface that the client uses to decrypt rows. */
@@ -27,7 +27,7 @@ function commit(mlsEpoch: number, more: Json = {}): Json {
 }
 
 function noise(mlsEpoch: number, more: Json = {}): Json {
-  const ciphertext = someBytes(300).toString('base64');
+  const ciphertext = createRandomBytes(300).toString('base64');
   return { sealed: { ...SCHEME, kind: 'app', mlsEpoch, ciphertext, countable: true, ...more } };
 }
 
@@ -52,7 +52,7 @@ class Program {
     await waitFor(() => e2ee.state.get().phase === phase, `the keys are ${phase}`);
   }
 
-  hears(text: string): Promise<boolean> {
+  waitForText(text: string): Promise<boolean> {
     return waitFor(() => this.heard.includes(text), `"${text}" is heard`);
   }
 
@@ -73,17 +73,17 @@ async function write(chat: Conversation, body: string): Promise<void> {
 
 describe('encrypted conversations', () => {
   const server = new ServerUnderTest({ env: { PARLEY_ENCRYPTION: 'on' } });
-  let ana: Sender;
-  let bob: Sender;
-  let cyd: Sender;
+  let ana: MediaClient;
+  let bob: MediaClient;
+  let cyd: MediaClient;
 
   before(async () => {
     await server.start();
-    ana = await Sender.signUp(server, 'ana');
-    bob = await Sender.signUp(server, 'bob');
-    cyd = await Sender.signUp(server, 'cyd');
-    const keys = { accountKey: someBytes(32).toString('base64'), lastPackage: 'AAAA' };
-    for (const each of [ana, bob, cyd]) await each.get('POST /v1/keys', keys);
+    ana = await MediaClient.signUp(server, 'ana');
+    bob = await MediaClient.signUp(server, 'bob');
+    cyd = await MediaClient.signUp(server, 'cyd');
+    const keys = { accountKey: createRandomBytes(32).toString('base64'), lastPackage: 'AAAA' };
+    for (const each of [ana, bob, cyd]) await each.requestOk('POST /v1/keys', keys);
   });
   const programs = [new Program(), new Program(), new Program()] as const;
   const extras: Program[] = [];
@@ -92,13 +92,13 @@ describe('encrypted conversations', () => {
     await server.remove();
   });
 
-  const say = (who: Sender, to: string, body: Json): Promise<Json> =>
-    who.get(`POST /v1/conversations/${to}/messages`, { body });
-  const refusal = async (who: Sender, line: string, body?: unknown): Promise<string> => {
-    const { status, body: said } = await who.ask(line, body);
+  const say = (who: MediaClient, to: string, body: Json): Promise<Json> =>
+    who.requestOk(`POST /v1/conversations/${to}/messages`, { body });
+  const rejection = async (who: MediaClient, line: string, body?: unknown): Promise<string> => {
+    const { status, body: said } = await who.request(line, body);
     return `${status} ${String(said['reason'])}`;
   };
-  const founded = async (who: Sender, with_: Sender): Promise<string> => {
+  const founded = async (who: MediaClient, with_: MediaClient): Promise<string> => {
     const made = await say(who, `direct:${with_.userId}`, commit(0));
     return String(made['conversationId']);
   };
@@ -106,28 +106,28 @@ describe('encrypted conversations', () => {
   it('start with a commit that provides new secrets, and are excluded from search', async () => {
     const line = `POST /v1/conversations/direct:${bob.userId}/messages`;
     const empty = { body: commit(0, { ciphertext: 'AAAA' }) };
-    assert.equal(await refusal(ana, line, empty), '400 BAD_FIELD');
+    assert.equal(await rejection(ana, line, empty), '400 BAD_FIELD');
     const id = await founded(ana, bob);
     // A commit for a hundred members is about this large.
     const large = Buffer.concat([
       WELCOME.subarray(0, 7),
       Buffer.from([0x80, 0x01, 0x86, 0xa0]),
-      someBytes(100_000),
+      createRandomBytes(100_000),
     ]);
     await say(bob, id, commit(1, { ciphertext: large.toString('base64') }));
     await say(bob, id, noise(2));
-    const { conversations } = await ana.get('GET /v1/conversations');
+    const { conversations } = await ana.requestOk('GET /v1/conversations');
     const listed = (conversations as Json[]).find((one) => one['conversationId'] === id);
     const told = ['encryption', 'mlsEpoch', 'mlsCommit', 'messageCount'].map((at) => listed?.[at]);
     assert.deepEqual(told, ['mls', 2, 2, 1]);
     const search = `GET /v1/search/messages?query=hello&conversationId=${id}`;
-    assert.equal(await refusal(ana, search), '400 ENCRYPTED_NO_SEARCH');
+    assert.equal(await rejection(ana, search), '400 ENCRYPTED_NO_SEARCH');
   });
 
   it('can be enabled later, once every member has keys, and keep earlier messages', async () => {
-    const dan = await Sender.signUp(server, 'dan');
+    const dan = await MediaClient.signUp(server, 'dan');
     const members = [bob.userId, dan.userId];
-    const made = await ana.get('POST /v1/conversations', {
+    const made = await ana.requestOk('POST /v1/conversations', {
       requestId: crypto.randomUUID(),
       name: 'Crew',
       members,
@@ -137,37 +137,40 @@ describe('encrypted conversations', () => {
     await say(bob, id, plaintext);
     const line = `PATCH /v1/conversations/${id}`;
     const enable = { conversation: { encryption: 'mls' }, updateMask: ['encryption'] };
-    assert.match(await refusal(bob, line, enable), /ROLE_REQUIRED/);
-    assert.match(await refusal(ana, line, enable), /KEYS_EXHAUSTED/);
-    await dan.get('POST /v1/keys', {
-      accountKey: someBytes(32).toString('base64'),
+    assert.match(await rejection(bob, line, enable), /ROLE_REQUIRED/);
+    assert.match(await rejection(ana, line, enable), /KEYS_EXHAUSTED/);
+    await dan.requestOk('POST /v1/keys', {
+      accountKey: createRandomBytes(32).toString('base64'),
       lastPackage: 'AAAA',
     });
-    const { encryption, encryptedFrom, name } = await ana.get(line, enable);
+    const { encryption, encryptedFrom, name } = await ana.requestOk(line, enable);
     assert.deepEqual([encryption, encryptedFrom, name], ['mls', 3, 'Crew']);
     const send = `POST /v1/conversations/${id}/messages`;
-    assert.match(await refusal(bob, send, { body: plaintext }), /ENCRYPTION_MISMATCH/);
-    assert.match(JSON.stringify(await dan.get(`GET /v1/conversations/${id}/messages`)), /before/);
-    const search = await dan.ask(`GET /v1/search/messages?query=absent&conversationId=${id}`);
+    assert.match(await rejection(bob, send, { body: plaintext }), /ENCRYPTION_MISMATCH/);
+    assert.match(
+      JSON.stringify(await dan.requestOk(`GET /v1/conversations/${id}/messages`)),
+      /before/,
+    );
+    const search = await dan.request(`GET /v1/search/messages?query=absent&conversationId=${id}`);
     assert.equal(search.status, 200);
   });
 
   it('keep the files that a message lists next to its ciphertext for as long as the message exists', async () => {
     const id = await founded(bob, cyd);
-    const mediaId = await bob.upload(someBytes(1000), { encrypted: true });
+    const mediaId = await bob.upload(createRandomBytes(1000), { encrypted: true });
     const file = `GET /v1/media/${mediaId}`;
-    assert.equal(await refusal(cyd, file), '404 MEDIA_UNKNOWN');
+    assert.equal(await rejection(cyd, file), '404 MEDIA_UNKNOWN');
     const { sequence } = await say(bob, id, noise(1, { mediaIds: [mediaId] }));
-    await cyd.get(file);
-    await bob.get(`DELETE /v1/conversations/${id}/messages/${String(sequence)}`);
-    assert.equal(await refusal(cyd, file), '404 MEDIA_UNKNOWN');
+    await cyd.requestOk(file);
+    await bob.requestOk(`DELETE /v1/conversations/${id}/messages/${String(sequence)}`);
+    assert.equal(await rejection(cyd, file), '404 MEDIA_UNKNOWN');
   });
 
   it('remove expired messages', async () => {
     const id = await founded(ana, cyd);
     const { sequence, timeMs } = await say(ana, id, noise(1, { expireAfterMs: 1000 }));
     const isDeleted = async (): Promise<boolean> => {
-      const { messages } = await cyd.get(`GET /v1/conversations/${id}/messages`);
+      const { messages } = await cyd.requestOk(`GET /v1/conversations/${id}/messages`);
       const found = (messages as Json[]).find((one) => one['sequence'] === sequence);
       return found?.['deleted'] === true && found['content'] === undefined;
     };
@@ -178,8 +181,8 @@ describe('encrypted conversations', () => {
   it('mark a deleted edit as a control row, so that clients show no placeholder', async () => {
     const id = await founded(ana, ana);
     const { sequence } = await say(ana, id, noise(1, { countable: false }));
-    await ana.get(`DELETE /v1/conversations/${id}/messages/${String(sequence)}`);
-    const { messages } = await ana.get(`GET /v1/conversations/${id}/messages`);
+    await ana.requestOk(`DELETE /v1/conversations/${id}/messages/${String(sequence)}`);
+    const { messages } = await ana.requestOk(`GET /v1/conversations/${id}/messages`);
     const found = (messages as Json[]).find((one) => one['sequence'] === sequence);
     assert.equal(found?.['deleted'], true);
     assert.deepEqual(Object.keys(found['content'] as Json), ['delete']);
@@ -188,7 +191,7 @@ describe('encrypted conversations', () => {
 
   it('lose their other devices and get new keys after a password change or reset', async () => {
     const account = { username: 'frida', password: 'correct horse battery' };
-    await Sender.signUp(server, account.username);
+    await MediaClient.signUp(server, account.username);
     const signIn = async (phase: 'ready' | 'locked'): Promise<[Program, Auth]> => {
       const auth = createAuth({ url: server.url });
       await auth.logIn(account);
@@ -208,7 +211,7 @@ describe('encrypted conversations', () => {
     await auth.changePassword({ oldPassword: account.password, newPassword });
     // Without `removeOtherDevices`, a device finds the server's request when it next connects. Rotation invalidates the
     // recovery code.
-    (laptop.e2ee as unknown as SealingPort).online();
+    (laptop.e2ee as unknown as SealingPort).onOnline();
     await waitFor(() => !laptop.e2ee.state.get().hasRecovery, 'the keys are rotated');
     assert.equal((await laptop.e2ee.keyHolders()).length, 1);
 
@@ -225,22 +228,22 @@ describe('encrypted conversations', () => {
   });
 
   it('reject guests and users without keys from groups, however they join', async () => {
-    const dan = await Sender.signUp(server, 'keyless');
+    const dan = await MediaClient.signUp(server, 'keyless');
     const create = 'POST /v1/conversations';
     const group = { requestId: crypto.randomUUID(), encryption: 'mls' };
     const withDan = { ...group, members: [dan.userId] };
-    assert.equal(await refusal(ana, create, withDan), '429 KEYS_EXHAUSTED');
-    const { conversationId } = await ana.get(create, group);
+    assert.equal(await rejection(ana, create, withDan), '429 KEYS_EXHAUSTED');
+    const { conversationId } = await ana.requestOk(create, group);
     const id = String(conversationId);
-    const { code } = await ana.get(`POST /v1/conversations/${id}/invites`, {});
+    const { code } = await ana.requestOk(`POST /v1/conversations/${id}/invites`, {});
     const invite = `/v1/invites/${String(code)}`;
-    assert.deepEqual(await dan.get(`GET ${invite}`), { memberCount: 1, encrypted: true });
-    assert.equal(await refusal(dan, `POST ${invite}:accept`, {}), '429 KEYS_EXHAUSTED');
+    assert.deepEqual(await dan.requestOk(`GET ${invite}`), { memberCount: 1, encrypted: true });
+    assert.equal(await rejection(dan, `POST ${invite}:accept`, {}), '429 KEYS_EXHAUSTED');
     const guest = { inviteCode: code, displayName: 'Gus', requestId: crypto.randomUUID() };
-    assert.equal(await refusal(dan, 'POST /v1/auth/guest', guest), '400 ENCRYPTION_MISMATCH');
-    const keys = { accountKey: someBytes(32).toString('base64'), lastPackage: 'AAAA' };
-    await dan.get('POST /v1/keys', keys);
-    const { memberCount } = await dan.get(`POST ${invite}:accept`, {});
+    assert.equal(await rejection(dan, 'POST /v1/auth/guest', guest), '400 ENCRYPTION_MISMATCH');
+    const keys = { accountKey: createRandomBytes(32).toString('base64'), lastPackage: 'AAAA' };
+    await dan.requestOk('POST /v1/keys', keys);
+    const { memberCount } = await dan.requestOk(`POST ${invite}:accept`, {});
     assert.equal(memberCount, 2);
   });
 
@@ -251,9 +254,9 @@ describe('encrypted conversations', () => {
     await parley('bot', 'add', 'echo');
     const token = (await parley('bot', 'token', 'echo')).stdout.trim();
     const { userId } = await botCredential({ url: server.url, token })();
-    const { accessToken, userId: eveId } = await person(server.url, 'eve');
+    const { accessToken, userId: eveId } = await createUser(server.url, 'eve');
     const [eve, first, bot] = programs;
-    const eveAsks = new Sender(server, accessToken, eveId);
+    const eveAsks = new MediaClient(server, accessToken, eveId);
     await eve.start(server.url, accessToken, 'ready');
     const group = eve.client.encrypted?.createGroup({ name: 'crew', members: [] }) ?? assert.fail();
     const { id } = group;
@@ -264,30 +267,30 @@ describe('encrypted conversations', () => {
     const code = await first.e2ee.newRecoveryCode();
     await group.members.add([userId]);
     await write(group, 'ping');
-    await first.hears('ping');
+    await first.waitForText('ping');
     await write(first.client.conversation(id), 'pong');
-    await eve.hears('pong');
+    await eve.waitForText('pong');
     await group.members.load();
     assert.ok(group.members.get().items.some((member) => member.userId === userId));
     await waitFor(() => eve.client.people.get(userId).get()?.kind === 'bot', 'it is a bot');
     await assert.rejects(group.bots.run(userId, '/secret'), /this cannot be encrypted/);
     const run = { userId, text: '/secret', requestId: crypto.randomUUID() };
     const line = `POST /v1/conversations/${id}:run`;
-    assert.equal(await refusal(eveAsks, line, run), '400 ENCRYPTION_MISMATCH');
+    assert.equal(await rejection(eveAsks, line, run), '400 ENCRYPTION_MISMATCH');
     const direct = eve.client.direct(userId);
     await write(direct, 'alone');
-    await first.hears('alone');
+    await first.waitForText('alone');
     assert.equal(direct.info.get().encrypted, false);
 
     await first.client.stop();
     await bot.start(server.url, token, 'locked');
     await bot.e2ee.recover(code);
     await write(group, 'again');
-    await bot.hears('again');
+    await bot.waitForText('again');
 
     await group.members.remove(userId);
     await write(group, 'behind');
-    const { messages } = await eveAsks.get(`GET /v1/conversations/${id}/messages`);
+    const { messages } = await eveAsks.requestOk(`GET /v1/conversations/${id}/messages`);
     const opened = async (who: Program): Promise<readonly string[]> =>
       (await who.opens(id, messages as Json[])).toSorted();
     assert.deepEqual(await opened(eve), ['again', 'before', 'behind', 'ping', 'pong']);
@@ -298,19 +301,19 @@ describe('encrypted conversations', () => {
     const group = { requestId: crypto.randomUUID(), encryption: 'mls', members: [bob.userId] };
     const named = { ...group, name: 'crew' };
     const create = 'POST /v1/conversations';
-    assert.equal(await refusal(ana, create, named), '400 ENCRYPTION_MISMATCH');
-    const { conversationId, mlsEpoch } = await ana.get(create, group);
+    assert.equal(await rejection(ana, create, named), '400 ENCRYPTION_MISMATCH');
+    const { conversationId, mlsEpoch } = await ana.requestOk(create, group);
     const id = String(conversationId);
     assert.equal(mlsEpoch, 1);
     await say(bob, id, commit(1));
     await say(ana, id, noise(2));
-    await ana.get(`POST /v1/conversations/${id}/members`, { userIds: [cyd.userId] });
+    await ana.requestOk(`POST /v1/conversations/${id}/members`, { userIds: [cyd.userId] });
     const late = { body: noise(2) };
     const line = `POST /v1/conversations/${id}/messages`;
-    assert.equal(await refusal(ana, line, late), '409 STALE_MLS_EPOCH');
+    assert.equal(await rejection(ana, line, late), '409 STALE_MLS_EPOCH');
     const patch = { conversation: { name: 'crew' } };
     assert.equal(
-      await refusal(ana, `PATCH /v1/conversations/${id}`, patch),
+      await rejection(ana, `PATCH /v1/conversations/${id}`, patch),
       '400 ENCRYPTION_MISMATCH',
     );
   });

@@ -15,24 +15,24 @@ import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { TopicsService } from '../../proto/gen/parley/events/v1/events_pb.ts';
-import { addWebhook, serviceToken, TopicReader, type Event } from './events-kit.ts';
-import { Somebody } from './push-people.ts';
+import { addWebhook, createServiceToken, TopicReader, type Event } from './events-kit.ts';
+import { RestUser } from './push-people.ts';
 import type { ServerUnderTest } from './server-under-test.ts';
 
-export type Told = Pick<Event, 'eventId' | 'type' | 'key' | 'data'>;
+export type ReceivedEvent = Pick<Event, 'eventId' | 'type' | 'key' | 'data'>;
 
 /** An additional service that receives the events. */
 export interface Follower {
   readonly name: string;
   /** Whether the service has received an event since the server last started. */
-  isAtWork(): Promise<boolean>;
+  isConsuming(): Promise<boolean>;
   /** Runs while the server is down, and may kill other processes. */
-  meanwhile(kill: number): Promise<void>;
-  all(): Promise<readonly Told[]>;
+  whileDown(kill: number): Promise<void>;
+  listEvents(): Promise<readonly ReceivedEvent[]>;
 }
 
 export const KILLS: number = Number(process.env['KILLS'] ?? (IS_SOAK ? 15 : 2));
-export const KILLED_SETTINGS: Readonly<Record<string, string>> = {
+export const KILL_TEST_SETTINGS: Readonly<Record<string, string>> = {
   PARLEY_REQUEST_RATE: '1000000',
   PARLEY_WEBHOOK_PRIVATE: 'on',
   // The writers do not renew their tokens, and a run with many kills outlasts a normal token.
@@ -51,14 +51,18 @@ const TOPIC = 'message-events';
 export class KillsUnderLoad {
   readonly #server: ServerUnderTest;
   readonly #other: Follower | undefined;
-  readonly #seen = { REST: [] as Told[], gRPC: [] as Told[], webhook: [] as Told[] };
+  readonly #seen = {
+    REST: [] as ReceivedEvent[],
+    gRPC: [] as ReceivedEvent[],
+    webhook: [] as ReceivedEvent[],
+  };
   /** Message IDs by conversation. */
   readonly #acknowledged = new Map<string, string[]>();
   readonly #end = new AbortController();
   #token = '';
   #isWriting = true;
 
-  /** The server must be running with KILLED_SETTINGS. */
+  /** The server must be running with KILL_TEST_SETTINGS. */
   constructor(server: ServerUnderTest, other?: Follower) {
     this.#server = server;
     this.#other = other;
@@ -67,9 +71,9 @@ export class KillsUnderLoad {
   /** Rejects unless all consumers saw the same history. Returns the number of acknowledged messages. */
   async run(): Promise<number> {
     const { url } = this.#server;
-    this.#token = await serviceToken(this.#server, 'events:read');
+    this.#token = await createServiceToken(this.#server, 'events:read');
     const people = await Promise.all(
-      Array.from({ length: PAIRS * 2 }, (_, i) => new Somebody(url, `writer${i}`).signUp()),
+      Array.from({ length: PAIRS * 2 }, (_, i) => new RestUser(url, `writer${i}`).signUp()),
     );
     const receiver = await this.#receive();
     const following = [this.#read('archive', this.#seen.REST), this.#stream()];
@@ -79,9 +83,9 @@ export class KillsUnderLoad {
       await this.#atWork();
       this.#isWriting = false;
       await Promise.all(writing);
-      const late: Told[] = [];
+      const late: ReceivedEvent[] = [];
       following.push(this.#read('late', late));
-      await this.#judge(late);
+      await this.#checkHistories(late);
       return [...this.#acknowledged.values()].flat().length;
     } finally {
       this.#isWriting = false;
@@ -96,7 +100,7 @@ export class KillsUnderLoad {
     await this.#atWork();
     await deliberatePause(Math.random() * 300, 'the moment of the kill');
     await (kill % 2 === 0 ? this.#server.kill() : this.#server.killAll());
-    await this.#other?.meanwhile(kill);
+    await this.#other?.whileDown(kill);
     await this.#server.start({}, WAIT_MS);
   }
 
@@ -109,19 +113,22 @@ export class KillsUnderLoad {
       await waitFor(() => told.length > count, `events for ${name}`, { timeoutMs: WAIT_MS });
     const other = this.#other;
     if (other !== undefined)
-      await waitFor(() => other.isAtWork(), `events for ${other.name}`, { timeoutMs: WAIT_MS });
+      await waitFor(() => other.isConsuming(), `events for ${other.name}`, { timeoutMs: WAIT_MS });
   }
 
-  async #judge(late: readonly Told[]): Promise<void> {
+  async #checkHistories(late: readonly ReceivedEvent[]): Promise<void> {
     const followers = Object.entries({ 'a late reader': late, ...this.#seen }).map(
-      ([name, told]): Pick<Follower, 'name' | 'all'> => ({ name, all: async () => told }),
+      ([name, told]): Pick<Follower, 'name' | 'listEvents'> => ({
+        name,
+        listEvents: async () => told,
+      }),
     );
-    let first: ReadonlyMap<string, readonly Told[]> | undefined;
+    let first: ReadonlyMap<string, readonly ReceivedEvent[]> | undefined;
     for (const follower of [...followers, ...(this.#other === undefined ? [] : [this.#other])]) {
-      let history = new Map<string, readonly Told[]>();
+      let history = new Map<string, readonly ReceivedEvent[]>();
       // Wait for each conversation's last message. Any earlier message that is still missing was lost or reordered.
       const hasAll = async (): Promise<boolean> => {
-        history = this.#historyIn(await follower.all());
+        history = this.#historyIn(await follower.listEvents());
         return [...this.#acknowledged].every(([key, ids]) =>
           history.get(key)?.some(({ data }) => data['messageId'] === ids.at(-1)),
         );
@@ -138,8 +145,10 @@ export class KillsUnderLoad {
   }
 
   /** Groups events by conversation. For a duplicate event, only the first occurrence counts. */
-  #historyIn(events: readonly Told[]): Map<string, readonly Told[]> {
-    const history = new Map([...this.#acknowledged.keys()].map((key) => [key, [] as Told[]]));
+  #historyIn(events: readonly ReceivedEvent[]): Map<string, readonly ReceivedEvent[]> {
+    const history = new Map(
+      [...this.#acknowledged.keys()].map((key) => [key, [] as ReceivedEvent[]]),
+    );
     const known = new Set<string>();
     for (const { eventId, type, key, data } of events) {
       if (type !== 'message_sent' || known.has(eventId)) continue;
@@ -149,10 +158,10 @@ export class KillsUnderLoad {
     return history;
   }
 
-  async #write(writer: Somebody, reader: Somebody | undefined): Promise<void> {
+  async #write(writer: RestUser, reader: RestUser | undefined): Promise<void> {
     while (this.#isWriting) {
       const id = randomUUID();
-      const sent = await this.#answered(() => writer.write(`direct:${reader?.userId}`, id, id));
+      const sent = await this.#answered(() => writer.sendText(`direct:${reader?.userId}`, id, id));
       if (sent === undefined) return;
       const key = String(sent['conversationId']);
       const ids = this.#acknowledged.get(key) ?? [];
@@ -163,7 +172,7 @@ export class KillsUnderLoad {
   }
 
   /** Commits after each page. */
-  async #read(group: string, told: Told[]): Promise<void> {
+  async #read(group: string, told: ReceivedEvent[]): Promise<void> {
     const reader = new TopicReader(this.#server.url, this.#token, group);
     for (;;) {
       const asked = { waitMs: '1000', from: 'earliest' };
@@ -192,7 +201,7 @@ export class KillsUnderLoad {
     const receiver = createServer((request, response) => {
       json(request).then(
         (event) => {
-          this.#seen.webhook.push(event as Told);
+          this.#seen.webhook.push(event as ReceivedEvent);
           response.end();
         },
         // The sender was killed mid-request.

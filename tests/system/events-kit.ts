@@ -23,7 +23,7 @@ export interface EventPage {
   readonly reason?: string;
 }
 
-export async function serviceToken(server: ServerUnderTest, scope: string): Promise<string> {
+export async function createServiceToken(server: ServerUnderTest, scope: string): Promise<string> {
   const made = ['token', 'create', '--name', 'reader', '--scope', scope, '--json'];
   const asked = [PARLEY, ...made, '--data-dir', server.dataDir];
   const { stdout } = await run(process.execPath, asked);
@@ -60,7 +60,7 @@ export class TopicReader {
   }
 
   /** Returns the number of shards that the member currently reads. */
-  async shards(topic: string, member: string): Promise<number> {
+  async countShards(topic: string, member: string): Promise<number> {
     const { position } = await this.read(topic, { member });
     return (JSON.parse(Buffer.from(position, 'base64url').toString()) as unknown[]).length;
   }
@@ -75,7 +75,7 @@ export class TopicReader {
   }
 
   /** Reads and commits until the last event is of type `type`. */
-  async until(topic: string, type: string, count = 1): Promise<readonly Event[]> {
+  async readUntil(topic: string, type: string, count = 1): Promise<readonly Event[]> {
     const found: Event[] = [];
     const hasAll = async (): Promise<boolean> => {
       const page = await this.read(topic, { waitMs: '2000' });

@@ -7,8 +7,8 @@ import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { TopicsService } from '../../proto/gen/parley/events/v1/events_pb.ts';
 import { ErrorInfoSchema } from '../../proto/gen/parley/v1/errors_pb.ts';
-import { serviceToken, TopicReader, type Event } from './events-kit.ts';
-import { Somebody } from './push-people.ts';
+import { createServiceToken, TopicReader, type Event } from './events-kit.ts';
+import { RestUser } from './push-people.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 describe('topics for other services', () => {
@@ -18,12 +18,12 @@ describe('topics for other services', () => {
 
   before(async () => {
     await server.start();
-    token = await serviceToken(server, 'events:read');
+    token = await createServiceToken(server, 'events:read');
   });
   after(() => server.remove());
 
-  const somebody = (): Promise<Somebody> =>
-    new Somebody(server.url, `somebody${++people}`).signUp();
+  const somebody = (): Promise<RestUser> =>
+    new RestUser(server.url, `somebody${++people}`).signUp();
   const reader = (group: string): TopicReader => new TopicReader(server.url, token, group);
   const told = (events: readonly Event[], ...fields: readonly string[]): unknown[][] =>
     events.map(({ type, data }) => [type, ...fields.map((field) => data[field])]);
@@ -32,12 +32,12 @@ describe('topics for other services', () => {
     const [ana, ben] = [await somebody(), await somebody()];
     const archive = reader('archive');
     await archive.read('message-events');
-    const sent = await ana.write(`direct:${ben.userId}`, 'land in sight');
+    const sent = await ana.sendText(`direct:${ben.userId}`, 'land in sight');
     const conversationId = String(sent['conversationId']);
     const at = `/v1/conversations/${conversationId}/messages/1`;
     const changed = { clientMessageId: randomUUID(), message: { text: { body: 'land ahoy' } } };
-    assert.equal((await ana.ask('PATCH', at, changed))['status'], 200);
-    const events = await archive.until('message-events', 'message_edited');
+    assert.equal((await ana.request('PATCH', at, changed))['status'], 200);
+    const events = await archive.readUntil('message-events', 'message_edited');
     assert.deepEqual(told(events, 'sequence', 'content'), [
       ['message_sent', '1', 'land in sight'],
       ['message_edited', '1', 'land ahoy'],
@@ -49,16 +49,16 @@ describe('topics for other services', () => {
       [first.data['senderUserId'], first.data['receiverUserId']],
       [ana.userId, ben.userId],
     );
-    await ben.ask('POST', '/v1/receipts', { delivered: [{ conversationId, sequence: 1 }] });
-    const delivered = await archive.until('message-events', 'message_delivered');
+    await ben.request('POST', '/v1/receipts', { delivered: [{ conversationId, sequence: 1 }] });
+    const delivered = await archive.readUntil('message-events', 'message_delivered');
     assert.deepEqual(told(delivered, 'userId', 'sequence'), [
       ['message_delivered', ben.userId, '1'],
     ]);
-    await ben.ask('POST', '/v1/receipts', { read: [{ conversationId, sequence: 2 }] });
-    const read = await archive.until('message-events', 'message_read');
+    await ben.request('POST', '/v1/receipts', { read: [{ conversationId, sequence: 2 }] });
+    const read = await archive.readUntil('message-events', 'message_read');
     assert.deepEqual(told(read, 'userId', 'sequence'), [['message_read', ben.userId, '2']]);
-    await ana.ask('DELETE', at);
-    const gone = await archive.until('message-events', 'message_deleted');
+    await ana.request('DELETE', at);
+    const gone = await archive.readUntil('message-events', 'message_deleted');
     assert.deepEqual(told(gone, 'userId', 'sequence'), [['message_deleted', ana.userId, '1']]);
     const late = await reader('late').read('message-events', { from: 'earliest' });
     const again = late.events?.find(({ eventId }) => eventId === first.eventId);
@@ -71,16 +71,16 @@ describe('topics for other services', () => {
     const crm = reader('crm');
     for (const topic of topics) await crm.read(topic);
     const made = { requestId: randomUUID(), name: 'crew', members: [ben.userId] };
-    const { conversationId } = await ana.ask('POST', '/v1/conversations', made);
+    const { conversationId } = await ana.request('POST', '/v1/conversations', made);
     const at = `/v1/conversations/${String(conversationId)}`;
-    await ana.ask('POST', `${at}/members`, { userIds: [cem.userId] });
-    await ben.ask('DELETE', `${at}/members/${ben.userId}`);
-    await ana.ask('PATCH', at, { name: 'sailors' });
-    assert.deepEqual(told(await crm.until('group-events', 'group_updated'), 'name', 'userId'), [
+    await ana.request('POST', `${at}/members`, { userIds: [cem.userId] });
+    await ben.request('DELETE', `${at}/members/${ben.userId}`);
+    await ana.request('PATCH', at, { name: 'sailors' });
+    assert.deepEqual(told(await crm.readUntil('group-events', 'group_updated'), 'name', 'userId'), [
       ['group_created', 'crew', ana.userId],
       ['group_updated', 'sailors', ana.userId],
     ]);
-    const members = await crm.until('group-member-events', 'member_left_group');
+    const members = await crm.readUntil('group-member-events', 'member_left_group');
     assert.deepEqual(told(members, 'userId', 'change', 'role'), [
       ['member_joined_group', ana.userId, 'created', 'owner'],
       ['member_joined_group', ben.userId, 'created', 'member'],
@@ -88,7 +88,7 @@ describe('topics for other services', () => {
       ['member_left_group', ben.userId, 'left', undefined],
     ]);
     assert.equal(new Set(members.map(({ eventId }) => eventId)).size, 4);
-    const changes = await crm.until('conversation-events', 'conversation_updated', 4);
+    const changes = await crm.readUntil('conversation-events', 'conversation_updated', 4);
     assert.deepEqual(
       changes.map(({ key, data }) => [key, data['sequence'], data['change']]),
       ['created', 'member', 'member', 'update'].map((change, i) => [
@@ -104,11 +104,11 @@ describe('topics for other services', () => {
     const watch = reader('watch');
     await watch.read('user-status-updates');
     await watch.read('media-events');
-    const { webSocketUrl } = (await ana.ask('GET', '/v1/meta')) as { webSocketUrl: string };
+    const { webSocketUrl } = (await ana.request('GET', '/v1/meta')) as { webSocketUrl: string };
     const socket = new WebSocket(webSocketUrl, 'parley.v1.json');
     await new Promise((done) => socket.addEventListener('open', done));
     socket.send(JSON.stringify({ id: 1, hello: { token: ben.token } }));
-    const here = await watch.until('user-status-updates', 'user_status_changed');
+    const here = await watch.readUntil('user-status-updates', 'user_status_changed');
     assert.deepEqual(told(here, 'userId', 'status'), [
       ['user_status_changed', ben.userId, 'online'],
     ]);
@@ -121,7 +121,7 @@ describe('topics for other services', () => {
       body: form,
     });
     const { media_id: mediaId } = (await uploaded.json()) as { media_id: string };
-    const files = await watch.until('media-events', 'media_processed');
+    const files = await watch.readUntil('media-events', 'media_processed');
     assert.deepEqual(told(files, 'mediaId', 'userId', 'mimeType', 'sizeBytes'), [
       ['media_uploaded', mediaId, ana.userId, 'text/csv', '8'],
       ['media_processed', mediaId, ana.userId, 'text/csv', '8'],
@@ -139,11 +139,11 @@ describe('topics for other services', () => {
       createGrpcTransport({ baseUrl: server.url }),
     ].entries()) {
       const topics = createClient(TopicsService, transport);
-      await ana.write(`direct:${ben.userId}`, `${i}: first`);
+      await ana.sendText(`direct:${ben.userId}`, `${i}: first`);
       const found: unknown[] = [];
       for await (const page of topics.subscribe({ topic, group: 'stream' }, { headers })) {
         found.push(...page.events.map(({ data }) => data['content']));
-        if (found.length === 1) await ana.write(`direct:${ben.userId}`, `${i}: second`);
+        if (found.length === 1) await ana.sendText(`direct:${ben.userId}`, `${i}: second`);
         if (found.length < 2) continue;
         assert.equal(await stream.commit(topic, page.position), 204);
         break;
@@ -176,7 +176,10 @@ describe('topics for other services', () => {
     };
     // The shards are balanced once both members have read twice.
     const areBalanced = async (): Promise<boolean> => {
-      const sizes = await Promise.all([crew.shards(topic, 'ana'), crew.shards(topic, 'bo')]);
+      const sizes = await Promise.all([
+        crew.countShards(topic, 'ana'),
+        crew.countShards(topic, 'bo'),
+      ]);
       return sizes.every((size) => size === 8);
     };
     // The interval keeps the requests below the rate limit.
@@ -184,7 +187,7 @@ describe('topics for other services', () => {
     await both();
     const people = await Promise.all(Array.from({ length: 12 }, somebody));
     const [writer, ...others] = people;
-    for (const { userId } of others) await writer?.write(`direct:${userId}`, 'hello');
+    for (const { userId } of others) await writer?.sendText(`direct:${userId}`, 'hello');
     await both();
     const [anas, bos] = await Promise.all([share('ana'), share('bo')]);
     const keysOf = (events: readonly Event[]): ReadonlySet<string> =>
@@ -202,7 +205,7 @@ describe('topics for other services', () => {
     const [ana, ben] = [await somebody(), await somebody()];
     const mailer = reader('mailer');
     const begun = await mailer.read('message-events');
-    const write = (text: string) => ana.write(`direct:${ben.userId}`, text);
+    const write = (text: string) => ana.sendText(`direct:${ben.userId}`, text);
     await write('one');
     const one = await mailer.read('message-events', { waitMs: '5000' });
     await write('two');

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { person } from './conformance/accounts.ts';
+import { createUser } from './conformance/accounts.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -62,7 +62,7 @@ describe('the examples in the documentation', () => {
   it('curl calls a method with Connect, over HTTP/1.1 and HTTP/2', async () => {
     const page = readFileSync(join(ROOT, 'docs/build/protocol.md'), 'utf8');
     const [, command = ''] = /^```sh\n(curl \$url[\s\S]*?)^```/m.exec(page) ?? [];
-    const eve = await person(server.url, 'eve');
+    const eve = await createUser(server.url, 'eve');
     const env = { ...process.env, url: server.url, token: eve.accessToken, user: eve.userId };
     for (const [at, option] of ['--http1.1', '--http2', '--http2-prior-knowledge'].entries()) {
       const script = command.replace('curl', `curl --silent ${option}`);
@@ -89,7 +89,7 @@ describe('the examples in the documentation', () => {
   });
 
   it('a service publishes for a user with an operator-issued token and reads the message back', async () => {
-    const [ana, bob] = [await person(server.url, 'ana'), await person(server.url, 'bob')];
+    const [ana, bob] = [await createUser(server.url, 'ana'), await createUser(server.url, 'bob')];
     const token = await newToken(server);
     const address = /gRPC (\S+),/.exec(server.readyLine)?.[1] ?? '';
     const args = ['docs/examples/service.mjs', token, ana.userId, `direct:${bob.userId}`, address];
@@ -106,7 +106,10 @@ describe('the examples in the documentation', () => {
 
   it('common beginner mistakes produce a one-line explanation', async () => {
     const grpc = /gRPC (\S+),/.exec(server.readyLine)?.[1] ?? '';
-    const users = [await person(server.url, 'cid'), await person(server.url, 'dee')] as const;
+    const users = [
+      await createUser(server.url, 'cid'),
+      await createUser(server.url, 'dee'),
+    ] as const;
     const [from, to] = [users[0].userId, users[1].userId];
     const token = await newToken(server);
     for (const [args, words] of [

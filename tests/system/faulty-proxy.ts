@@ -14,12 +14,12 @@ import type { AddressInfo } from 'node:net';
 import { connect, type Socket } from 'node:net';
 
 /** The live protocol's request-based transports and their paths. */
-const REQUEST_CARRIERS = {
+const REQUEST_TRANSPORTS = {
   'long-poll': '/v1/session:',
   connect: '/parley.client.v1.SessionService/',
 } as const;
 
-export type RequestCarrier = keyof typeof REQUEST_CARRIERS;
+export type RequestTransport = keyof typeof REQUEST_TRANSPORTS;
 
 export class FaultyProxy {
   readonly #target: () => string;
@@ -30,7 +30,7 @@ export class FaultyProxy {
   #isDeaf = false;
   #hidesHost = false;
   /** If undefined, all transports are allowed, including WebSockets. */
-  #carriers: readonly RequestCarrier[] | undefined;
+  #transports: readonly RequestTransport[] | undefined;
   readonly #running = new Set<ServerResponse>();
   #calls = new Map<string, number>();
 
@@ -59,14 +59,14 @@ export class FaultyProxy {
   }
 
   /** Closes API requests and live connections, and blocks new ones. */
-  cut(): void {
+  disconnect(): void {
     this.#isCut = true;
     this.#closeSockets();
     for (const response of this.#running) response.destroy();
   }
 
   /** Sends the proxy's own Host header, as nginx does by default. */
-  hideHost(): void {
+  rewriteHost(): void {
     this.#hidesHost = true;
   }
 
@@ -74,24 +74,24 @@ export class FaultyProxy {
    * Allows live connections only over these transports, even after other faults are cleared. WebSocket upgrades are
    * dropped, as nginx does by default. Without an argument, all transports are allowed again.
    */
-  letThrough(carriers?: readonly RequestCarrier[]): void {
-    this.#carriers = carriers;
+  allowTransports(transports?: readonly RequestTransport[]): void {
+    this.#transports = transports;
     this.#closeSockets();
   }
 
-  mend(): void {
+  clearFaults(): void {
     this.#isCut = false;
     this.#isDeaf = false;
     this.#hidesHost = false;
   }
 
   /** Client traffic still reaches the server, but nothing comes back. */
-  deafen(): void {
+  dropResponses(): void {
     this.#isDeaf = true;
   }
 
   /** Returns the number of requests to a path. */
-  calls(path: string): number {
+  countRequests(path: string): number {
     return this.#calls.get(path) ?? 0;
   }
 
@@ -101,14 +101,14 @@ export class FaultyProxy {
 
   #forward(req: IncomingMessage, res: ServerResponse): void {
     const path = new URL(req.url ?? '/', 'http://x').pathname;
-    this.#calls.set(path, this.calls(path) + 1);
-    const carrier = carrierOf(path);
-    const isApi = carrier !== undefined || path.startsWith('/v1/');
+    this.#calls.set(path, this.countRequests(path) + 1);
+    const transport = transportOf(path);
+    const isApi = transport !== undefined || path.startsWith('/v1/');
     if (this.#isCut && isApi) {
       res.destroy();
       return;
     }
-    if (carrier !== undefined && this.#carriers?.includes(carrier) === false) {
+    if (transport !== undefined && this.#transports?.includes(transport) === false) {
       res.writeHead(403).end('<h1>Not allowed in this network</h1>');
       return;
     }
@@ -142,7 +142,7 @@ export class FaultyProxy {
       const lines = [`${req.method} ${req.url} HTTP/1.1`];
       for (let i = 0; i < req.rawHeaders.length; i += 2) {
         const isLost =
-          this.#carriers !== undefined && /^(upgrade|connection)$/i.test(req.rawHeaders[i] ?? '');
+          this.#transports !== undefined && /^(upgrade|connection)$/i.test(req.rawHeaders[i] ?? '');
         if (!isLost) lines.push(`${req.rawHeaders[i]}: ${req.rawHeaders[i + 1]}`);
       }
       server.write(`${lines.join('\r\n')}\r\n\r\n`);
@@ -167,7 +167,7 @@ export class FaultyProxy {
   }
 }
 
-function carrierOf(path: string): RequestCarrier | undefined {
-  const names = Object.keys(REQUEST_CARRIERS) as RequestCarrier[];
-  return names.find((name) => path.startsWith(REQUEST_CARRIERS[name]));
+function transportOf(path: string): RequestTransport | undefined {
+  const names = Object.keys(REQUEST_TRANSPORTS) as RequestTransport[];
+  return names.find((name) => path.startsWith(REQUEST_TRANSPORTS[name]));
 }

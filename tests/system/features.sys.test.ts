@@ -12,10 +12,10 @@ import type { TLSSocket } from 'node:tls';
 import { after, before, describe, it } from 'mocha';
 import { call } from '../../bench/accounts.ts';
 import type { Report } from '../../conformance/report.ts';
-import { nodeCertificates } from '../../server/links/node-certificates.ts';
+import { createNodeCertificates } from '../../server/links/node-certificates.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { runProgram } from '../run-program.ts';
-import { person } from './conformance/accounts.ts';
+import { createUser } from './conformance/accounts.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 describe('a server', () => {
@@ -52,7 +52,7 @@ describe('a server', () => {
     try {
       await once(site, 'listening');
       const { body } = await call(server.url, 'POST', '/v1/link-cards', {
-        token: (await person(server.url)).accessToken,
+        token: (await createUser(server.url)).accessToken,
         body: { url: `http://127.0.0.1:${(site.address() as AddressInfo).port}/` },
       });
       assert.equal((body['card'] as { title: string }).title, 'Tide tables');
@@ -62,7 +62,7 @@ describe('a server', () => {
   });
 
   it('serves HTTPS with the configured certificate', async () => {
-    const { cert, key } = await nodeCertificates(randomBytes(32), REAL_CLOCK);
+    const { cert, key } = await createNodeCertificates(randomBytes(32), REAL_CLOCK);
     const [certFile, keyFile] = [join(server.root, 'tls.crt'), join(server.root, 'tls.key')];
     writeFileSync(certFile, cert);
     writeFileSync(keyFile, key);

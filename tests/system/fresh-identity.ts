@@ -5,39 +5,39 @@
 import { after, before, beforeEach } from 'mocha';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import type { PgStores } from '../../services/identity/adapters/pg-stores.ts';
-import type { SignedIn } from '../../services/identity/contract.ts';
-import { IdentityBench, type Node } from './identity-bench.ts';
+import type { SignInResult } from '../../services/identity/contract.ts';
+import { IdentityFixture, type Node } from './identity-bench.ts';
 
-export const HOME = { address: '203.0.113.7' } as const;
+export const CLIENT_ORIGIN = { address: '203.0.113.7' } as const;
 export const PASSWORD = 'correct horse battery';
 
 export interface FreshIdentity {
-  readonly bench: IdentityBench;
+  readonly bench: IdentityFixture;
   readonly target: DatabaseTarget;
   readonly stores: PgStores;
   /** The current test's node. */
   readonly node: Node;
-  signUp(username: string, device?: object): Promise<SignedIn & { created: boolean }>;
+  signUp(username: string, device?: object): Promise<SignInResult & { created: boolean }>;
 }
 
-const shared = { suites: 0, bench: undefined as IdentityBench | undefined };
+const shared = { suites: 0, bench: undefined as IdentityFixture | undefined };
 
 /** Call this inside `describe`. */
-export function freshIdentity(): FreshIdentity {
-  const bench = (shared.bench ??= new IdentityBench());
+export function useFreshIdentity(): FreshIdentity {
+  const bench = (shared.bench ??= new IdentityFixture());
   shared.suites++;
   let target: DatabaseTarget;
   let stores: PgStores;
   let node: Node;
   before(async () => {
     await bench.start();
-    target = await bench.newDatabase();
-    ({ stores } = await bench.node(target));
+    target = await bench.createDatabase();
+    ({ stores } = await bench.createNode(target));
   });
   after(() => (--shared.suites === 0 ? bench.stop() : bench.closeNodes()));
   beforeEach(async () => {
-    await bench.empty(target);
-    node = await bench.nodeOn(stores);
+    await bench.clearAccounts(target);
+    node = await bench.createNodeOnPool(stores);
   });
   return {
     bench,
@@ -51,6 +51,6 @@ export function freshIdentity(): FreshIdentity {
       return node;
     },
     signUp: (username, device = {}) =>
-      node.identity.signUp({ username, password: PASSWORD, device }, HOME),
+      node.identity.signUp({ username, password: PASSWORD, device }, CLIENT_ORIGIN),
   };
 }

@@ -1,29 +1,30 @@
 /** The names of erased users under a legal hold, in PostgreSQL and in a hold export. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { Wanted } from '../../services/history/exports.ts';
+import type { ExportSelection } from '../../services/history/exports.ts';
 import { withHeldNames } from '../../services/history/held-names.ts';
-import { freshIdentity } from './fresh-identity.ts';
-import { callerOf } from './identity-bench.ts';
+import { useFreshIdentity } from './fresh-identity.ts';
+import { toCaller } from './identity-bench.ts';
 
 describe('the name of an erased user in a held conversation', () => {
-  const fresh = freshIdentity();
+  const fresh = useFreshIdentity();
 
   it('appears only in a held export, and is erased afterwards', async () => {
     const { erasures } = fresh.stores;
     const { identity } = fresh.node;
     const [ana, bob] = [await fresh.signUp('ana'), await fresh.signUp('bob')];
     const { userId } = ana.tokens;
-    await identity.updateMe(callerOf(ana.tokens), { displayName: 'Ana Ruiz' });
+    await identity.updateMe(toCaller(ana.tokens), { displayName: 'Ana Ruiz' });
     const times = { askTimeMs: 1, dueMs: 1, endTimeMs: 2 };
     const asked = { userId, askedBy: 'self', messages: false, walked: '', parts: [] };
     await erasures.begin({ ...asked, ...times, stage: 'account' });
     const exported = async (held: boolean): Promise<readonly string[]> => {
-      const people: Wanted['people'] = (ids) => identity.getUsers(callerOf(bob.tokens), ids);
-      const wanted = withHeldNames({ held, people, conversations: () => [] }, (ids) =>
-        erasures.heldNames(ids),
+      const getUsers: ExportSelection['getUsers'] = (ids) =>
+        identity.getUsers(toCaller(bob.tokens), ids);
+      const wanted = withHeldNames({ held, getUsers, conversations: () => [] }, (ids) =>
+        erasures.findHeldNames(ids),
       );
-      return (await wanted.people([userId])).map(({ displayName }) => displayName);
+      return (await wanted.getUsers([userId])).map(({ displayName }) => displayName);
     };
     const parts = await erasures.eraseAccount(userId, { keepsName: true });
     assert.ok(parts.some(({ what }) => what === 'devices'));
@@ -33,6 +34,6 @@ describe('the name of an erased user in a held conversation', () => {
     );
     await erasures.eraseAccount(userId, { keepsName: false });
     assert.deepEqual(await exported(true), ['Deleted user']);
-    assert.deepEqual(await erasures.heldNames([userId, bob.tokens.userId]), []);
+    assert.deepEqual(await erasures.findHeldNames([userId, bob.tokens.userId]), []);
   });
 });

@@ -11,7 +11,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { openArchive } from '../../services/history/archive.ts';
-import { linesOf, wholeText } from '../../services/history/file-text.ts';
+import { readLines, readText } from '../../services/history/file-text.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import type { Json } from './media-kit.ts';
 import { ServerUnderTest } from './server-under-test.ts';
@@ -227,7 +227,7 @@ describe('imported history', function () {
     const lines: Json[] = [];
     for (const name of archive.files.keys())
       if (name.endsWith('.jsonl'))
-        for await (const { text = '' } of linesOf(await archive.open(name)))
+        for await (const { text = '' } of readLines(await archive.open(name)))
           if (text !== '') lines.push(JSON.parse(text) as Json);
     archive.close();
     const ofType = (type: string): Json[] => lines.filter((line) => line['type'] === type);
@@ -331,14 +331,14 @@ describe('imported history', function () {
     );
     assert.ok(messages.some(({ text }) => text === 'psst'));
     const archive = await openArchive(path, () => undefined);
-    const account = JSON.parse((await wholeText(await archive.open('account.json'))) ?? '') as Json;
+    const account = JSON.parse((await readText(await archive.open('account.json'))) ?? '') as Json;
     assert.equal((account['user'] as Json)['username'], 'ana');
     archive.close();
     const forOperator = join(first.root, 'of-ana.zip');
     const made = await parley(first, 'export', '--user', 'ana', '--output', forOperator);
     assert.equal(made.status, 0, made.said);
     const told = await openArchive(forOperator, () => undefined);
-    const people = (await wholeText(await told.open('people.jsonl'))) ?? '';
+    const people = (await readText(await told.open('people.jsonl'))) ?? '';
     told.close();
     assert.match(
       people,

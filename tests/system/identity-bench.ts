@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { Tasks } from '../../core/tasks.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { identitySlice, type IdentitySlice } from '../../server/config/config-slices.ts';
@@ -13,8 +13,8 @@ import {
   EmbeddedPostgres,
   type PostgresConnection,
 } from '../../server/postgres/embedded-postgres.ts';
-import { secretWrap } from '../../server/storage/key-wrap.ts';
-import type { Act } from '../../services/audit/contract.ts';
+import { createSecretWrap } from '../../server/storage/key-wrap.ts';
+import type { AuditEvent } from '../../services/audit/contract.ts';
 import { ArgonPasswords } from '../../services/identity/adapters/argon-passwords.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import { PgStores } from '../../services/identity/adapters/pg-stores.ts';
@@ -25,7 +25,7 @@ import type {
   Tokens,
 } from '../../services/identity/contract.ts';
 import { Identity } from '../../services/identity/identity.ts';
-import type { ProviderPerson } from '../../services/identity/sign-in/provider.ts';
+import type { ProviderUser } from '../../services/identity/sign-in/provider.ts';
 
 export interface Node {
   readonly identity: Identity;
@@ -33,10 +33,10 @@ export interface Node {
   readonly clock: VirtualTime;
   readonly revoked: Revocation[];
   /** The events sent to the audit log. */
-  readonly acts: Act[];
+  readonly acts: AuditEvent[];
 }
 
-export class IdentityBench {
+export class IdentityFixture {
   readonly dataDir: string = mkdtempSync(join(tmpdir(), 'identity-'));
   readonly passwords: ArgonPasswords = new ArgonPasswords({ threads: 1, passwordQueueMax: 64 });
   readonly postgres: EmbeddedPostgres = new EmbeddedPostgres({
@@ -46,13 +46,13 @@ export class IdentityBench {
   #connection: PostgresConnection | undefined;
   readonly #open: PgStores[] = [];
   #databases = 0;
-  readonly #background = new Tasks({ max: 50, log: SILENT });
+  readonly #background = new Tasks({ max: 50, log: NOOP_LOGGER });
 
   /** A fake for the conversation log. */
-  tellLog: (contact: ContactChange) => Promise<void> = () => Promise.resolve();
+  propagateContact: (contact: ContactChange) => Promise<void> = () => Promise.resolve();
 
   /** The user that the identity provider returns next. */
-  providerPerson: ProviderPerson | undefined;
+  providerPerson: ProviderUser | undefined;
 
   async start(): Promise<void> {
     // Every suite calls this, and PostgreSQL is usually already running.
@@ -71,25 +71,25 @@ export class IdentityBench {
   }
 
   /** Creates a new, empty database. */
-  async newDatabase(): Promise<DatabaseTarget & { readonly database: string }> {
+  async createDatabase(): Promise<DatabaseTarget & { readonly database: string }> {
     const database = `test_${++this.#databases}`;
-    await this.sql(this.target('postgres'), `create database ${database}`);
-    return { ...this.target(database), database };
+    await this.query(this.getTarget('postgres'), `create database ${database}`);
+    return { ...this.getTarget(database), database };
   }
 
   /** Removes all accounts so that the next test starts empty. Keys are kept. */
-  async empty(target: DatabaseTarget): Promise<void> {
+  async clearAccounts(target: DatabaseTarget): Promise<void> {
     const tables = ['users', 'service_tokens', 'signup_codes', 'reports', 'erasures', 'holds'];
-    await this.sql(target, tables.map((table) => `delete from ${table};`).join(' '));
+    await this.query(target, tables.map((table) => `delete from ${table};`).join(' '));
   }
 
-  target(database: string): DatabaseTarget & { readonly host: string } {
+  getTarget(database: string): DatabaseTarget & { readonly host: string } {
     const connection = this.#connection;
     if (connection === undefined) throw new TypeError('the bench is not started');
     return { ...connection, password: connection.password.reveal(), database };
   }
 
-  async sql(target: DatabaseTarget, text: string): Promise<Record<string, unknown>[]> {
+  async query(target: DatabaseTarget, text: string): Promise<Record<string, unknown>[]> {
     const client = new pg.Client('url' in target ? target.url : target);
     client.on('error', () => undefined);
     await client.connect();
@@ -101,46 +101,46 @@ export class IdentityBench {
     }
   }
 
-  async node(
+  async createNode(
     target: DatabaseTarget,
     settings: Partial<IdentitySlice> = {},
     secret: Uint8Array = new Uint8Array(32).fill(7),
   ): Promise<Node> {
-    const stores = new PgStores({ target, poolMax: 4, keyWrap: secretWrap(secret) });
+    const stores = new PgStores({ target, poolMax: 4, keyWrap: createSecretWrap(secret) });
     this.#open.push(stores);
     await stores.start();
-    return this.nodeOn(stores, settings, secret);
+    return this.createNodeOnPool(stores, settings, secret);
   }
 
   /** Creates another node on an open pool. */
-  async nodeOn(
+  async createNodeOnPool(
     stores: PgStores,
     settings: Partial<IdentitySlice> = {},
     secret: Uint8Array = new Uint8Array(32).fill(7),
   ): Promise<Node> {
     const clock = new VirtualTime();
     const revoked: Revocation[] = [];
-    const acts: Act[] = [];
+    const acts: AuditEvent[] = [];
     const identity = await Identity.open({
       stores,
       passwords: this.passwords,
-      keyWrap: secretWrap(secret),
+      keyWrap: createSecretWrap(secret),
       clock,
       settings: { ...identitySlice(defaultConfig()), ...settings },
-      audit: { note: (act) => void acts.push(act) },
+      audit: { enqueue: (act) => void acts.push(act) },
       onRevoked: (each) => revoked.push(...each),
       provider: {
         page: (returnUrl) => Promise.resolve(returnUrl),
         person: async () => this.providerPerson ?? assert.fail('set providerPerson first'),
       },
-      tellLog: (contact) => this.tellLog(contact),
+      propagateContact: (contact) => this.propagateContact(contact),
       background: (name, work) => this.#background.run(name, work),
     });
     return { identity, stores, clock, revoked, acts };
   }
 }
 
-export function callerOf(tokens: Tokens): Caller {
+export function toCaller(tokens: Tokens): Caller {
   const { userId, deviceId, sessionId } = tokens;
   return { userId, deviceId, sessionId };
 }

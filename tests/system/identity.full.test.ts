@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { newId, type UserId } from '../../core/ids.ts';
 import { AccessTokenVerifier } from '../../services/identity/access-token-verifier.ts';
-import { callerOf } from './identity-bench.ts';
-import { freshIdentity, HOME, PASSWORD } from './fresh-identity.ts';
-import { refusal, refused } from './refusal.ts';
+import { toCaller } from './identity-bench.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './fresh-identity.ts';
+import { captureRejection, assertRejected } from './refusal.ts';
 
 const DAY = 86_400_000;
 
 describe('identity on PostgreSQL', () => {
-  const fixture = freshIdentity();
+  const fixture = useFreshIdentity();
 
   describe('signing up and in', () => {
     it('R090 R096 creates an account with its own id, and a repeat signs in only with the same password', async () => {
@@ -23,9 +23,9 @@ describe('identity on PostgreSQL', () => {
       assert.notEqual(again.tokens.sessionId, first.tokens.sessionId);
       const other = fixture.node.identity.signUp(
         { username: 'ann', password: 'another password' },
-        HOME,
+        CLIENT_ORIGIN,
       );
-      await refused(other, 'USERNAME_TAKEN');
+      await assertRejected(other, 'USERNAME_TAKEN');
     });
 
     it('creates one account for ten concurrent sign-ups with the same name', async () => {
@@ -37,65 +37,71 @@ describe('identity on PostgreSQL', () => {
     it('R093 limits a username to 3 to 50 characters of a-z 0-9 . _ -, a password to 8 to 128, and a name to 100', async () => {
       const { identity } = fixture.node;
       for (const username of ['ab', 'A-b-c', 'has space', 'é'.repeat(3), 'x'.repeat(51), 'a\0bc'])
-        await refused(identity.signUp({ username, password: PASSWORD }, HOME), 'BAD_TEXT');
+        await assertRejected(
+          identity.signUp({ username, password: PASSWORD }, CLIENT_ORIGIN),
+          'BAD_TEXT',
+        );
       for (const password of ['1234567', 'x'.repeat(129), '1234567\ud800'])
-        await refused(identity.signUp({ username: 'good', password }, HOME), 'WEAK_PASSWORD');
+        await assertRejected(
+          identity.signUp({ username: 'good', password }, CLIENT_ORIGIN),
+          'WEAK_PASSWORD',
+        );
       for (const displayName of ['x'.repeat(101), 'a\0', 'a\ud800', 'a\u0007'])
-        await refused(
-          identity.signUp({ username: 'good', password: PASSWORD, displayName }, HOME),
+        await assertRejected(
+          identity.signUp({ username: 'good', password: PASSWORD, displayName }, CLIENT_ORIGIN),
           'BAD_TEXT',
         );
       const displayName = '👩‍👩‍👧'.repeat(20);
       const { user } = await identity.signUp(
         { username: 'a.b_c-9', password: '🔑🚪🌲🐙🎲🧭🍋🚲'.repeat(16), displayName },
-        HOME,
+        CLIENT_ORIGIN,
       );
       assert.equal(user.displayName, displayName);
     });
 
     it('R091 gives the same response after the same work for a wrong password and an unknown name', async () => {
       await fixture.signUp('ann');
-      const wrong = await refusal(
-        fixture.node.identity.logIn({ username: 'ann', password: 'no' }, HOME),
+      const wrong = await captureRejection(
+        fixture.node.identity.logIn({ username: 'ann', password: 'no' }, CLIENT_ORIGIN),
       );
-      const unknown = await refusal(
-        fixture.node.identity.logIn({ username: 'nobody', password: 'no' }, HOME),
+      const unknown = await captureRejection(
+        fixture.node.identity.logIn({ username: 'nobody', password: 'no' }, CLIENT_ORIGIN),
       );
       assert.equal(wrong.reason, 'LOGIN_FAILED');
       assert.equal(unknown.message, wrong.message);
       const right = await fixture.node.identity.logIn(
         { username: 'ann', password: PASSWORD },
-        HOME,
+        CLIENT_ORIGIN,
       );
       assert.equal(right.user.username, 'ann');
     });
 
     it('R097 R116 throttles guessing per name and address, so that the owner can still sign in elsewhere', async () => {
-      const node = await fixture.bench.nodeOn(fixture.stores, {
+      const node = await fixture.bench.createNodeOnPool(fixture.stores, {
         loginFailuresMax: 3,
         loginWindowMs: 60_000,
       });
       const signUp = (): Promise<unknown> =>
-        node.identity.signUp({ username: 'ann', password: PASSWORD }, HOME);
+        node.identity.signUp({ username: 'ann', password: PASSWORD }, CLIENT_ORIGIN);
       await signUp();
       const guess = (): Promise<unknown> =>
-        node.identity.logIn({ username: 'ann', password: 'guess' }, HOME);
-      for (let i = 0; i < 3; i++) await refused(guess(), 'LOGIN_FAILED');
-      const limited = await refusal(guess());
+        node.identity.logIn({ username: 'ann', password: 'guess' }, CLIENT_ORIGIN);
+      for (let i = 0; i < 3; i++) await assertRejected(guess(), 'LOGIN_FAILED');
+      const limited = await captureRejection(guess());
       assert.equal(limited.reason, 'RATE_LIMITED');
       assert.ok((limited.retryAfterMs ?? 0) > 0 && (limited.retryAfterMs ?? 0) <= 60_000);
       // Signing up again does not bypass the limit.
-      await refused(signUp(), 'RATE_LIMITED');
+      await assertRejected(signUp(), 'RATE_LIMITED');
       const owner = { username: 'ann', password: PASSWORD };
       await node.identity.logIn(owner, { address: '198.51.100.1' });
       node.clock.skip(60_001);
-      await node.identity.logIn(owner, HOME);
+      await node.identity.logIn(owner, CLIENT_ORIGIN);
     });
 
     it('R095 R155 stores the seeds’ columns in the database, but no password or token', async () => {
       const { tokens } = await fixture.signUp('ann');
       await fixture.node.identity.refresh(tokens.refreshToken);
-      const columns = await fixture.bench.sql(
+      const columns = await fixture.bench.query(
         fixture.target,
         "select column_name from information_schema.columns where table_name = 'users'",
       );
@@ -110,15 +116,15 @@ describe('identity on PostgreSQL', () => {
         'last_seen_at',
       ])
         assert.ok(names.includes(name), name);
-      const [user] = await fixture.bench.sql(fixture.target, 'select password_hash from users');
+      const [user] = await fixture.bench.query(fixture.target, 'select password_hash from users');
       assert.match(String(user?.['password_hash']), /^\$argon2id\$v=19\$m=19456,t=2,p=1\$/);
       const everything = JSON.stringify([
-        await fixture.bench.sql(fixture.target, 'select * from users'),
-        await fixture.bench.sql(fixture.target, 'select * from sessions'),
+        await fixture.bench.query(fixture.target, 'select * from users'),
+        await fixture.bench.query(fixture.target, 'select * from sessions'),
       ]);
       for (const secret of [PASSWORD, tokens.refreshToken, tokens.refreshToken.slice(-20)])
         assert.ok(!everything.includes(secret));
-      const [length] = await fixture.bench.sql(
+      const [length] = await fixture.bench.query(
         fixture.target,
         "select character_maximum_length as n, (select count(*)::int from pg_constraint where conname = 'users_username_key') as uniques from information_schema.columns where table_name = 'users' and column_name = 'username'",
       );
@@ -126,35 +132,37 @@ describe('identity on PostgreSQL', () => {
     });
 
     it('admits no one in closed mode and only code holders in invite mode, once per use', async () => {
-      const closed = await fixture.bench.nodeOn(fixture.stores, { signup: 'closed' });
+      const closed = await fixture.bench.createNodeOnPool(fixture.stores, { signup: 'closed' });
       const request = { username: 'ann', password: PASSWORD };
-      await refused(closed.identity.signUp(request, HOME), 'SIGNUP_CLOSED');
-      const invite = await fixture.bench.nodeOn(fixture.stores, { signup: 'invite' });
-      assert.deepEqual(await invite.identity.signupTerms(), { mode: 'invite', isFirst: true });
-      const { reason, details } = await refusal(invite.identity.signUp(request, HOME));
+      await assertRejected(closed.identity.signUp(request, CLIENT_ORIGIN), 'SIGNUP_CLOSED');
+      const invite = await fixture.bench.createNodeOnPool(fixture.stores, { signup: 'invite' });
+      assert.deepEqual(await invite.identity.getSignupPolicy(), { mode: 'invite', isFirst: true });
+      const { reason, details } = await captureRejection(
+        invite.identity.signUp(request, CLIENT_ORIGIN),
+      );
       assert.deepEqual([reason, details], ['SIGNUP_CLOSED', { field: 'inviteCode' }]);
       const inviteCode = await invite.identity.createSignupCode(1);
-      await invite.identity.signUp({ ...request, inviteCode }, HOME);
-      assert.deepEqual(await invite.identity.signupTerms(), { mode: 'invite', isFirst: false });
+      await invite.identity.signUp({ ...request, inviteCode }, CLIENT_ORIGIN);
+      assert.deepEqual(await invite.identity.getSignupPolicy(), { mode: 'invite', isFirst: false });
       const second = { username: 'bob', password: PASSWORD, inviteCode };
-      await refused(invite.identity.signUp(second, HOME), 'SIGNUP_CLOSED');
+      await assertRejected(invite.identity.signUp(second, CLIENT_ORIGIN), 'SIGNUP_CLOSED');
       // Existing accounts do not need a code.
-      assert.equal((await invite.identity.signUp(request, HOME)).created, false);
-      await refused(invite.identity.createSignupCode(0), 'BAD_FIELD');
+      assert.equal((await invite.identity.signUp(request, CLIENT_ORIGIN)).created, false);
+      await assertRejected(invite.identity.createSignupCode(0), 'BAD_FIELD');
     });
 
     it('does not consume a code use when sign-up fails or the name is taken', async () => {
-      const invite = await fixture.bench.nodeOn(fixture.stores, { signup: 'invite' });
+      const invite = await fixture.bench.createNodeOnPool(fixture.stores, { signup: 'invite' });
       const inviteCode = await invite.identity.createSignupCode(1);
       const request = { username: 'ann', password: PASSWORD, inviteCode };
       // Simulate a kill right after the code is used, so that the account's row is never created.
-      await fixture.bench.sql(
+      await fixture.bench.query(
         fixture.target,
         'alter table users add constraint nobody check (false)',
       );
-      await assert.rejects(invite.identity.signUp(request, HOME));
-      await fixture.bench.sql(fixture.target, 'alter table users drop constraint nobody');
-      const ann = (await invite.identity.signUp(request, HOME)).user.userId;
+      await assert.rejects(invite.identity.signUp(request, CLIENT_ORIGIN));
+      await fixture.bench.query(fixture.target, 'alter table users drop constraint nobody');
+      const ann = (await invite.identity.signUp(request, CLIENT_ORIGIN)).user.userId;
       const hash = new Uint8Array(32).fill(9);
       await fixture.stores.accounts.insertSignupCode(hash, 1, 0);
       const [row] = await fixture.stores.accounts.findAccounts([ann]);
@@ -167,49 +175,52 @@ describe('identity on PostgreSQL', () => {
     });
 
     it('consumes one code use when the same sign-up is sent twice concurrently', async () => {
-      const invite = await fixture.bench.nodeOn(fixture.stores, { signup: 'invite' });
+      const invite = await fixture.bench.createNodeOnPool(fixture.stores, { signup: 'invite' });
       const inviteCode = await invite.identity.createSignupCode(1);
       const request = { username: 'ann', password: PASSWORD, inviteCode };
       const both = await Promise.all([
-        invite.identity.signUp(request, HOME),
-        invite.identity.signUp(request, HOME),
+        invite.identity.signUp(request, CLIENT_ORIGIN),
+        invite.identity.signUp(request, CLIENT_ORIGIN),
       ]);
       assert.equal(both.filter(({ created }) => created).length, 1);
     });
 
     it('rejects sign-in and refresh for a suspended account', async () => {
       const { tokens } = await fixture.signUp('ann');
-      await fixture.bench.sql(fixture.target, 'update users set suspended_at = now()');
-      const login = fixture.node.identity.logIn({ username: 'ann', password: PASSWORD }, HOME);
-      await refused(login, 'ACCOUNT_SUSPENDED');
-      await refused(fixture.node.identity.refresh(tokens.refreshToken), 'ACCOUNT_SUSPENDED');
+      await fixture.bench.query(fixture.target, 'update users set suspended_at = now()');
+      const login = fixture.node.identity.logIn(
+        { username: 'ann', password: PASSWORD },
+        CLIENT_ORIGIN,
+      );
+      await assertRejected(login, 'ACCOUNT_SUSPENDED');
+      await assertRejected(fixture.node.identity.refresh(tokens.refreshToken), 'ACCOUNT_SUSPENDED');
     });
 
     it('ends all other sessions and invalidates the old password on a password change', async () => {
       const phone = (await fixture.signUp('ann')).tokens;
       const laptop = (await fixture.signUp('ann')).tokens;
       const change = { oldPassword: PASSWORD, newPassword: 'something else' };
-      await refused(
-        fixture.node.identity.changePassword(callerOf(phone), {
+      await assertRejected(
+        fixture.node.identity.changePassword(toCaller(phone), {
           ...change,
           oldPassword: 'wrong one',
         }),
         'LOGIN_FAILED',
       );
-      await refused(
-        fixture.node.identity.changePassword(callerOf(phone), { ...change, newPassword: 'short' }),
+      await assertRejected(
+        fixture.node.identity.changePassword(toCaller(phone), { ...change, newPassword: 'short' }),
         'WEAK_PASSWORD',
       );
-      const { tokens } = await fixture.node.identity.changePassword(callerOf(phone), change);
+      const { tokens } = await fixture.node.identity.changePassword(toCaller(phone), change);
       assert.equal(tokens.sessionId, phone.sessionId);
       assert.deepEqual(
         fixture.node.revoked.map((each) => each.sessionId),
         [laptop.sessionId],
       );
-      await refused(fixture.node.identity.refresh(laptop.refreshToken), 'SESSION_REVOKED');
+      await assertRejected(fixture.node.identity.refresh(laptop.refreshToken), 'SESSION_REVOKED');
       await fixture.node.identity.refresh(tokens.refreshToken);
-      await refused(
-        fixture.node.identity.logIn({ username: 'ann', password: PASSWORD }, HOME),
+      await assertRejected(
+        fixture.node.identity.logIn({ username: 'ann', password: PASSWORD }, CLIENT_ORIGIN),
         'LOGIN_FAILED',
       );
     });
@@ -218,22 +229,25 @@ describe('identity on PostgreSQL', () => {
       const { identity } = fixture.node;
       const { tokens: copied } = await fixture.signUp('ann');
       const change = { oldPassword: PASSWORD, newPassword: 'something else' };
-      const { tokens } = await identity.changePassword(callerOf(copied), change);
-      await refused(identity.refresh(copied.refreshToken), 'REFRESH_REUSED');
-      await refused(identity.refresh(tokens.refreshToken), 'SESSION_REVOKED');
+      const { tokens } = await identity.changePassword(toCaller(copied), change);
+      await assertRejected(identity.refresh(copied.refreshToken), 'REFRESH_REUSED');
+      await assertRejected(identity.refresh(tokens.refreshToken), 'SESSION_REVOKED');
     });
 
     it('accepts a retried password change whose response was lost and keeps the device signed in', async () => {
       const { tokens: phone } = await fixture.signUp('ann');
       const { identity } = fixture.node;
       const change = { oldPassword: PASSWORD, newPassword: 'something else' };
-      const lost = await identity.changePassword(callerOf(phone), change);
+      const lost = await identity.changePassword(toCaller(phone), change);
       fixture.node.clock.skip(60_000);
-      const again = await identity.changePassword(callerOf(phone), change);
+      const again = await identity.changePassword(toCaller(phone), change);
       assert.equal(again.tokens.sessionId, lost.tokens.sessionId);
       await identity.refresh(again.tokens.refreshToken);
-      await identity.logIn({ username: 'ann', password: 'something else' }, HOME);
-      await refused(identity.logIn({ username: 'ann', password: PASSWORD }, HOME), 'LOGIN_FAILED');
+      await identity.logIn({ username: 'ann', password: 'something else' }, CLIENT_ORIGIN);
+      await assertRejected(
+        identity.logIn({ username: 'ann', password: PASSWORD }, CLIENT_ORIGIN),
+        'LOGIN_FAILED',
+      );
     });
   });
 
@@ -259,9 +273,9 @@ describe('identity on PostgreSQL', () => {
         const { tokens: second } = await fixture.node.identity.refresh(tokens.refreshToken);
         const { tokens: third } = await fixture.node.identity.refresh(second.refreshToken);
         fixture.node.clock.skip(laterMs);
-        await refused(fixture.node.identity.refresh(tokens.refreshToken), 'REFRESH_REUSED');
+        await assertRejected(fixture.node.identity.refresh(tokens.refreshToken), 'REFRESH_REUSED');
         for (const { refreshToken } of [second, third])
-          await refused(fixture.node.identity.refresh(refreshToken), 'SESSION_REVOKED');
+          await assertRejected(fixture.node.identity.refresh(refreshToken), 'SESSION_REVOKED');
         assert.equal(fixture.node.revoked.at(-1)?.sessionId, tokens.sessionId);
       }
     });
@@ -280,21 +294,21 @@ describe('identity on PostgreSQL', () => {
       bytes[19] = 0;
       const forged = `prt_${bytes.toString('base64url')}`;
       for (const text of [forged, 'prt_', '', tokens.accessToken, 'x'.repeat(10_000)])
-        await refused(fixture.node.identity.refresh(text), 'TOKEN_INVALID');
+        await assertRejected(fixture.node.identity.refresh(text), 'TOKEN_INVALID');
       await fixture.node.identity.refresh(tokens.refreshToken);
     });
 
     it('last 30 days if unused, and a session lasts 180 days however often it is refreshed', async () => {
       const { tokens } = await fixture.signUp('idle');
       fixture.node.clock.skip(30 * DAY);
-      await refused(fixture.node.identity.refresh(tokens.refreshToken), 'TOKEN_EXPIRED');
+      await assertRejected(fixture.node.identity.refresh(tokens.refreshToken), 'TOKEN_EXPIRED');
       let { refreshToken } = (await fixture.signUp('busy')).tokens;
       for (let day = 20; day < 180; day += 20) {
         fixture.node.clock.skip(20 * DAY);
         refreshToken = (await fixture.node.identity.refresh(refreshToken)).tokens.refreshToken;
       }
       fixture.node.clock.skip(20 * DAY);
-      await refused(fixture.node.identity.refresh(refreshToken), 'TOKEN_EXPIRED');
+      await assertRejected(fixture.node.identity.refresh(refreshToken), 'TOKEN_EXPIRED');
     });
   });
 
@@ -302,46 +316,46 @@ describe('identity on PostgreSQL', () => {
     it('case 32 (identity): are rejected everywhere once revoked and stay pending until announced', async () => {
       const phone = (await fixture.signUp('ann', { name: 'Phone', platform: 'ios' })).tokens;
       const laptop = (await fixture.signUp('ann')).tokens;
-      const keys = await fixture.node.identity.verificationKeys();
+      const keys = await fixture.node.identity.getVerificationKeys();
       const verifier = new AccessTokenVerifier({ keys });
       const nowMs = fixture.node.clock.nowMs();
       assert.equal(verifier.verify(phone.accessToken, nowMs).sessionId, phone.sessionId);
 
-      const listed = await fixture.node.identity.listSessions(callerOf(laptop));
+      const listed = await fixture.node.identity.listSessions(toCaller(laptop));
       assert.equal(listed.length, 2);
       assert.equal(listed.find((each) => each.current)?.sessionId, laptop.sessionId);
       assert.equal(listed.find((each) => !each.current)?.deviceName, 'Phone');
 
-      await fixture.node.identity.revokeSession(callerOf(laptop), phone.sessionId);
-      await fixture.node.identity.revokeSession(callerOf(laptop), phone.sessionId);
+      await fixture.node.identity.revokeSession(toCaller(laptop), phone.sessionId);
+      await fixture.node.identity.revokeSession(toCaller(laptop), phone.sessionId);
       assert.equal(fixture.node.revoked.length, 1, 'told once');
       for (const { sessionId } of fixture.node.revoked) verifier.revoke(sessionId, nowMs + 600_000);
-      await refused(
+      await assertRejected(
         Promise.resolve().then(() => verifier.verify(phone.accessToken, nowMs)),
         'SESSION_REVOKED',
       );
-      await refused(fixture.node.identity.refresh(phone.refreshToken), 'SESSION_REVOKED');
-      assert.equal((await fixture.node.identity.listSessions(callerOf(laptop))).length, 1);
+      await assertRejected(fixture.node.identity.refresh(phone.refreshToken), 'SESSION_REVOKED');
+      assert.equal((await fixture.node.identity.listSessions(toCaller(laptop))).length, 1);
 
-      const pending = await fixture.node.identity.pendingRevocations(10);
+      const pending = await fixture.node.identity.listPendingRevocations(10);
       assert.deepEqual(pending, fixture.node.revoked);
-      assert.deepEqual(await fixture.node.identity.revokedSince(nowMs), pending);
-      assert.deepEqual(await fixture.node.identity.revokedSince(nowMs + 1), []);
+      assert.deepEqual(await fixture.node.identity.listRevokedSince(nowMs), pending);
+      assert.deepEqual(await fixture.node.identity.listRevokedSince(nowMs + 1), []);
       await fixture.node.identity.markAnnounced([phone.sessionId]);
-      assert.deepEqual(await fixture.node.identity.pendingRevocations(10), []);
+      assert.deepEqual(await fixture.node.identity.listPendingRevocations(10), []);
     });
 
     it('revoke the current session on sign-out', async () => {
       const { tokens } = await fixture.signUp('ann');
-      await fixture.node.identity.revokeSession(callerOf(tokens), 'current');
-      await refused(fixture.node.identity.refresh(tokens.refreshToken), 'SESSION_REVOKED');
+      await fixture.node.identity.revokeSession(toCaller(tokens), 'current');
+      await assertRejected(fixture.node.identity.refresh(tokens.refreshToken), 'SESSION_REVOKED');
     });
 
     it('R097 cannot be ended by another user or distinguished from unknown sessions', async () => {
       const ann = (await fixture.signUp('ann')).tokens;
       const bob = (await fixture.signUp('bob')).tokens;
-      await fixture.node.identity.revokeSession(callerOf(bob), ann.sessionId);
-      await refused(fixture.node.identity.revokeSession(callerOf(bob), 'ses_x'), 'BAD_ID');
+      await fixture.node.identity.revokeSession(toCaller(bob), ann.sessionId);
+      await assertRejected(fixture.node.identity.revokeSession(toCaller(bob), 'ses_x'), 'BAD_ID');
       assert.deepEqual(fixture.node.revoked, []);
       await fixture.node.identity.refresh(ann.refreshToken);
     });
@@ -349,13 +363,13 @@ describe('identity on PostgreSQL', () => {
     it('are removed when expired, unless their revocation has not been announced yet', async () => {
       const { tokens } = await fixture.signUp('ann');
       await fixture.signUp('ann');
-      await fixture.node.identity.revokeSession(callerOf(tokens), 'current');
+      await fixture.node.identity.revokeSession(toCaller(tokens), 'current');
       fixture.node.clock.skip(32 * DAY);
       await fixture.node.identity.maintain();
-      assert.equal((await fixture.bench.sql(fixture.target, 'select 1 from sessions')).length, 1);
+      assert.equal((await fixture.bench.query(fixture.target, 'select 1 from sessions')).length, 1);
       await fixture.node.identity.markAnnounced([tokens.sessionId]);
       await fixture.node.identity.maintain();
-      assert.equal((await fixture.bench.sql(fixture.target, 'select 1 from sessions')).length, 0);
+      assert.equal((await fixture.bench.query(fixture.target, 'select 1 from sessions')).length, 0);
     });
   });
 
@@ -367,14 +381,14 @@ describe('identity on PostgreSQL', () => {
       assert.equal(again.deviceId, deviceId);
       const bob = (await fixture.signUp('bob', { deviceId })).tokens;
       assert.notEqual(bob.deviceId, deviceId);
-      await refused(fixture.signUp('ann', { deviceId: 'phone' }), 'BAD_ID');
+      await assertRejected(fixture.signUp('ann', { deviceId: 'phone' }), 'BAD_ID');
     });
 
     it('are renamed with If-Match and removed together with their sessions', async () => {
       const phone = (await fixture.signUp('ann', { name: 'Phone' })).tokens;
       const laptop = (await fixture.signUp('ann')).tokens;
       const { identity } = fixture.node;
-      const caller = callerOf(laptop);
+      const caller = toCaller(laptop);
       const [device] = (await identity.listDevices(caller)).filter((each) => each.name === 'Phone');
       assert.ok(device !== undefined);
       const renamed = await identity.updateDevice(
@@ -384,24 +398,24 @@ describe('identity on PostgreSQL', () => {
         device.etag,
       );
       assert.equal(renamed.name, 'Old');
-      await refused(
+      await assertRejected(
         identity.updateDevice(caller, device.deviceId, { name: 'x' }, device.etag),
         'VERSION_CONFLICT',
       );
       const cleared = await identity.updateDevice(caller, device.deviceId, { name: null });
       assert.equal(cleared.name, '');
       await identity.removeDevice(caller, device.deviceId);
-      await refused(identity.refresh(phone.refreshToken), 'SESSION_REVOKED');
-      await refused(identity.removeDevice(caller, device.deviceId), 'DEVICE_UNKNOWN');
-      await refused(identity.updateDevice(caller, laptop.sessionId, {}), 'BAD_ID');
+      await assertRejected(identity.refresh(phone.refreshToken), 'SESSION_REVOKED');
+      await assertRejected(identity.removeDevice(caller, device.deviceId), 'DEVICE_UNKNOWN');
+      await assertRejected(identity.updateDevice(caller, laptop.sessionId, {}), 'BAD_ID');
       assert.equal((await identity.listDevices(caller)).length, 1);
     });
 
     it('R097 are reported as unknown to other users', async () => {
       const ann = (await fixture.signUp('ann')).tokens;
       const bob = (await fixture.signUp('bob')).tokens;
-      await refused(
-        fixture.node.identity.removeDevice(callerOf(bob), ann.deviceId),
+      await assertRejected(
+        fixture.node.identity.removeDevice(toCaller(bob), ann.deviceId),
         'DEVICE_UNKNOWN',
       );
     });

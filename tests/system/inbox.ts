@@ -49,7 +49,7 @@ export class Inbox {
   }
 
   /** Returns the content of the next unconsumed email to this address. */
-  async next(to: string, wanted: RegExp): Promise<string> {
+  async waitForMail(to: string, wanted: RegExp): Promise<string> {
     const mail = await waitFor(
       () => this.#mails.find((one) => one.to === to && wanted.test(one.text)),
       () => `a mail to ${to} among ${JSON.stringify(this.#mails)}`,

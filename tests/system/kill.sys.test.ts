@@ -1,6 +1,6 @@
 // @no-rerun
 import { after, before, describe, it } from 'mocha';
-import { judged, NEMESIS_ENV, runNemesis, seeded } from './nemesis-run.ts';
+import { assertGuarantees, NEMESIS_ENV, runNemesis, createRandom } from './nemesis-run.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 describe('a server that dies under load (R016, R034, R138, R144, R210, R224; cases 5, 6, 12, 25)', () => {
@@ -11,18 +11,18 @@ describe('a server that dies under load (R016, R034, R138, R144, R210, R224; cas
   after(() => server.remove());
 
   it('keeps every guarantee through 3 kills at random moments', async () => {
-    const random = seeded(1);
+    const random = createRandom(1);
     await server.start();
     const report = await runNemesis({
       server,
       faults: 3,
       random,
-      fault: async () => {
+      injectFault: async () => {
         if (random() < 0.5) await server.kill();
         else await server.killAll();
         await server.start();
       },
     });
-    judged(report);
+    assertGuarantees(report);
   });
 });

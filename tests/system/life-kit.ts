@@ -1,5 +1,5 @@
 /** Shared helpers for server lifecycle tests, including starts that are expected to fail. */
-import { processState } from '../../server/storage/process-state.ts';
+import { readProcessState } from '../../server/storage/process-state.ts';
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createServer, type Server } from 'node:net';
@@ -17,7 +17,7 @@ export interface EndedStart {
 }
 
 /** Runs the server until it exits, under a wrapper command if one is given. A server that starts successfully is killed at the deadline. */
-export function runToEnd(
+export function runUntilExit(
   env: Readonly<Record<string, string>>,
   flags: readonly string[] = [],
   below: readonly string[] = [],
@@ -40,13 +40,13 @@ export function runToEnd(
 }
 
 /** Starts a server on the data of the stopped `server`, and asserts that it fails with these messages. */
-export async function refusedStart(
+export async function assertStartFails(
   server: ServerUnderTest,
   words: readonly RegExp[],
   env: Readonly<Record<string, string>> = {},
   code = 1,
 ): Promise<EndedStart> {
-  const ended = await runToEnd({ ...server.settings, ...env });
+  const ended = await runUntilExit({ ...server.settings, ...env });
   assert.equal(ended.code, code, `${ended.signal ?? ''} ${ended.stderr}`);
   assert.equal(ended.stdout, '', 'no ready line');
   const line = ended.stderr.split('\n').find((one) => one.startsWith('Parley could not start: '));
@@ -59,7 +59,7 @@ export async function refusedStart(
 }
 
 /** Occupies a port with an unrelated program. */
-export async function stranger(): Promise<{ readonly port: number; close(): void }> {
+export async function occupyPort(): Promise<{ readonly port: number; close(): void }> {
   const server: Server = createServer();
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
   const address = server.address();
@@ -71,7 +71,7 @@ export async function stranger(): Promise<{ readonly port: number; close(): void
 export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
-    return processState(pid)?.isDead !== true;
+    return readProcessState(pid)?.isDead !== true;
   } catch {
     return false;
   }

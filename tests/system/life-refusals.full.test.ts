@@ -30,15 +30,15 @@ import { after, afterEach, before, describe, it } from 'mocha';
 import { call } from '../../bench/accounts.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { formatKey, KEY_BYTES } from '../../storage-engine/key-file.ts';
-import { person, type Account } from './conformance/accounts.ts';
-import { refusedStart, runToEnd, stranger } from './life-kit.ts';
+import { createUser, type Account } from './conformance/accounts.ts';
+import { assertStartFails, runUntilExit, occupyPort } from './life-kit.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 describe('invalid settings', () => {
   it('are all reported at once, with exit code 78', async () => {
-    const { code, stdout, stderr } = await runToEnd(
+    const { code, stdout, stderr } = await runUntilExit(
       { PARLEY_HTTP_PORT: 'eighty', PARLEY_SHARDS: '0', PARLEY_LOG_LEVEL: 'loud' },
       ['--flush-interval-ms', '1', '--no-such-flag'],
     );
@@ -55,14 +55,14 @@ describe('invalid settings', () => {
   });
 
   it('--help lists every flag with its variable and starts nothing', async () => {
-    const { code, stdout } = await runToEnd({ PARLEY_DATA_DIR: '/nowhere/data' }, ['--help']);
+    const { code, stdout } = await runUntilExit({ PARLEY_DATA_DIR: '/nowhere/data' }, ['--help']);
     assert.equal(code, 0);
     assert.match(stdout, /--http-port <port>[\s\S]*PARLEY_HTTP_PORT/);
     assert.match(stdout, /--data-dir/);
   });
 
   it('a data directory that cannot be created is reported with a fix', async () => {
-    const { code, stderr } = await runToEnd({ PARLEY_DATA_DIR: '/dev/null/data' });
+    const { code, stderr } = await runUntilExit({ PARLEY_DATA_DIR: '/dev/null/data' });
     assert.equal(code, 1, stderr);
     assert.match(stderr, /\/dev\/null\/data cannot be created.*PARLEY_DATA_DIR/);
   });
@@ -111,7 +111,7 @@ describe('startup safety checks (R224)', () => {
 
   before(async () => {
     await server.start();
-    ana = await person(server.url, 'ana');
+    ana = await createUser(server.url, 'ana');
     for (let i = 0; i < 40; i++) await say(ana, `before ${i}`);
     await server.stop();
     // Opening the store flushes RocksDB's log to table files.
@@ -153,7 +153,7 @@ describe('startup safety checks (R224)', () => {
   }
 
   afterEach(async () => {
-    const left = server.postmasterPid();
+    const left = server.readPostmasterPid();
     await server.killAll();
     restore();
     assert.equal(left, undefined, 'no PostgreSQL is left by a refused start');
@@ -161,7 +161,7 @@ describe('startup safety checks (R224)', () => {
 
   it('reject a second start on the same data, naming the process and the fix, while the first keeps running', async () => {
     await server.start();
-    const ended = await runToEnd({ ...server.settings, PARLEY_HTTP_PORT: '0' });
+    const ended = await runUntilExit({ ...server.settings, PARLEY_HTTP_PORT: '0' });
     assert.equal(ended.code, 1);
     assert.match(
       ended.stderr,
@@ -174,18 +174,18 @@ describe('startup safety checks (R224)', () => {
 
   it("prevent damage from a second start in another container that cannot see the first server's processes", async () => {
     await server.start();
-    const postmaster = server.postmasterPid();
+    const postmaster = server.readPostmasterPid();
     // When seen from another container, the owner's pid does not match any process.
     const lock = join(server.dataDir, 'lock');
     const owner = '{"pid":1,"startedAt":"1","pidNamespace":"pid:[1]"}';
     writeFileSync(lock, owner);
     const keys = readdirSync(join(server.dataDir, 'store-0', 'keys'));
-    const ended = await runToEnd({ ...server.settings, PARLEY_HTTP_PORT: '0' });
+    const ended = await runUntilExit({ ...server.settings, PARLEY_HTTP_PORT: '0' });
     assert.equal(ended.code, 1);
     assert.match(ended.stderr, /state is in use by another process; stop that server/);
     assert.equal(readFileSync(lock, 'utf8'), owner, 'the lock of the first is as it was');
     assert.deepEqual(readdirSync(join(server.dataDir, 'store-0', 'keys')), keys);
-    assert.equal(server.postmasterPid(), postmaster);
+    assert.equal(server.readPostmasterPid(), postmaster);
     assert.ok(existsSync(join(server.dataDir, 'postgres', 'postmaster.pid')));
     await say(ana, 'still here too');
     await server.kill();
@@ -200,9 +200,9 @@ describe('startup safety checks (R224)', () => {
     ['gRPC', 'PARLEY_GRPC_PORT'],
   ] as const)
     it(`report a ${what} port in use and the setting that changes it`, async () => {
-      const other = await stranger();
+      const other = await occupyPort();
       try {
-        await refusedStart(server, [new RegExp(`:${other.port}\\b`), new RegExp(variable)], {
+        await assertStartFails(server, [new RegExp(`:${other.port}\\b`), new RegExp(variable)], {
           [variable]: String(other.port),
         });
       } finally {
@@ -212,31 +212,35 @@ describe('startup safety checks (R224)', () => {
 
   it('report an address that does not belong to this machine and the setting that specifies it', async () => {
     for (const variable of ['PARLEY_HOST', 'PARLEY_GRPC_HOST'])
-      await refusedStart(server, [/address is not available/, new RegExp(`check ${variable} `)], {
-        [variable]: '192.0.2.1',
-      });
+      await assertStartFails(
+        server,
+        [/address is not available/, new RegExp(`check ${variable} `)],
+        {
+          [variable]: '192.0.2.1',
+        },
+      );
   });
 
   it('reject the wrong key file without opening or changing anything', async () => {
     writeFileSync(`${server.dataDir}.key`, formatKey(randomBytes(KEY_BYTES)));
-    await refusedStart(server, [/key file does not match/, /restore the correct key file/]);
+    await assertStartFails(server, [/key file does not match/, /restore the correct key file/]);
   });
 
   it('reject a missing key file next to existing data and never replace it', async () => {
     rmSync(`${server.dataDir}.key`);
-    await refusedStart(server, [/data\.key is missing/, /PARLEY_KEY_FILE/]);
+    await assertStartFails(server, [/data\.key is missing/, /PARLEY_KEY_FILE/]);
     assert.ok(!readdirSync(server.root).includes('data.key'));
   });
 
   it('report a corrupt key file', async () => {
     const text = readFileSync(`${server.dataDir}.key`, 'latin1');
     writeFileSync(`${server.dataDir}.key`, text.replace(/.(?=:[0-9a-f]{8})/, '!'));
-    await refusedStart(server, [/data\.key is damaged/, /restore your saved copy/]);
+    await assertStartFails(server, [/data\.key is damaged/, /restore your saved copy/]);
   });
 
   it('do not recreate a missing cluster.json next to existing data', async () => {
     rmSync(join(server.dataDir, 'cluster.json'));
-    await refusedStart(server, [/cluster\.json is missing/, /restore it from a backup/]);
+    await assertStartFails(server, [/cluster\.json is missing/, /restore it from a backup/]);
   });
 
   it('reject a log with a flipped bit in its synced part, and lose nothing once the bit is restored', async () => {
@@ -248,7 +252,7 @@ describe('startup safety checks (R224)', () => {
     const bytes = readFileSync(join(wal, name));
     const middle = Math.floor(bytes.findLastIndex((byte) => byte !== 0) / 2);
     flip(join(wal, name), middle);
-    await refusedStart(server, [new RegExp(`wal/${name}`), /offset \d+/, /restore .*backup/]);
+    await assertStartFails(server, [new RegExp(`wal/${name}`), /offset \d+/, /restore .*backup/]);
     flip(join(wal, name), middle);
     await server.start();
     assert.equal(await messageCount(), 80);
@@ -258,7 +262,7 @@ describe('startup safety checks (R224)', () => {
   it('reject a state store whose log is missing', async () => {
     const wal = join(server.dataDir, 'store-0', 'wal');
     for (const name of readdirSync(wal)) if (name.endsWith('.wal')) rmSync(join(wal, name));
-    await refusedStart(server, [/store-0\/wal is missing or incomplete/, /backup/]);
+    await assertStartFails(server, [/store-0\/wal is missing or incomplete/, /backup/]);
   });
 
   for (const part of ['store-0', 'store-0/keys', 'postgres'])
@@ -267,7 +271,7 @@ describe('startup safety checks (R224)', () => {
       renameSync(join(server.dataDir, part), away);
       try {
         const words = new RegExp(`data/${part}\\S* is missing or incomplete`);
-        await refusedStart(server, [words, /put it back/, /backup/]);
+        await assertStartFails(server, [words, /put it back/, /backup/]);
         assert.ok(!existsSync(join(server.dataDir, part)), 'nothing was made in its place');
       } finally {
         renameSync(away, join(server.dataDir, part));
@@ -280,7 +284,7 @@ describe('startup safety checks (R224)', () => {
   it('report a missing state store file', async () => {
     const file = tableFile();
     rmSync(file);
-    await refusedStart(server, [
+    await assertStartFails(server, [
       new RegExp(file.split('/').at(-1) ?? ''),
       /is missing|damaged/,
       /restore|remove/,
@@ -290,7 +294,7 @@ describe('startup safety checks (R224)', () => {
   it('reject a state store with corrupt files', async () => {
     const file = tableFile();
     for (let at = 64; at < statSync(file).size; at += 512) flip(file, at);
-    await refusedStart(server, [
+    await assertStartFails(server, [
       /state store .*(damaged|failed its integrity check)/,
       /remove that directory/,
     ]);

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { after, afterEach, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { call } from '../../bench/accounts.ts';
-import { processTree, residentBytes } from '../../bench/machine.ts';
+import { getProcessTree, readResidentBytes } from '../../bench/machine.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { SEEN_BATCH_MS } from '../../gateways/last-seen.ts';
@@ -20,10 +20,10 @@ import {
   type PostgresConnection,
 } from '../../server/postgres/embedded-postgres.ts';
 import { formatKey, KEY_BYTES } from '../../storage-engine/key-file.ts';
-import { person, type Account } from './conformance/accounts.ts';
-import { closeAfterEach, online, type Speaker } from './conformance/carriers.ts';
-import { isAlive, refusedStart } from './life-kit.ts';
-import { readyUrl } from '../../bench/server-process.ts';
+import { createUser, type Account } from './conformance/accounts.ts';
+import { closeAfterEach, goOnline, type ApiClient } from './conformance/carriers.ts';
+import { isAlive, assertStartFails } from './life-kit.ts';
+import { waitForReadyUrl } from '../../bench/server-process.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -80,7 +80,7 @@ describe('a running server', () => {
   it('keeps total idle memory, including PostgreSQL, below the limit', async () => {
     assert.equal(await server.stop(), 0);
     await server.start();
-    const used = (): number => residentBytes([...processTree(server.pid), ...postgres()]);
+    const used = (): number => readResidentBytes([...getProcessTree(server.pid), ...postgres()]);
     // Memory that is needed only for startup is released within seconds.
     await waitFor(() => used() < IDLE_BYTES_MAX, 'idle memory');
     process.stdout.write(
@@ -89,8 +89,8 @@ describe('a running server', () => {
   });
 
   it('case 32: closes a session that was signed out elsewhere with 4502 and rejects its token with 401', async () => {
-    const phone = await person(server.url, 'revoked');
-    const { socket } = await online(server.url, phone);
+    const phone = await createUser(server.url, 'revoked');
+    const { socket } = await goOnline(server.url, phone);
     const path = `/v1/auth/sessions/${phone.sessionId}`;
     const laptop = await call(server.url, 'POST', '/v1/auth/login', {
       body: {
@@ -131,8 +131,8 @@ describe('a running server', () => {
   });
 
   function postgres(): number[] {
-    const pid = server.postmasterPid();
-    return pid === undefined ? [] : processTree(pid);
+    const pid = server.readPostmasterPid();
+    return pid === undefined ? [] : getProcessTree(pid);
   }
 
   async function page(path: string): Promise<{ status: number; type: string; text: string }> {
@@ -150,9 +150,9 @@ describe('a server that is shutting down (R144, R224; case 31)', () => {
 
   for (const signal of ['SIGTERM', 'SIGINT'] as const)
     it(`on ${signal} under load, becomes not ready, notifies clients, ensures every send is answered or safely resent, and exits with 0`, async () => {
-      const ana = await person(server.url, 'ana');
-      const bob = await person(server.url, 'bob');
-      const sender = await online(server.url, ana);
+      const ana = await createUser(server.url, 'ana');
+      const bob = await createUser(server.url, 'bob');
+      const sender = await goOnline(server.url, ana);
       const stays = await edge(bob);
       const to = `direct:${bob.userId}`;
       const replies = Array.from({ length: SENDS }, (_, i) => pipelined(sender, to, i + 1));
@@ -160,10 +160,10 @@ describe('a server that is shutting down (R144, R224; case 31)', () => {
       const ended = server.stop(signal);
       process.kill(server.pid, signal);
       await waitFor(async () => (await readyStatus()) === 503, 'not ready');
-      const told = await stays.until((frame) => frame.drain !== undefined);
+      const told = await stays.waitFor((frame) => frame.drain !== undefined);
       assert.ok((told.drain?.reconnectAfterMs ?? -1) >= 0);
       assert.equal(await ended, 0);
-      assert.equal(server.postmasterPid(), undefined, 'PostgreSQL ended too');
+      assert.equal(server.readPostmasterPid(), undefined, 'PostgreSQL ended too');
       const { code } = await stays.ended;
       assert.ok(code === 1006 || code < 4500, `a device may come back after ${code}`);
       await server.start();
@@ -171,9 +171,9 @@ describe('a server that is shutting down (R144, R224; case 31)', () => {
     });
 
   it('records the shutdown time as last seen for connected users (R051)', async () => {
-    const cyd = await person(server.url, 'cyd');
+    const cyd = await createUser(server.url, 'cyd');
     const path = `/v1/users/${cyd.userId}`;
-    await online(server.url, cyd);
+    await goOnline(server.url, cyd);
     await deliberatePause(
       2 * SEEN_BATCH_MS,
       'the connection must outlast the write of its first last-seen time',
@@ -181,7 +181,7 @@ describe('a server that is shutting down (R144, R224; case 31)', () => {
     const toldToEndMs = Date.now();
     assert.equal(await server.stop(), 0);
     await server.start();
-    const watcher = await person(server.url, 'dan');
+    const watcher = await createUser(server.url, 'dan');
     const { body } = await call(server.url, 'GET', path, { token: watcher.accessToken });
     const lastMs = Number(body['lastSeenTimeMs']);
     assert.ok(lastMs >= toldToEndMs, `${toldToEndMs - lastMs} ms before`);
@@ -194,7 +194,7 @@ describe('a server that is shutting down (R144, R224; case 31)', () => {
       env: { ...process.env, ...server.settings },
       stdio: ['ignore', 'pipe', 'inherit'],
     });
-    server.url = await readyUrl(npm);
+    server.url = await waitForReadyUrl(npm);
     npm.kill('SIGTERM');
     const [code] = (await once(npm, 'exit')) as [number | null];
     assert.equal(code, 0);
@@ -243,22 +243,22 @@ describe('a server that is shutting down (R144, R224; case 31)', () => {
     };
   }
 
-  async function pipelined(from: Speaker, to: string, clientSeq: number): Promise<boolean> {
+  async function pipelined(from: ApiClient, to: string, clientSeq: number): Promise<boolean> {
     // At most 32 sends may be in flight per conversation, and the sender must enforce that window.
     await deliberatePause(Math.floor(clientSeq / 16) * 25, 'paces the sends');
     // If the connection closes before a response arrives, the send is not known to be committed.
     const reply = await Promise.race([
-      from.socket?.ask({ send: frame(to, clientSeq) }),
+      from.socket?.request({ send: frame(to, clientSeq) }),
       from.socket?.ended.then(() => undefined),
     ]);
     return reply?.commit !== undefined;
   }
 
   async function sendAgain(account: Account, to: string, known: readonly boolean[]): Promise<void> {
-    const speaker = await online(server.url, account);
+    const speaker = await goOnline(server.url, account);
     const sequences: number[] = [];
     for (let clientSeq = 1; clientSeq <= SENDS; clientSeq++) {
-      const { commit, error } = await speaker.socket.ask({ send: frame(to, clientSeq) });
+      const { commit, error } = await speaker.socket.request({ send: frame(to, clientSeq) });
       // Only the newest 32 commits are remembered. Anything older is in the log.
       if (error?.reason === 'TOO_OLD' && known[clientSeq - 1]) continue;
       assert.ok(commit !== undefined, `${clientSeq}: ${JSON.stringify(error)}`);
@@ -266,7 +266,7 @@ describe('a server that is shutting down (R144, R224; case 31)', () => {
       sequences.push(commit.sequence);
     }
     assert.equal(sequences.at(-1), SENDS, 'each once, none twice');
-    const { messages } = await speaker.do('Messages.List', { conversationId: to, limit: 200 });
+    const { messages } = await speaker.callOk('Messages.List', { conversationId: to, limit: 200 });
     assert.deepEqual(
       messages.map((message) => message.content?.message?.text?.body),
       Array.from({ length: SENDS }, (_, i) => `m${i + 1}`),
@@ -287,7 +287,7 @@ describe('a server that is killed during startup', () => {
       else await server.kill();
     }
     await server.start();
-    const ana = await person(server.url, 'ana');
+    const ana = await createUser(server.url, 'ana');
     assert.equal(await server.stop(), 0);
     await server.start();
     const { status } = await call(server.url, 'GET', '/v1/users/me', { token: ana.accessToken });
@@ -311,10 +311,10 @@ describe('accounts on an external PostgreSQL', () => {
 
   it('work with PARLEY_POSTGRES_URL without starting the bundled PostgreSQL', async () => {
     await server.start({ PARLEY_POSTGRES_URL: urlOf(target) });
-    assert.equal(server.postmasterPid(), undefined);
-    const ana = await person(server.url, 'ana');
-    const speaker = await online(server.url, ana);
-    assert.equal((await speaker.say(`direct:${ana.userId}`, 'noted')).sequence, 1);
+    assert.equal(server.readPostmasterPid(), undefined);
+    const ana = await createUser(server.url, 'ana');
+    const speaker = await goOnline(server.url, ana);
+    assert.equal((await speaker.sendText(`direct:${ana.userId}`, 'noted')).sequence, 1);
     speaker.socket.close();
     assert.equal(await server.stop(), 0);
     assert.ok(isAlive(postgres.pid ?? 0), 'it is not ours to end');
@@ -335,7 +335,7 @@ describe('accounts on an external PostgreSQL', () => {
       await Promise.all(nodes.map((node) => node.start({ ...shared, PARLEY_KEY_FILE: keyFile })));
       const [one, two] = nodes;
       assert.ok(one !== undefined && two !== undefined);
-      const ana = await person(one.url, 'ana');
+      const ana = await createUser(one.url, 'ana');
       const body = { username: ana.username, password: 'correct horse battery' };
       const again = await call(two.url, 'POST', '/v1/auth/login', { body });
       assert.equal(again.status, 200, JSON.stringify(again.body));
@@ -349,10 +349,10 @@ describe('accounts on an external PostgreSQL', () => {
   it('let signed-in users keep chatting if the database is down at startup, and only sign-ins wait', async () => {
     const env = { PARLEY_POSTGRES_URL: urlOf(target) };
     await server.start(env);
-    const ana = await person(server.url, 'ana.away');
-    const bo = await person(server.url, 'bo.away');
-    const first = await online(server.url, ana);
-    assert.equal((await first.say(`direct:${bo.userId}`, 'before')).sequence, 1);
+    const ana = await createUser(server.url, 'ana.away');
+    const bo = await createUser(server.url, 'bo.away');
+    const first = await goOnline(server.url, ana);
+    assert.equal((await first.sendText(`direct:${bo.userId}`, 'before')).sequence, 1);
     first.socket.close();
     assert.equal(await server.stop(), 0);
     await postgres.stop();
@@ -360,8 +360,8 @@ describe('accounts on an external PostgreSQL', () => {
     const token = ana.accessToken;
     const listed = await call(server.url, 'GET', '/v1/conversations', { token });
     assert.equal(listed.status, 200);
-    const speaker = await online(server.url, ana);
-    assert.equal((await speaker.say(`direct:${bo.userId}`, 'noted')).sequence, 2);
+    const speaker = await goOnline(server.url, ana);
+    assert.equal((await speaker.sendText(`direct:${bo.userId}`, 'noted')).sequence, 2);
     speaker.socket.close();
     const message = {
       clientMessageId: randomUUID(),
@@ -392,7 +392,7 @@ describe('accounts on an external PostgreSQL', () => {
     ] as const) {
       const env = { PARLEY_POSTGRES_URL: url };
       // After a power cut, PostgreSQL may still be starting, and the systemd unit gives up on exit code 1.
-      const { stderr } = await refusedStart(server, [what, /PARLEY_POSTGRES_URL/], env, 75);
+      const { stderr } = await assertStartFails(server, [what, /PARLEY_POSTGRES_URL/], env, 75);
       assert.ok(!stderr.includes('top-secret'), stderr);
     }
   });

@@ -5,22 +5,22 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, beforeEach, describe, it } from 'mocha';
 import { encodeUuid, newRawId } from '../../core/ids.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { mp4WithLocation } from '../../core/testing/geotagged.ts';
-import { codecOf, type Plain } from '../../proto/codec.ts';
+import { getCodec, type Plain } from '../../proto/codec.ts';
 import { CreateMediaRequestSchema } from '../../proto/gen/parley/client/v1/media_pb.ts';
 import { MessageSchema, type Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { Database } from '../../services/database/database.ts';
-import { uuidOf } from '../../services/database/rows.ts';
+import { toUuid } from '../../services/database/rows.ts';
 import { DirectoryStore } from '../../services/media/adapters/directory-store.ts';
-import { keyOf } from '../../services/media/file-names.ts';
+import { toStorageKey } from '../../services/media/file-names.ts';
 import { Media } from '../../services/media/media.ts';
-import { GROUP_PICTURE, MediaTables } from '../../services/media/media-tables.ts';
-import { MediaUses } from '../../services/media/media-uses.ts';
+import { GROUP_IMAGE, MediaTables } from '../../services/media/media-tables.ts';
+import { ReferenceTracker } from '../../services/media/media-uses.ts';
 import { NameEncryption } from '../../services/media/name-encryption.ts';
 import { SignedLinks } from '../../services/media/signed-links.ts';
-import { freshIdentity } from './fresh-identity.ts';
+import { useFreshIdentity } from './fresh-identity.ts';
 import { sha256 } from './media-kit.ts';
 
 const HOUR = 3_600_000;
@@ -28,14 +28,14 @@ const DAY = 24 * HOUR;
 const TALK = newRawId(1);
 
 describe('unreferenced files (R033)', () => {
-  const fixture = freshIdentity();
+  const fixture = useFreshIdentity();
   const directory = mkdtempSync(join(tmpdir(), 'parley-media-'));
   const messages: Plain<Message>[] = [];
   let database: Database;
   let nowMs = 0;
   let media: Media;
   let tables: MediaTables;
-  let uses: MediaUses;
+  let uses: ReferenceTracker;
   let ana = '';
   let names: NameEncryption;
   let isUpgraded = false;
@@ -74,20 +74,20 @@ describe('unreferenced files (R033)', () => {
       },
     };
     const log = {
-      above: (_: Uint8Array, after: number) =>
+      listAfter: (_: Uint8Array, after: number) =>
         Promise.resolve({
           messages: messages.filter(({ sequence }) => sequence > after),
           through: messages.length,
           hasMore: false,
           held: isHeld,
         }),
-      head: () => Promise.resolve(messages.length),
-      pictureOf: () => Promise.resolve(picture),
+      getHead: () => Promise.resolve(messages.length),
+      getGroupImage: () => Promise.resolve(picture),
       isHeld: () => Promise.resolve(isHeld),
     };
-    uses = new MediaUses({ ...parts, messages: log, log: SILENT });
-    const processing = { look: () => undefined, soon: () => Promise.resolve() };
-    const cards = { make: () => Promise.resolve(undefined) };
+    uses = new ReferenceTracker({ ...parts, messages: log, log: NOOP_LOGGER });
+    const processing = { poll: () => undefined, waitFor: () => Promise.resolve() };
+    const cards = { create: () => Promise.resolve(undefined) };
     media = new Media({ ...parts, uses, processing, cards, random: REAL_RANDOM });
   });
 
@@ -96,7 +96,7 @@ describe('unreferenced files (R033)', () => {
     mimeType = '',
     bytes: Buffer = Buffer.from('a file'),
   ): Promise<string> {
-    const request = codecOf(CreateMediaRequestSchema).fromJson({
+    const request = getCodec(CreateMediaRequestSchema).fromJson({
       name,
       mimeType,
       sizeBytes: bytes.length,
@@ -108,9 +108,9 @@ describe('unreferenced files (R033)', () => {
       secret: new Uint8Array(32),
       links: new SignedLinks(new Uint8Array(32)),
     });
-    const key = keyOf(id);
+    const key = toStorageKey(id);
     const part = { number: 1, sizeBytes: bytes.length, sha256: sha256(bytes) };
-    await files.take(key, part, [bytes]);
+    await files.storePart(key, part, [bytes]);
     await media.completeMedia(ana, id, new Uint8Array());
     return id;
   }
@@ -122,7 +122,7 @@ describe('unreferenced files (R033)', () => {
     assert.deepEqual(await media.nameMedia(ana, { ...naming, readable: [] }), []);
     if (!isSent) return;
     messages.push(
-      codecOf(MessageSchema).fromJson({
+      getCodec(MessageSchema).fromJson({
         sequence: messages.length + 1,
         clientMessageId: encodeUuid(clientMessageId),
         timeMs: nowMs,
@@ -184,9 +184,9 @@ describe('unreferenced files (R033)', () => {
   it('are not retained by the profile of a user who did not upload them', async () => {
     const file = await upload();
     const { userId } = (await fixture.signUp('eve')).user;
-    await fixture.bench.sql(
+    await fixture.bench.query(
       fixture.target,
-      `update users set picture_media_id = '${keyOf(file)}' where user_id = '${uuidOf('usr', userId)}'`,
+      `update users set picture_media_id = '${toStorageKey(file)}' where user_id = '${toUuid('usr', userId)}'`,
     );
     assert.equal(await isThere(file, 2 * DAY), false);
   });
@@ -206,7 +206,7 @@ describe('unreferenced files (R033)', () => {
     assert.equal((await media.showMedia(old)).name, 'diagnosis.pdf');
     assert.equal((await media.showMedia(fresh)).name, 'salaries ü.xlsx');
     const restarted = new NameEncryption(database, new Uint8Array(32), async () => false);
-    const [plaintext] = await restarted.encode(keyOf(old), 'later.txt');
+    const [plaintext] = await restarted.encode(toStorageKey(old), 'later.txt');
     assert.equal(plaintext, '', 'an unavailable node does not turn encryption off');
   });
 
@@ -232,14 +232,14 @@ describe('unreferenced files (R033)', () => {
     await tables.released(video, []);
     await assertHidden();
     assert.deepEqual([await claim('ready'), await claim('ready')], [video, undefined]);
-    await tables.worked(video, 'ready', []);
+    await tables.markProcessed(video, 'ready', []);
     await assertHidden();
   });
 
   it('are taken over from a node of aff3c3ec, and count their interruptions', async () => {
     const video = await upload('', 'video/mp4', mp4WithLocation());
     for (const workedAt of ['null', `now() - interval '1 day'`]) {
-      await fixture.bench.sql(
+      await fixture.bench.query(
         fixture.target,
         `update media set worked_at = ${workedAt}, claimed_at = null`,
       );
@@ -247,7 +247,7 @@ describe('unreferenced files (R033)', () => {
     }
     assert.equal(await tables.countInterruption(video), 1);
     assert.equal(await tables.countInterruption(video), 2);
-    await tables.worked(video, 'ready', []);
+    await tables.markProcessed(video, 'ready', []);
     assert.deepEqual([await tables.countInterruption(video), await claim('ready')], [0, undefined]);
   });
 
@@ -268,9 +268,9 @@ describe('unreferenced files (R033)', () => {
 
   it('are removed once they are no longer a profile photo', async () => {
     const file = await upload();
-    const uuid = keyOf(file);
+    const uuid = toStorageKey(file);
     const sql = (value: string): Promise<unknown> =>
-      fixture.bench.sql(fixture.target, `update users set picture_media_id = ${value}`);
+      fixture.bench.query(fixture.target, `update users set picture_media_id = ${value}`);
     await sql(`'${uuid}'`);
     assert.equal(await isThere(file, 2 * DAY), true);
     await sql('null');
@@ -280,8 +280,8 @@ describe('unreferenced files (R033)', () => {
   it('are kept after their owner deletes them while a hold may apply, then removed even if a message references them', async () => {
     const file = await upload();
     await name(file);
-    const sql = (text: string): Promise<unknown> => fixture.bench.sql(fixture.target, text);
-    await sql(`insert into holds values ('${keyOf(file)}', 'cnv', '', now())`);
+    const sql = (text: string): Promise<unknown> => fixture.bench.query(fixture.target, text);
+    await sql(`insert into holds values ('${toStorageKey(file)}', 'cnv', '', now())`);
     await media.deleteMedia(ana, file);
     assert.equal(await isThere(file, 2 * DAY), false);
     await media.readHeldMedia(file);
@@ -303,16 +303,16 @@ describe('unreferenced files (R033)', () => {
     const file = await upload();
     const setPicture = async (): Promise<void> => {
       picture = file;
-      const naming = { conversation: TALK, clientMessageId: GROUP_PICTURE, sequence: 0 };
+      const naming = { conversation: TALK, clientMessageId: GROUP_IMAGE, sequence: 0 };
       await media.nameMedia(ana, { ...naming, mediaIds: [file], readable: [] });
     };
     isHeld = true;
     for (let round = 0; round < 2; round++) {
       await setPicture();
-      await media.pictureLink(file);
+      await media.getImageUrl(file);
       picture = '';
       assert.equal(await isThere(file, 8 * DAY), true);
-      await assert.rejects(media.pictureLink(file), { reason: 'MEDIA_UNKNOWN' });
+      await assert.rejects(media.getImageUrl(file), { reason: 'MEDIA_UNKNOWN' });
     }
     isHeld = false;
     assert.equal(await isThere(file, 2 * DAY), false);

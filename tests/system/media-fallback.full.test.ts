@@ -8,9 +8,9 @@ import { buffer } from 'node:stream/consumers';
 import { after, before, describe, it } from 'mocha';
 import { newId } from '../../core/ids.ts';
 import { EXIF_POSITION, heicWithGps } from '../../core/testing/geotagged.ts';
-import { processRunner } from '../../services/media/process-runner.ts';
+import { createProcessRunner } from '../../services/media/process-runner.ts';
 import { DirectoryStore } from '../../services/media/adapters/directory-store.ts';
-import { fileOf, renditionFileOf } from '../../services/media/file-names.ts';
+import { toFileRef, toRenditionRef } from '../../services/media/file-names.ts';
 import type { MediaRow } from '../../services/media/media-tables.ts';
 import type { ProcessPort } from '../../services/media/processing.ts';
 import { SignedLinks } from '../../services/media/signed-links.ts';
@@ -29,13 +29,13 @@ describe('the process that prepares an image', () => {
 
   function runner(scan: string): ProcessPort {
     const key = secret.toString('base64');
-    return processRunner({ store: { directory, secret: key, linkKey: key }, scan }, 0);
+    return createProcessRunner({ store: { directory, secret: key, linkKey: key }, scan }, 0);
   }
 
   before(async () => {
     directory = mkdtempSync(join(tmpdir(), 'parley-fallback-'));
     files = new DirectoryStore({ directory, secret, links: new SignedLinks(secret) });
-    const file = fileOf(row);
+    const file = toFileRef(row);
     const sha256 = createHash('sha256').update(photo).digest();
     const part = { number: 1, sizeBytes: photo.length, sha256 };
     await files.begin(file.key);
@@ -65,7 +65,7 @@ describe('the process that prepares an image', () => {
     const { outcome, renditions } = await runner('')(row, 'fallback');
     const [copy] = renditions;
     assert.ok(outcome === 'unconverted' && copy?.name === 'original');
-    const bytes = await buffer(files.read(renditionFileOf(row, copy)));
+    const bytes = await buffer(files.read(toRenditionRef(row, copy)));
     assert.deepEqual([bytes.length, bytes.includes(EXIF_POSITION)], [photo.length, false]);
   });
 });

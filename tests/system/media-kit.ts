@@ -17,7 +17,7 @@ interface PartLink {
   readonly headers?: readonly { readonly name: string; readonly value?: string }[];
 }
 
-export interface Opened {
+export interface OpenUpload {
   readonly mediaId: string;
   readonly partBytes: number;
   readonly parts: readonly PartLink[];
@@ -25,7 +25,7 @@ export interface Opened {
 
 export const sha256 = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
 
-export class Sender {
+export class MediaClient {
   readonly #server: Reached;
   readonly #token: string;
   readonly userId: string;
@@ -36,18 +36,18 @@ export class Sender {
     this.userId = userId;
   }
 
-  static async signUp(server: Reached, username: string): Promise<Sender> {
+  static async signUp(server: Reached, username: string): Promise<MediaClient> {
     const body = { username, password: 'correct horse battery' };
     const made = (await call(server.url, 'POST', '/signup', { body })).body;
-    return new Sender(server, String(made['access_token']), String(made['user_id']));
+    return new MediaClient(server, String(made['access_token']), String(made['user_id']));
   }
 
   /** Returns the same user, connected to another node. */
-  at(server: Reached): Sender {
-    return new Sender(server, this.#token, this.userId);
+  withServer(server: Reached): MediaClient {
+    return new MediaClient(server, this.#token, this.userId);
   }
 
-  async ask(
+  async request(
     line: string,
     body?: unknown,
   ): Promise<{ readonly status: number; readonly body: Json }> {
@@ -56,27 +56,35 @@ export class Sender {
     return call(this.#server.url, verb, path, options);
   }
 
-  /** Like `ask`, but asserts that the request succeeds. */
-  async get(line: string, body?: unknown): Promise<Json> {
-    const answer = await this.ask(line, body);
+  /** Like `request`, but asserts that the request succeeds. */
+  async requestOk(line: string, body?: unknown): Promise<Json> {
+    const answer = await this.request(line, body);
     assert.ok(answer.status < 300, `${line}: ${JSON.stringify(answer.body)}`);
     return answer.body;
   }
 
   /** Registers a file and gets upload URLs for these parts. */
-  async create(bytes: Uint8Array, more: Json = {}, numbers?: readonly number[]): Promise<Opened> {
+  async create(
+    bytes: Uint8Array,
+    more: Json = {},
+    numbers?: readonly number[],
+  ): Promise<OpenUpload> {
     // Do not use an image type, because images are validated first and these bytes are not a valid image.
     const asked = { mimeType: 'video/mp4', sizeBytes: bytes.length, ...more };
     const parts = hashesOf(bytes, 8_388_736, numbers);
-    return openedOf(await this.get('POST /v1/media', { ...asked, parts }));
+    return openedOf(await this.requestOk('POST /v1/media', { ...asked, parts }));
   }
 
-  async open(mediaId: string, bytes: Uint8Array, numbers?: readonly number[]): Promise<Opened> {
+  async openUpload(
+    mediaId: string,
+    bytes: Uint8Array,
+    numbers?: readonly number[],
+  ): Promise<OpenUpload> {
     const parts = hashesOf(bytes, 8_388_736, numbers);
-    return openedOf(await this.get(`POST /v1/media/${mediaId}/parts`, { parts }));
+    return openedOf(await this.requestOk(`POST /v1/media/${mediaId}/parts`, { parts }));
   }
 
-  async put(link: PartLink, bytes: Uint8Array, partBytes: number): Promise<number> {
+  async putPart(link: PartLink, bytes: Uint8Array, partBytes: number): Promise<number> {
     const start = (link.number - 1) * partBytes;
     const headers = Object.fromEntries(
       (link.headers ?? []).map(({ name, value = '' }) => [name, value]),
@@ -93,8 +101,8 @@ export class Sender {
   /** Uploads a file as a client does, and returns its ID. */
   async upload(bytes: Uint8Array, more: Json = {}): Promise<string> {
     const { mediaId, partBytes, parts } = await this.create(bytes, more);
-    for (const part of parts) assert.ok((await this.put(part, bytes, partBytes)) < 300);
-    await this.get(`POST /v1/media/${mediaId}:complete`, {});
+    for (const part of parts) assert.ok((await this.putPart(part, bytes, partBytes)) < 300);
+    await this.requestOk(`POST /v1/media/${mediaId}:complete`, {});
     return mediaId;
   }
 
@@ -110,10 +118,10 @@ export class Sender {
   }
 
   /** Returns the file once it has been processed, which is slow on a busy machine. */
-  async shown(mediaId: string): Promise<Json> {
+  async waitForProcessed(mediaId: string): Promise<Json> {
     return waitFor(
       async () => {
-        const media = await this.get(`GET /v1/media/${mediaId}`);
+        const media = await this.requestOk(`GET /v1/media/${mediaId}`);
         return media['state'] !== 'processing' && media;
       },
       `${mediaId} to be processed`,
@@ -124,7 +132,7 @@ export class Sender {
   /** Sends the files to a recipient and returns the message's position. */
   async send(to: string, ...mediaIds: readonly string[]): Promise<Json> {
     const attachments = mediaIds.map((mediaId) => ({ mediaId }));
-    return this.get(`POST /v1/conversations/${to}/messages`, {
+    return this.requestOk(`POST /v1/conversations/${to}/messages`, {
       body: { message: { attachments } },
     });
   }
@@ -133,14 +141,14 @@ export class Sender {
     return fetch(new URL(String(url), this.#server.url), { headers });
   }
 
-  async bytesAt(url: unknown): Promise<Buffer> {
+  async download(url: unknown): Promise<Buffer> {
     const answer = await this.fetch(url);
     assert.equal(answer.status, 200, String(url));
     return Buffer.from(await answer.arrayBuffer());
   }
 }
 
-export function someBytes(count: number): Buffer {
+export function createRandomBytes(count: number): Buffer {
   return randomBytes(count);
 }
 
@@ -158,7 +166,7 @@ function hashesOf(
   });
 }
 
-function openedOf(answer: Json): Opened {
+function openedOf(answer: Json): OpenUpload {
   const media = answer['media'] as Json;
   return {
     mediaId: String(media['mediaId']),

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import sharp from 'sharp';
 import { EXIF_POSITION, heicWithGps } from '../../core/testing/geotagged.ts';
-import { Sender, type Json } from './media-kit.ts';
+import { MediaClient, type Json } from './media-kit.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 /** Returns a photo with GPS metadata. */
@@ -16,50 +16,52 @@ function photo(): Promise<Buffer> {
 
 describe('file processing (R067, R068)', () => {
   const server = new ServerUnderTest({ env: { PARLEY_MEDIA_SCAN_COMMAND: '! grep -q VIRUS' } });
-  let ana: Sender;
+  let ana: MediaClient;
 
   before(async () => {
     await server.start();
-    ana = await Sender.signUp(server, 'ana');
+    ana = await MediaClient.signUp(server, 'ana');
   });
   after(() => server.remove());
 
   const shown = async (bytes: Buffer, mimeType: string): Promise<Json> =>
-    ana.shown(await ana.upload(bytes, { mimeType }));
+    ana.waitForProcessed(await ana.upload(bytes, { mimeType }));
 
   it('strips camera metadata from images and creates a thumbnail', async () => {
     const bytes = await photo();
     assert.notEqual((await sharp(bytes).metadata()).exif, undefined);
     const media = await shown(bytes, 'image/jpeg');
     assert.equal(media['state'], 'ready');
-    const clean = await sharp(await ana.bytesAt(media['url'])).metadata();
+    const clean = await sharp(await ana.download(media['url'])).metadata();
     assert.deepEqual([clean.format, clean.width, clean.exif], ['jpeg', 900, undefined]);
     const [small] = media['renditions'] as Json[];
     assert.deepEqual(
       [small?.['name'], small?.['width'], small?.['height']],
       ['thumbnail', 320, 213],
     );
-    assert.equal((await sharp(await ana.bytesAt(small?.['url'])).metadata()).format, 'webp');
+    assert.equal((await sharp(await ana.download(small?.['url'])).metadata()).format, 'webp');
   });
 
   it('sends an iPhone photo as a plain file without its location, under any name', async () => {
     const name = `${'Überraschung '.repeat(18)}\u001b.heic`;
-    const media = await ana.shown(
+    const media = await ana.waitForProcessed(
       await ana.upload(heicWithGps(), { mimeType: 'image/heic', name }),
     );
     assert.deepEqual([media['state'], media['kind']], ['ready', 'file']);
     assert.equal(media['name'], name.replace('\u001b', '\ufffd'));
-    const bytes = await ana.bytesAt(media['url']);
+    const bytes = await ana.download(media['url']);
     assert.deepEqual([bytes.includes('pixels'), bytes.includes(EXIF_POSITION)], [true, false]);
     const body = { message: { attachments: [{ mediaId: media['mediaId'], name }] } };
-    await ana.get(`POST /v1/conversations/direct:${ana.userId}/messages`, { body });
+    await ana.requestOk(`POST /v1/conversations/direct:${ana.userId}/messages`, { body });
   });
 
   it('serves no file that the scanner rejects', async () => {
     const bad = await shown(Buffer.from('a VIRUS'), 'application/zip');
     assert.deepEqual([bad['state'], bad['url']], ['failed', undefined]);
     const body = { message: { attachments: [{ mediaId: bad['mediaId'] }] } };
-    const sent = await ana.ask(`POST /v1/conversations/direct:${ana.userId}/messages`, { body });
+    const sent = await ana.request(`POST /v1/conversations/direct:${ana.userId}/messages`, {
+      body,
+    });
     assert.equal(sent.body['reason'], 'MEDIA_UNKNOWN', 'clients must not wait for it');
     assert.equal((await shown(Buffer.from('a flower'), 'application/zip'))['state'], 'ready');
   });

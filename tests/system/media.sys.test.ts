@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { Sender, sha256, someBytes, type Json, type Opened } from './media-kit.ts';
+import { MediaClient, sha256, createRandomBytes, type Json, type OpenUpload } from './media-kit.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const MIB = 1024 * 1024;
@@ -15,25 +15,25 @@ describe('files that users send (R060, R062-R066, R070)', () => {
       PARLEY_MEDIA_USER_BYTES_MAX: String(60 * MIB),
     },
   });
-  let ana: Sender;
-  let bob: Sender;
-  let cyd: Sender;
+  let ana: MediaClient;
+  let bob: MediaClient;
+  let cyd: MediaClient;
 
-  const refusal = async (who: Sender, line: string, body?: unknown): Promise<string> => {
-    const { status, body: said } = await who.ask(line, body);
+  const rejection = async (who: MediaClient, line: string, body?: unknown): Promise<string> => {
+    const { status, body: said } = await who.request(line, body);
     return `${status} ${String(said['reason'])}`;
   };
 
   before(async () => {
     await server.start();
-    ana = await Sender.signUp(server, 'ana');
-    bob = await Sender.signUp(server, 'bob');
-    cyd = await Sender.signUp(server, 'cyd');
+    ana = await MediaClient.signUp(server, 'ana');
+    bob = await MediaClient.signUp(server, 'bob');
+    cyd = await MediaClient.signUp(server, 'cyd');
   });
   after(() => server.remove());
 
   it('resume a multipart upload after a disconnect without resending any part (case 59)', async () => {
-    const bytes = someBytes(20 * MIB);
+    const bytes = createRandomBytes(20 * MIB);
     const begun = await ana.create(bytes, { mimeType: 'video/mp4' }, [1, 2]);
     assert.deepEqual(
       begun.parts.map(({ number }) => number),
@@ -41,32 +41,37 @@ describe('files that users send (R060, R062-R066, R070)', () => {
     );
     const [first, second] = begun.parts;
     assert.ok(first !== undefined && second !== undefined);
-    assert.equal(await ana.put(first, bytes, begun.partBytes), 204);
-    assert.equal(await ana.put(second, someBytes(20 * MIB), begun.partBytes), 400, 'other bytes');
+    assert.equal(await ana.putPart(first, bytes, begun.partBytes), 204);
+    assert.equal(
+      await ana.putPart(second, createRandomBytes(20 * MIB), begun.partBytes),
+      400,
+      'other bytes',
+    );
     assert.match(
-      await refusal(ana, `POST /v1/media/${begun.mediaId}:complete`, {}),
+      await rejection(ana, `POST /v1/media/${begun.mediaId}:complete`, {}),
       /^400 MEDIA_NOT_READY/,
     );
-    const later = await ana.open(begun.mediaId, bytes);
+    const later = await ana.openUpload(begun.mediaId, bytes);
     assert.deepEqual(
       later.parts.map(({ number }) => number),
       [2, 3],
     );
-    for (const part of later.parts) assert.equal(await ana.put(part, bytes, later.partBytes), 204);
-    const whole = await ana.get(`POST /v1/media/${begun.mediaId}:complete`, {});
+    for (const part of later.parts)
+      assert.equal(await ana.putPart(part, bytes, later.partBytes), 204);
+    const whole = await ana.requestOk(`POST /v1/media/${begun.mediaId}:complete`, {});
     assert.equal(whole['state'], 'ready');
     const parts = [0, 1, 2].map((i) =>
       sha256(bytes.subarray(i * begun.partBytes, (i + 1) * begun.partBytes)),
     );
     assert.equal(whole['sha256'], sha256(Buffer.concat(parts)).toString('base64'));
-    assert.ok((await ana.bytesAt(whole['url'])).equals(bytes));
+    assert.ok((await ana.download(whole['url'])).equals(bytes));
     const range = await ana.fetch(whole['url'], {
       range: `bytes=${begun.partBytes - 5}-${begun.partBytes + 4}`,
     });
     assert.equal(range.status, 206);
     const around = bytes.subarray(begun.partBytes - 5, begun.partBytes + 5);
     assert.ok(Buffer.from(await range.arrayBuffer()).equals(around), 'over the edge of two parts');
-    await ana.get(`DELETE /v1/media/${begun.mediaId}`);
+    await ana.requestOk(`DELETE /v1/media/${begun.mediaId}`);
   });
 
   it('are encrypted at rest', async () => {
@@ -81,46 +86,46 @@ describe('files that users send (R060, R062-R066, R070)', () => {
   });
 
   it('are available only to readers of the message, and to no one once it is gone (case 36)', async () => {
-    const bytes = someBytes(1000);
+    const bytes = createRandomBytes(1000);
     const mediaId = await ana.upload(bytes);
-    assert.equal(await refusal(bob, `GET /v1/media/${mediaId}`), '404 MEDIA_UNKNOWN');
+    assert.equal(await rejection(bob, `GET /v1/media/${mediaId}`), '404 MEDIA_UNKNOWN');
     const sent = await ana.send(`direct:${bob.userId}`, mediaId);
     const place = `conversationId=${String(sent['conversationId'])}&sequence=${String(sent['sequence'])}`;
     for (const line of [`GET /v1/media/${mediaId}`, `GET /v1/media/${mediaId}?${place}`]) {
-      const shown = await bob.get(line);
-      assert.ok((await bob.bytesAt(shown['url'])).equals(bytes));
-      assert.equal(await refusal(cyd, line), '404 MEDIA_UNKNOWN');
+      const shown = await bob.requestOk(line);
+      assert.ok((await bob.download(shown['url'])).equals(bytes));
+      assert.equal(await rejection(cyd, line), '404 MEDIA_UNKNOWN');
     }
-    await ana.get(
+    await ana.requestOk(
       `DELETE /v1/conversations/${String(sent['conversationId'])}/messages/${String(sent['sequence'])}`,
     );
-    assert.equal(await refusal(bob, `GET /v1/media/${mediaId}`), '404 MEDIA_UNKNOWN');
-    assert.equal(await refusal(bob, `GET /v1/media/${mediaId}?${place}`), '404 MEDIA_UNKNOWN');
+    assert.equal(await rejection(bob, `GET /v1/media/${mediaId}`), '404 MEDIA_UNKNOWN');
+    assert.equal(await rejection(bob, `GET /v1/media/${mediaId}?${place}`), '404 MEDIA_UNKNOWN');
   });
 
   it('can be forwarded by a reader and are then readable in the target conversation', async () => {
-    const mediaId = await ana.upload(someBytes(1000));
+    const mediaId = await ana.upload(createRandomBytes(1000));
     assert.equal(
-      await refusal(bob, `POST /v1/conversations/direct:${cyd.userId}/messages`, {
+      await rejection(bob, `POST /v1/conversations/direct:${cyd.userId}/messages`, {
         body: { message: { attachments: [{ mediaId }] } },
       }),
       '404 MEDIA_UNKNOWN',
     );
     await ana.send(`direct:${bob.userId}`, mediaId);
     await bob.send(`direct:${cyd.userId}`, mediaId);
-    assert.equal((await cyd.get(`GET /v1/media/${mediaId}`))['state'], 'ready');
+    assert.equal((await cyd.requestOk(`GET /v1/media/${mediaId}`))['state'], 'ready');
   });
 
   it('delay their message until the upload completes', async () => {
-    const { mediaId } = await ana.create(someBytes(10));
+    const { mediaId } = await ana.create(createRandomBytes(10));
     const body = { body: { message: { attachments: [{ mediaId }] } } };
     const line = `POST /v1/conversations/direct:${bob.userId}/messages`;
-    assert.equal(await refusal(ana, line, body), '400 MEDIA_NOT_READY');
+    assert.equal(await rejection(ana, line, body), '400 MEDIA_NOT_READY');
   });
 
   it('reject modified or expired links with 403 (case 59)', async () => {
-    const mediaId = await ana.upload(someBytes(10));
-    const { url } = await ana.get(`GET /v1/media/${mediaId}`);
+    const mediaId = await ana.upload(createRandomBytes(10));
+    const { url } = await ana.requestOk(`GET /v1/media/${mediaId}`);
     for (const other of [
       String(url).replace('show=inline', 'show=attachment'),
       String(url).replace(/expires=\d+/, 'expires=1'),
@@ -130,15 +135,15 @@ describe('files that users send (R060, R062-R066, R070)', () => {
   });
 
   it('reject uploads to a part link once the file is deleted or complete', async () => {
-    const bytes = someBytes(100);
+    const bytes = createRandomBytes(100);
     const deleted = await ana.create(bytes);
     const complete = await ana.create(bytes);
-    const part = async ({ parts, partBytes }: Opened): Promise<number> =>
-      ana.put(parts[0] ?? { number: 1, url: '' }, bytes, partBytes);
-    await ana.get(`DELETE /v1/media/${deleted.mediaId}`);
+    const part = async ({ parts, partBytes }: OpenUpload): Promise<number> =>
+      ana.putPart(parts[0] ?? { number: 1, url: '' }, bytes, partBytes);
+    await ana.requestOk(`DELETE /v1/media/${deleted.mediaId}`);
     assert.equal(await part(deleted), 404);
     assert.equal(await part(complete), 204);
-    await ana.get(`POST /v1/media/${complete.mediaId}:complete`, {});
+    await ana.requestOk(`POST /v1/media/${complete.mediaId}:complete`, {});
     assert.equal(await part(complete), 404);
   });
 
@@ -146,7 +151,7 @@ describe('files that users send (R060, R062-R066, R070)', () => {
     const page = Buffer.from('<script>alert(1)</script>');
     for (const mimeType of ['text/html', 'image/svg+xml', 'application/pdf']) {
       const mediaId = await ana.upload(page, { mimeType, name: 'a "page" ä.html' });
-      const { url } = await ana.shown(mediaId);
+      const { url } = await ana.waitForProcessed(mediaId);
       const { headers } = await ana.fetch(url);
       assert.equal(headers.get('content-type'), 'application/octet-stream');
       assert.equal(
@@ -160,26 +165,30 @@ describe('files that users send (R060, R062-R066, R070)', () => {
   it('are visible to everyone who knows the user or group only if they are profile or group photos', async () => {
     const picture = async (mediaId: string): Promise<number> =>
       (await ana.fetch(`/v1/pictures/${mediaId}`)).status;
-    const own = await ana.upload(someBytes(100));
+    const own = await ana.upload(createRandomBytes(100));
     assert.equal(await picture(own), 404);
-    await ana.get('PATCH /v1/users/me', { pictureMediaId: own });
+    await ana.requestOk('PATCH /v1/users/me', { pictureMediaId: own });
     assert.equal(await picture(own), 200);
-    const foreign = await bob.upload(someBytes(100));
-    await ana.get('PATCH /v1/users/me', { pictureMediaId: foreign });
+    const foreign = await bob.upload(createRandomBytes(100));
+    await ana.requestOk('PATCH /v1/users/me', { pictureMediaId: foreign });
     assert.equal(await picture(foreign), 404, 'somebody else uploaded it');
     const requestId = '00000000-0000-4000-8000-000000000001';
-    const group = await ana.get('POST /v1/conversations', { requestId, name: 'Crew', members: [] });
+    const group = await ana.requestOk('POST /v1/conversations', {
+      requestId,
+      name: 'Crew',
+      members: [],
+    });
     const line = `PATCH /v1/conversations/${String(group['conversationId'])}`;
-    assert.equal(await refusal(ana, line, { pictureMediaId: foreign }), '404 MEDIA_UNKNOWN');
-    await ana.get(line, { pictureMediaId: own });
+    assert.equal(await rejection(ana, line, { pictureMediaId: foreign }), '404 MEDIA_UNKNOWN');
+    await ana.requestOk(line, { pictureMediaId: own });
     assert.equal(await picture(own), 200);
   });
 
   it('are limited in size per file and per user', async () => {
     const create = (sizeBytes: number): Json => ({ mimeType: 'image/png', sizeBytes });
-    assert.equal(await refusal(cyd, 'POST /v1/media', create(41 * MIB)), '413 PAYLOAD_TOO_LARGE');
-    await cyd.get('POST /v1/media', create(40 * MIB));
-    assert.equal(await refusal(cyd, 'POST /v1/media', create(21 * MIB)), '429 QUOTA_EXCEEDED');
-    await cyd.get('POST /v1/media', create(20 * MIB));
+    assert.equal(await rejection(cyd, 'POST /v1/media', create(41 * MIB)), '413 PAYLOAD_TOO_LARGE');
+    await cyd.requestOk('POST /v1/media', create(40 * MIB));
+    assert.equal(await rejection(cyd, 'POST /v1/media', create(21 * MIB)), '429 QUOTA_EXCEEDED');
+    await cyd.requestOk('POST /v1/media', create(20 * MIB));
   });
 });

@@ -14,7 +14,7 @@ import { ServerUnderTest } from './server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const PASSWORD = 'correct horse battery';
-const AWAY_MS = 6000;
+const OFFLINE_MS = 6000;
 /** A client that could not reach a server for a few seconds may wait up to half a minute before retrying. */
 const BACK_MS = 60_000;
 const run = promisify(execFile);
@@ -90,7 +90,7 @@ describe('monitoring', () => {
 
     await server.stop();
     const late = direct.send({ text: { body: 'Sails down?' } });
-    await deliberatePause(AWAY_MS, 'the length of the outage');
+    await deliberatePause(OFFLINE_MS, 'the length of the outage');
     await server.start();
     await Promise.all([live(ana.client), live(ben.client)]);
     await waitFor(async () => late.state.get().is === 'DELIVERED', 'its delivery');
@@ -100,7 +100,7 @@ describe('monitoring', () => {
     const [, messageId = ''] = /^message (msg_\w+)/.exec(quick) ?? [];
     assert.match(await traced(messageId), /Unknown: activity on node 1: it has no records before/);
     const outageS = await metric('parley_gateway_outage_seconds_total');
-    assert.ok(outageS > AWAY_MS / 1000 && outageS < 120, `${outageS} s`);
+    assert.ok(outageS > OFFLINE_MS / 1000 && outageS < 120, `${outageS} s`);
   });
 
   it('reports user-facing service quality in metrics', async () => {

@@ -4,18 +4,18 @@
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { call, makeGroup, makeUsers, type Account } from '../../bench/accounts.ts';
+import { call, createGroup, createUsers, type Account } from '../../bench/accounts.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { check, type Verdict } from '../checker/chat-checker.ts';
+import { checkHistory, type Verdict } from '../checker/chat-checker.ts';
 import type { FinalLog, FinalRow, HistoryEvent } from '../checker/history.ts';
-import { Chance } from '../sim/chance.ts';
-import { conversationOf } from '../sim/device-world.ts';
+import { SimRandom } from '../sim/chance.ts';
+import { resolveConversationId } from '../sim/device-world.ts';
 import type { ScriptedDevice } from '../sim/scripted-device.ts';
-import { seenOf, text } from '../sim/wire.ts';
+import { toSeenRow, asString } from '../sim/wire.ts';
 import type { CutReport, Interposer } from './power-cut.ts';
-import { realDevice } from './real-device.ts';
+import { createRealDevice } from './real-device.ts';
 import type { ServerUnderTest } from './server-under-test.ts';
 
 export interface NemesisOptions {
@@ -23,12 +23,12 @@ export interface NemesisOptions {
   readonly server: { readonly url: string };
   readonly faults: number;
   /** Injects the fault and leaves the server running again. `served` waits until a send is committed. */
-  readonly fault: (served: () => Promise<void>) => Promise<void>;
+  readonly injectFault: (served: () => Promise<void>) => Promise<void>;
   readonly random: () => number;
   readonly users?: number;
   /** The interval between a device's sends. */
   readonly everyMs?: number;
-  readonly say?: (line: string) => void;
+  readonly log?: (line: string) => void;
   /** See History. */
   readonly mayLosePushes?: boolean;
 }
@@ -63,34 +63,34 @@ export interface Load {
    * response. With `mustCatchUp`, a device that is missing a message is reported as `broken`.
    */
   stop(how?: { readonly mustCatchUp?: boolean }): Promise<number>;
-  reconnects(): number;
+  countReconnects(): number;
   /** Reads each conversation in full as each of its members. */
   readAll(): Promise<FinalLog[]>;
 }
 
-export async function beginLoad(
+export async function startLoad(
   options: Pick<NemesisOptions, 'server' | 'random' | 'users' | 'everyMs'>,
   namePrefix = 'nemesis',
 ): Promise<Load> {
   const { server, random } = options;
-  const users = await makeUsers(server.url, namePrefix, options.users ?? 6);
-  const group = await makeGroup(server.url, users);
+  const users = await createUsers(server.url, namePrefix, options.users ?? 6);
+  const group = await createGroup(server.url, users);
   const events: HistoryEvent[] = [];
   const broken: string[] = [];
   const devices = users.map((user, i) =>
-    realDevice({
-      url: () => server.url,
+    createRealDevice({
+      getUrl: () => server.url,
       userId: user.userId,
       name: `device-${i}`,
       token: user.accessToken,
-      chance: new Chance(Math.floor(random() * 2 ** 32)),
+      chance: new SimRandom(Math.floor(random() * 2 ** 32)),
       events,
-      broken: (what) => broken.push(what),
+      reportViolation: (what) => broken.push(what),
     }),
   );
   const conversations = users.map(({ userId }) => [
     group,
-    ...users.map((other) => conversationOf(userId, `direct:${other.userId}`)),
+    ...users.map((other) => resolveConversationId(userId, `direct:${other.userId}`)),
   ]);
   for (const device of devices) device.start();
   const load = setInterval(() => {
@@ -112,30 +112,36 @@ export async function beginLoad(
       );
       const unanswered = devices.reduce((sum, device) => sum + device.unanswered, 0);
       if (mustCatchUp) broken.push(...(await lackingInTheEnd(devices, conversations, events)));
-      for (const device of devices) device.leave();
+      for (const device of devices) device.disconnect();
       return unanswered;
     },
-    reconnects: () => devices.reduce((sum, device) => sum + device.connections - 1, 0),
+    countReconnects: () => devices.reduce((sum, device) => sum + device.connections - 1, 0),
     readAll: () => readAll(server.url, users, group, events),
   };
 }
 
 export async function runNemesis(options: NemesisOptions): Promise<NemesisReport> {
   const { random } = options;
-  const load = await beginLoad(options);
+  const load = await startLoad(options);
   const { events } = load;
   for (let fault = 1; fault <= options.faults; fault++) {
-    await answered(events);
+    await waitForResponse(events);
     await deliberatePause(150 + random() * 700, 'the moment of the fault');
-    await options.fault(() => answered(events, SERVED_MS));
-    options.say?.(`fault ${fault} of ${options.faults}: ${events.length} events so far`);
+    await options.injectFault(() => waitForResponse(events, SERVED_MS));
+    options.log?.(`fault ${fault} of ${options.faults}: ${events.length} events so far`);
   }
   await deliberatePause(500, 'how long the load continues after the last fault');
   const unanswered = await load.stop({ mustCatchUp: true });
   const finals = await load.readAll();
-  const verdict = check({ events, finals, mayLosePushes: options.mayLosePushes ?? false });
+  const verdict = checkHistory({ events, finals, mayLosePushes: options.mayLosePushes ?? false });
   const broken = [...load.broken, ...emptied(finals)];
-  return { ...verdict, faults: options.faults, reconnects: load.reconnects(), unanswered, broken };
+  return {
+    ...verdict,
+    faults: options.faults,
+    reconnects: load.countReconnects(),
+    unanswered,
+    broken,
+  };
 }
 
 /** Returns the last acknowledged sequence of each conversation. */
@@ -180,7 +186,7 @@ function emptied(finals: readonly FinalLog[]): string[] {
 }
 
 /** Waits until a send receives a response, because a fault is only meaningful while sends are in flight. */
-export async function answered(
+export async function waitForResponse(
   events: readonly HistoryEvent[],
   withinMs: number = SETTLE_MS,
 ): Promise<void> {
@@ -193,7 +199,7 @@ export async function answered(
 }
 
 /** Cuts the power while the disk has a write in progress that it has not yet acknowledged. */
-export async function loseThePower(
+export async function cutPower(
   server: ServerUnderTest,
   interposer: Interposer,
   random: () => number,
@@ -207,7 +213,7 @@ export async function loseThePower(
 }
 
 /** Asserts that a run upheld all guarantees and did enough work to be meaningful. */
-export function judged(report: NemesisReport): void {
+export function assertGuarantees(report: NemesisReport): void {
   assert.deepEqual(report.violations, []);
   assert.deepEqual(report.broken, []);
   assert.equal(report.unanswered, 0, 'every send was answered in the end');
@@ -228,7 +234,7 @@ async function readAll(
   const finals: FinalLog[] = [];
   for (const user of users) {
     const mine = users
-      .map((other) => conversationOf(user.userId, `direct:${other.userId}`))
+      .map((other) => resolveConversationId(user.userId, `direct:${other.userId}`))
       .filter((id) => used.has(id));
     for (const conversation of new Set([...mine, group]))
       finals.push(await readLog(url, user, conversation));
@@ -259,12 +265,12 @@ async function readLog(url: string, user: Account, conversation: string): Promis
 }
 
 function finalRow(row: Readonly<Record<string, unknown>>): FinalRow {
-  const seen = seenOf(row);
-  return { ...seen, sender: text(row['senderUserId']), server: seen.clientMessageId === '' };
+  const seen = toSeenRow(row);
+  return { ...seen, sender: asString(row['senderUserId']), server: seen.clientMessageId === '' };
 }
 
 /** mulberry32. A seed replays the same choices, but not the same timing. */
-export function seeded(seed: number): () => number {
+export function createRandom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
     state = (state + 0x6d2b79f5) >>> 0;

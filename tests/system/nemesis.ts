@@ -7,27 +7,27 @@
 import { spawnSync } from 'node:child_process';
 import { Command } from 'commander';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
-import { strike } from '../cluster/cluster-faults.ts';
+import { injectFault } from '../cluster/cluster-faults.ts';
 import { MachineFaults } from '../cluster/machine-faults.ts';
-import { hasEmptyNetwork, mayMakeNetworks } from '../cluster/machine-network.ts';
+import { hasEmptyNetwork, canCreateNetworks } from '../cluster/machine-network.ts';
 import { Machines } from '../cluster/machines.ts';
-import { buildInterposer, compilerPath } from './power-cut.ts';
+import { buildInterposer, findCompiler } from './power-cut.ts';
 import {
-  loseThePower,
+  cutPower,
   NEMESIS_ENV,
   runNemesis,
-  seeded,
+  createRandom,
   type NemesisReport,
 } from './nemesis-run.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
 async function kills(count: number, seed: number): Promise<NemesisReport> {
   const server = new ServerUnderTest({ env: NEMESIS_ENV });
-  const random = seeded(seed);
+  const random = createRandom(seed);
   try {
     await server.start();
     const fault = async (): Promise<void> => {
@@ -35,7 +35,7 @@ async function kills(count: number, seed: number): Promise<NemesisReport> {
       else await server.killAll();
       await server.start();
     };
-    return await runNemesis({ server, faults: count, random, fault, say });
+    return await runNemesis({ server, faults: count, random, injectFault: fault, log: print });
   } finally {
     await server.remove();
   }
@@ -43,15 +43,15 @@ async function kills(count: number, seed: number): Promise<NemesisReport> {
 
 async function cuts(count: number, seed: number): Promise<NemesisReport> {
   const server = new ServerUnderTest({ env: NEMESIS_ENV });
-  const random = seeded(seed);
+  const random = createRandom(seed);
   try {
     const interposer = buildInterposer(server.dataDir, server.root);
     await server.start(interposer.env);
     const fault = async (): Promise<void> => {
-      const { unsynced, lost, torn } = await loseThePower(server, interposer, random);
-      say(`power cut: ${unsynced} writes not synced, ${lost} lost, ${torn} torn`);
+      const { unsynced, lost, torn } = await cutPower(server, interposer, random);
+      print(`power cut: ${unsynced} writes not synced, ${lost} lost, ${torn} torn`);
     };
-    return await runNemesis({ server, faults: count, random, fault, say });
+    return await runNemesis({ server, faults: count, random, injectFault: fault, log: print });
   } finally {
     await server.remove();
   }
@@ -59,8 +59,8 @@ async function cuts(count: number, seed: number): Promise<NemesisReport> {
 
 function report(name: string, result: NemesisReport): boolean {
   for (const violation of result.violations)
-    say(`${name}: ${violation.promise}: ${violation.text}`);
-  for (const what of result.broken) say(`${name}: ${what}`);
+    print(`${name}: ${violation.promise}: ${violation.text}`);
+  for (const what of result.broken) print(`${name}: ${what}`);
   return result.violations.length + result.broken.length + result.unanswered === 0;
 }
 
@@ -69,10 +69,10 @@ const CLUSTER_EVERY_MS = 30;
 
 async function clusterFaults(count: number, seed: number): Promise<NemesisReport> {
   const cluster = await ClusterProcess.start(NEMESIS_ENV);
-  const random = seeded(seed);
-  const fault = async (): Promise<void> => say(await strike(cluster, random));
+  const random = createRandom(seed);
+  const fault = async (): Promise<void> => print(await injectFault(cluster, random));
   try {
-    const options = { server: cluster, faults: count, random, fault, say };
+    const options = { server: cluster, faults: count, random, injectFault: fault, log: print };
     return await runNemesis({ ...options, everyMs: CLUSTER_EVERY_MS, mayLosePushes: true });
   } finally {
     await cluster.remove();
@@ -81,16 +81,16 @@ async function clusterFaults(count: number, seed: number): Promise<NemesisReport
 
 async function machineFaults(count: number, seed: number): Promise<NemesisReport> {
   const machines = new Machines();
-  const random = seeded(seed);
+  const random = createRandom(seed);
   const faults = new MachineFaults(machines, random);
   const fault = async (served: () => Promise<void>): Promise<void> =>
-    say(await faults.strike(served));
+    print(await faults.inject(served));
   try {
     await machines.start(NEMESIS_ENV);
-    const options = { server: machines, faults: count, random, fault, say };
+    const options = { server: machines, faults: count, random, injectFault: fault, log: print };
     return await runNemesis({ ...options, everyMs: CLUSTER_EVERY_MS, mayLosePushes: true });
   } catch (error) {
-    for (const { id, server } of machines.nodes) say(`the log of node ${id}:\n${server.log}`);
+    for (const { id, server } of machines.nodes) print(`the log of node ${id}:\n${server.log}`);
     throw error;
   } finally {
     await machines.remove();
@@ -111,7 +111,7 @@ async function main(options: Options): Promise<void> {
   const killed = await kills(options.kills, options.seed);
   const cut = await cuts(options.cuts, options.seed + 1);
   const isGood = [report('kills', killed), report('cuts', cut)].every(Boolean);
-  say(
+  print(
     JSON.stringify({
       seed: options.seed,
       kills: { faults: killed.faults, ...killed.counts },
@@ -123,17 +123,18 @@ async function main(options: Options): Promise<void> {
 }
 
 async function ofCluster({ faults, seed }: Options): Promise<void> {
-  const hasMachines = compilerPath() !== undefined && mayMakeNetworks();
+  const hasMachines = findCompiler() !== undefined && canCreateNetworks();
   if (hasMachines && !hasEmptyNetwork()) {
     // Node cannot leave its network namespace, so restart the run in a new one.
     const again = spawnSync('unshare', ['--net', ...process.argv], { stdio: 'inherit' });
     process.exitCode = again.status ?? 1;
     return;
   }
-  if (!hasMachines) say('Skipped partitions and power cuts: they need root, ip and a C compiler.');
+  if (!hasMachines)
+    print('Skipped partitions and power cuts: they need root, ip and a C compiler.');
   const result = await (hasMachines ? machineFaults : clusterFaults)(faults, seed);
   const isGood = report('cluster', result);
-  say(JSON.stringify({ seed, nodes: 3, faults: result.faults, ...result.counts, good: isGood }));
+  print(JSON.stringify({ seed, nodes: 3, faults: result.faults, ...result.counts, good: isGood }));
   process.exitCode = isGood ? 0 : 1;
 }
 

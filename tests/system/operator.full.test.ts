@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
-import { Sender } from './media-kit.ts';
+import { MediaClient } from './media-kit.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
@@ -221,24 +221,34 @@ describe('operator commands', () => {
   });
 
   it('a per-user quota overrides the default and applies immediately', async () => {
-    const [finn, gus] = [await Sender.signUp(server, 'finn'), await Sender.signUp(server, 'gus')];
+    const [finn, gus] = [
+      await MediaClient.signUp(server, 'finn'),
+      await MediaClient.signUp(server, 'gus'),
+    ];
     const file = { mimeType: 'image/png', sizeBytes: 3e6 };
-    await finn.get('POST /v1/media', file);
+    await finn.requestOk('POST /v1/media', file);
     const set = await parley(['user', 'quota', 'finn', '5', 'MB']);
     assert.equal(set.out, '3 MB of 5 MB used (custom quota)\n', set.said);
-    const { body } = await finn.ask('POST /v1/media', file);
+    const { body } = await finn.request('POST /v1/media', file);
     assert.equal(body['reason'], 'QUOTA_EXCEEDED');
     assert.match(JSON.stringify(body), /"max":"5000000"/);
-    for (let i = 0; i < 2; i++) await gus.get('POST /v1/media', file);
+    for (let i = 0; i < 2; i++) await gus.requestOk('POST /v1/media', file);
     const back = await parley(['user', 'quota', 'finn', 'default']);
     assert.equal(back.out, '3 MB of 21.5 GB used (default quota)\n');
-    await finn.get('POST /v1/media', file);
+    await finn.requestOk('POST /v1/media', file);
   });
 
   it('groups are found by part of their name and shown with their members', async () => {
-    const [hal, ida] = [await Sender.signUp(server, 'hal'), await Sender.signUp(server, 'ida')];
+    const [hal, ida] = [
+      await MediaClient.signUp(server, 'hal'),
+      await MediaClient.signUp(server, 'ida'),
+    ];
     const make = (name: string): Promise<Readonly<Record<string, unknown>>> =>
-      hal.get('POST /v1/conversations', { requestId: randomUUID(), name, members: [ida.userId] });
+      hal.requestOk('POST /v1/conversations', {
+        requestId: randomUUID(),
+        name,
+        members: [ida.userId],
+      });
     const id = String((await make('Night Watch'))['conversationId']);
     await make('Galley');
     const { out } = await parley(['group', 'list', 'watch']);

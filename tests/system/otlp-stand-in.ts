@@ -82,7 +82,7 @@ function spansIn(body: Uint8Array): readonly ReceivedSpan[] {
   });
 }
 
-export class OtlpStandIn {
+export class FakeOtlpReceiver {
   readonly spans: ReceivedSpan[] = [];
   readonly refused: string[] = [];
   readonly #server: Server;

@@ -26,7 +26,7 @@ const MAGIC = 0x54554350;
 const SECTOR_BYTES = 512;
 
 /** Returns undefined if this machine does not have a compiler. The caller is responsible for reporting that. */
-export function compilerPath(): string | undefined {
+export function findCompiler(): string | undefined {
   return COMPILERS.find((path) => existsSync(path));
 }
 
@@ -57,7 +57,7 @@ interface Write {
 
 /** Tracks all files under `root`. The journal and the library are stored in `workDir`. */
 export function buildInterposer(root: string, workDir: string): Interposer {
-  const compiler = compilerPath();
+  const compiler = findCompiler();
   if (compiler === undefined) throw new TypeError('no C compiler on this machine');
   const library = join(workDir, 'power-cut.so');
   const journal = join(workDir, 'journal');

@@ -9,9 +9,9 @@ import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { decodeId, encodeUuid } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { runningPostgres } from '../../server/postgres/embedded-postgres.ts';
+import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
 import { openArchive } from '../../services/history/archive.ts';
-import { wholeText } from '../../services/history/file-text.ts';
+import { readText } from '../../services/history/file-text.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import type { Json } from './media-kit.ts';
 import { ServerUnderTest } from './server-under-test.ts';
@@ -91,7 +91,7 @@ describe('privacy', () => {
   }
 
   async function sql(text: string): Promise<Record<string, unknown>[]> {
-    const connection = runningPostgres(server.dataDir);
+    const connection = findRunningPostgres(server.dataDir);
     assert.ok(connection !== undefined);
     const client = new pg.Client({ ...connection, password: connection.password.reveal() });
     await client.connect();
@@ -215,8 +215,8 @@ describe('privacy', () => {
       const { said } = await parley('export', '--user', dan.userId, '--held', '--output', path);
       const archive = await openArchive(path, () => undefined);
       const name = `held/${talk}.ndjson`;
-      const found = archive.files.has(name) ? await wholeText(await archive.open(name)) : '';
-      people = await wholeText(await archive.open('people.jsonl'));
+      const found = archive.files.has(name) ? await readText(await archive.open(name)) : '';
+      people = await readText(await archive.open('people.jsonl'));
       archive.close();
       return found ?? said;
     };

@@ -3,12 +3,12 @@ import { describe, it } from 'mocha';
 import pg from 'pg';
 import { USER_WORDS } from '../../services/database/migrations/0002-user-words.ts';
 import { SEARCH } from '../../services/identity/adapters/pg-accounts.ts';
-import { searchValues } from '../../services/identity/adapters/pg-user-words.ts';
+import { buildSearchValues } from '../../services/identity/adapters/pg-user-words.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import { newUserId } from '../../services/identity/new-ids.ts';
-import { callerOf } from './identity-bench.ts';
-import { freshIdentity, HOME, PASSWORD } from './fresh-identity.ts';
-import { refused } from './refusal.ts';
+import { toCaller } from './identity-bench.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './fresh-identity.ts';
+import { assertRejected } from './refusal.ts';
 
 /** Runs `text` and holds its locks until the returned function is called to commit. */
 async function held(target: DatabaseTarget, text: string): Promise<() => Promise<void>> {
@@ -20,12 +20,12 @@ async function held(target: DatabaseTarget, text: string): Promise<() => Promise
 }
 
 describe('profiles on PostgreSQL', () => {
-  const fixture = freshIdentity();
+  const fixture = useFreshIdentity();
 
   it('R093 update the keys that are present, clear null keys, and change nothing on a stale If-Match', async () => {
     const { tokens, user } = await fixture.signUp('ann');
     const { identity } = fixture.node;
-    const caller = callerOf(tokens);
+    const caller = toCaller(tokens);
     const changed = await identity.updateMe(
       caller,
       {
@@ -39,22 +39,28 @@ describe('profiles on PostgreSQL', () => {
     assert.equal(changed.displayName, 'Ann Ö.');
     assert.deepEqual(changed.privacy, { reads: 'all', lastSeen: 'none' });
     assert.notEqual(changed.etag, user.etag);
-    await refused(identity.updateMe(caller, { statusText: 'x' }, user.etag), 'VERSION_CONFLICT');
+    await assertRejected(
+      identity.updateMe(caller, { statusText: 'x' }, user.etag),
+      'VERSION_CONFLICT',
+    );
     const cleared = await identity.updateMe(caller, { displayName: null, statusText: null });
     assert.equal(cleared.displayName, 'ann');
     assert.equal(cleared.statusText, undefined);
     assert.equal(cleared.pictureUrl, 'https://img.example/ann.png');
     await fixture.signUp('bob');
-    await refused(identity.updateMe(caller, { username: 'bob' }), 'USERNAME_TAKEN');
+    await assertRejected(identity.updateMe(caller, { username: 'bob' }), 'USERNAME_TAKEN');
     assert.equal((await identity.updateMe(caller, { username: 'ann2' })).username, 'ann2');
-    await refused(identity.updateMe(caller, { pictureUrl: 'javascript:x' }), 'BAD_FIELD');
-    await refused(identity.updateMe(caller, { privacy: { reads: 'some' } }), 'UNKNOWN_FIELD');
-    await refused(identity.updateMe(caller, { pictureMediaId: 'med_1' }), 'BAD_ID');
+    await assertRejected(identity.updateMe(caller, { pictureUrl: 'javascript:x' }), 'BAD_FIELD');
+    await assertRejected(
+      identity.updateMe(caller, { privacy: { reads: 'some' } }),
+      'UNKNOWN_FIELD',
+    );
+    await assertRejected(identity.updateMe(caller, { pictureMediaId: 'med_1' }), 'BAD_ID');
   });
 
   it('keep all concurrent changes to different keys', async () => {
     const { tokens } = await fixture.signUp('ann');
-    const caller = callerOf(tokens);
+    const caller = toCaller(tokens);
     await Promise.all([
       fixture.node.identity.updateMe(caller, { displayName: 'A' }),
       fixture.node.identity.updateMe(caller, { statusText: 'B' }),
@@ -68,43 +74,43 @@ describe('profiles on PostgreSQL', () => {
 
   it('hide privacy settings from others, and show last seen as the user allows without ever moving it back', async () => {
     const ann = (await fixture.signUp('ann')).tokens;
-    const bob = callerOf((await fixture.signUp('bob')).tokens);
+    const bob = toCaller((await fixture.signUp('bob')).tokens);
     const { userId, deviceId } = ann;
-    await fixture.node.identity.recordSeen([
+    await fixture.node.identity.recordLastSeen([
       { userId, deviceId, timeMs: 2_000 },
       { userId, deviceId, timeMs: 9_000 },
       { userId, deviceId, timeMs: 5_000 },
     ]);
-    await fixture.node.identity.recordSeen([{ userId, deviceId, timeMs: 1_000 }]);
+    await fixture.node.identity.recordLastSeen([{ userId, deviceId, timeMs: 1_000 }]);
     const seen = await fixture.node.identity.getUser(bob, userId);
     assert.equal(seen.lastSeenTimeMs, 9_000);
     assert.equal(seen.privacy, undefined);
     assert.equal(
-      (await fixture.node.identity.listDevices(callerOf(ann)))[0]?.lastSeenTimeMs,
+      (await fixture.node.identity.listDevices(toCaller(ann)))[0]?.lastSeenTimeMs,
       9_000,
     );
-    await fixture.node.identity.updateMe(callerOf(ann), { privacy: { lastSeen: 'none' } });
+    await fixture.node.identity.updateMe(toCaller(ann), { privacy: { lastSeen: 'none' } });
     assert.equal((await fixture.node.identity.getUser(bob, userId)).lastSeenTimeMs, undefined);
-    assert.equal((await fixture.node.identity.getUser(callerOf(ann), 'me')).lastSeenTimeMs, 9_000);
+    assert.equal((await fixture.node.identity.getUser(toCaller(ann), 'me')).lastSeenTimeMs, 9_000);
   });
 
   it('notify gateways of which users hide their reads, starting from the change', async () => {
     const { identity } = fixture.node;
-    const ann = callerOf((await fixture.signUp('ann')).tokens);
-    const bob = callerOf((await fixture.signUp('bob')).tokens);
-    const hiding = (): Promise<unknown> => identity.hidingReads([ann.userId, bob.userId]);
+    const ann = toCaller((await fixture.signUp('ann')).tokens);
+    const bob = toCaller((await fixture.signUp('bob')).tokens);
+    const hiding = (): Promise<unknown> => identity.findHidingReads([ann.userId, bob.userId]);
     assert.deepEqual(await hiding(), []);
     await identity.updateMe(ann, { privacy: { reads: 'none' } });
     await identity.updateMe(ann, { privacy: { lastSeen: 'none' } });
     assert.deepEqual(await hiding(), [ann.userId]);
     await identity.updateMe(ann, { privacy: null });
     assert.deepEqual(await hiding(), []);
-    await refused(identity.hidingReads(Array(501).fill(ann.userId)), 'BAD_FIELD');
+    await assertRejected(identity.findHidingReads(Array(501).fill(ann.userId)), 'BAD_FIELD');
   });
 
   it('are searchable by username or display name word prefix, ignoring case, accents and width', async () => {
     const make = (username: string, displayName: string): Promise<unknown> =>
-      fixture.node.identity.signUp({ username, password: PASSWORD, displayName }, HOME);
+      fixture.node.identity.signUp({ username, password: PASSWORD, displayName }, CLIENT_ORIGIN);
     await make('joanna', 'Joanna');
     await make('annabel', '');
     await make('x.ann-9', "O'Brien (Crew)");
@@ -113,7 +119,7 @@ describe('profiles on PostgreSQL', () => {
     await make('zoe', 'Mary Ann');
     await make('li', '').catch(() => undefined);
     await make('wei_1', '王小明');
-    const caller = callerOf((await fixture.signUp('searcher')).tokens);
+    const caller = toCaller((await fixture.signUp('searcher')).tokens);
     const find = async (query: string, pageSize?: number): Promise<string[]> => {
       const request = pageSize === undefined ? { query } : { query, pageSize };
       const users = await fixture.node.identity.searchUsers(caller, request);
@@ -131,18 +137,18 @@ describe('profiles on PostgreSQL', () => {
     assert.deepEqual(await find('小明'), ['wei_1']);
     assert.deepEqual(await find('wei_'), ['wei_1']);
     for (const none of ['_', '%', '%ei', 'w_i', 'oanna']) assert.deepEqual(await find(none), []);
-    await refused(fixture.node.identity.searchUsers(caller, { query: 'a\0' }), 'BAD_TEXT');
+    await assertRejected(fixture.node.identity.searchUsers(caller, { query: 'a\0' }), 'BAD_TEXT');
   });
 
   it('are all listed by an empty search on a small server, but none on a large one', async () => {
-    const many = await fixture.bench.newDatabase();
-    const { identity } = await fixture.bench.node(many);
+    const many = await fixture.bench.createDatabase();
+    const { identity } = await fixture.bench.createNode(many);
     const people = await Promise.all(
       ['cy', 'ann', 'bob'].map((stem) =>
-        identity.signUp({ username: `${stem}.x`, password: PASSWORD }, HOME),
+        identity.signUp({ username: `${stem}.x`, password: PASSWORD }, CLIENT_ORIGIN),
       ),
     );
-    const caller = callerOf((people[0] ?? assert.fail()).tokens);
+    const caller = toCaller((people[0] ?? assert.fail()).tokens);
     const list = async (pageSize: number): Promise<string[]> =>
       (await identity.searchUsers(caller, { query: ' ', pageSize })).map((user) => user.username);
     assert.deepEqual(
@@ -152,19 +158,19 @@ describe('profiles on PostgreSQL', () => {
         ['ann.x', 'bob.x'],
       ],
     );
-    await fixture.bench.sql(
+    await fixture.bench.query(
       many,
       `insert into users select gen_random_uuid(), 'user' || n, '', 'person', '', 'user' || n, null,
         '', 'online', '', 'all', 'all', now(), now(), null, null, 1 from generate_series(1, 47) as n`,
     );
     assert.equal((await list(50)).length, 50);
-    await identity.signUp({ username: 'one.more', password: PASSWORD }, HOME);
+    await identity.signUp({ username: 'one.more', password: PASSWORD }, CLIENT_ORIGIN);
     assert.deepEqual([await list(50), await list(2)], [[], []]);
   });
 
   it('are searchable under a changed name, and hidden from search when suspended', async () => {
-    const ann = callerOf((await fixture.signUp('ann')).tokens);
-    const bob = callerOf((await fixture.signUp('bob')).tokens);
+    const ann = toCaller((await fixture.signUp('ann')).tokens);
+    const bob = toCaller((await fixture.signUp('bob')).tokens);
     const find = async (query: string): Promise<string[]> =>
       (await fixture.node.identity.searchUsers(bob, { query })).map((user) => user.username);
     await fixture.node.identity.updateMe(ann, { displayName: 'Ann Marie' });
@@ -173,7 +179,7 @@ describe('profiles on PostgreSQL', () => {
     await fixture.node.identity.updateMe(ann, { displayName: 'Curie', username: 'skl' });
     const now = [await find('marie'), await find('curie'), await find('ann'), await find('sk')];
     assert.deepEqual(now, [[], ['skl'], [], ['skl']]);
-    await fixture.bench.sql(
+    await fixture.bench.query(
       fixture.target,
       "update users set suspended_at = now() where username = 'skl'",
     );
@@ -182,7 +188,7 @@ describe('profiles on PostgreSQL', () => {
 
   it('are found however their names are typed', async () => {
     const make = (username: string, displayName: string): Promise<unknown> =>
-      fixture.node.identity.signUp({ username, password: PASSWORD, displayName }, HOME);
+      fixture.node.identity.signUp({ username, password: PASSWORD, displayName }, CLIENT_ORIGIN);
     await make('per1', 'Kadir Yıldız');
     await make('per2', 'Łukasz Groß');
     await make('per3', 'Søren Đorđević');
@@ -191,7 +197,7 @@ describe('profiles on PostgreSQL', () => {
     await make('per6', 'Jean-Luc Ruiz');
     await make('per7', 'मीरा');
     await make('per8', 'मोरे');
-    const caller = callerOf((await fixture.signUp('searcher')).tokens);
+    const caller = toCaller((await fixture.signUp('searcher')).tokens);
     for (const [query, ...found] of [
       ['yildiz', 'per1'],
       ['lukasz', 'per2'],
@@ -233,31 +239,31 @@ describe('profiles on PostgreSQL', () => {
         .slice(0, 100);
       const request = { username: `long${i}`, password: PASSWORD, displayName };
       assert.equal(
-        (await fixture.node.identity.signUp(request, HOME)).user.displayName,
+        (await fixture.node.identity.signUp(request, CLIENT_ORIGIN)).user.displayName,
         displayName,
       );
     }
   });
 
   it('are searched with index range scans, regardless of the number of users', async () => {
-    const many = await fixture.bench.newDatabase();
-    const { identity, stores } = await fixture.bench.node(many);
-    await fixture.bench.sql(
+    const many = await fixture.bench.createDatabase();
+    const { identity, stores } = await fixture.bench.createNode(many);
+    await fixture.bench.query(
       many,
       `insert into users select gen_random_uuid(), 'user' || n, '', 'person', 'Person ' || n,
           '', null, '', 'online', '', 'all', 'all', now(), now(),
           null, null, 1 from generate_series(1, 2000) as n`,
     );
-    await stores.catchUp(new AbortController().signal);
-    await fixture.bench.sql(many, 'analyze users; analyze user_words');
-    const values = searchValues('person 4', 50).map((value) =>
+    await stores.runBackfills(new AbortController().signal);
+    await fixture.bench.query(many, 'analyze users; analyze user_words');
+    const values = buildSearchValues('person 4', 50).map((value) =>
       Array.isArray(value) ? `array['${value.join("','")}']` : `'${String(value)}'`,
     );
     const text = values.reduce((sql, value, i) => sql.replaceAll(`$${i + 1}`, value), SEARCH.text);
     // With so few users, the planner prefers a sequential scan, so disable that. A query that has no usable index would
     // still fall back to a sequential scan.
-    await fixture.bench.sql(many, `alter database ${many.database} set enable_seqscan = off`);
-    const plan = JSON.stringify(await fixture.bench.sql(many, `explain ${text}`));
+    await fixture.bench.query(many, `alter database ${many.database} set enable_seqscan = off`);
+    const plan = JSON.stringify(await fixture.bench.query(many, `explain ${text}`));
     for (const index of [
       'users_username_bytes',
       'user_words_word',
@@ -267,7 +273,7 @@ describe('profiles on PostgreSQL', () => {
       assert.match(plan, new RegExp(index));
     assert.doesNotMatch(plan, /Seq Scan/);
     const request = { username: 'searcher', password: PASSWORD };
-    const caller = callerOf((await identity.signUp(request, HOME)).tokens);
+    const caller = toCaller((await identity.signUp(request, CLIENT_ORIGIN)).tokens);
     for (const query of ['PERSON 40', '40 person']) {
       const found = await identity.searchUsers(caller, { query });
       assert.deepEqual(
@@ -278,38 +284,38 @@ describe('profiles on PostgreSQL', () => {
   });
 
   it('are searchable for migrated accounts as for new ones, even if a process was killed during the migration', async () => {
-    const old = await fixture.bench.newDatabase();
-    const { identity, stores } = await fixture.bench.node(old);
+    const old = await fixture.bench.createDatabase();
+    const { identity, stores } = await fixture.bench.createNode(old);
     const request = { username: 'wei_1', password: PASSWORD, displayName: "王小明 O'Neill" };
-    const { tokens } = await identity.signUp(request, HOME);
-    await fixture.bench.sql(
+    const { tokens } = await identity.signUp(request, CLIENT_ORIGIN);
+    await fixture.bench.query(
       old,
       `insert into users select gen_random_uuid(), 'old' || n, '', 'person', 'Łukasz ' || n,
           'old' || n || ' łukasz ' || n, null, '', 'online', '', 'all', 'all', now(), now(),
           null, null, 1 from generate_series(1, 1200) as n`,
     );
     const words = (): Promise<unknown> =>
-      fixture.bench.sql(
+      fixture.bench.query(
         old,
         "select word from user_words join users using (user_id) where username = 'wei_1' order by word",
       );
     const kept = await words();
     // Recreate the state that the previous version left behind.
     const before = USER_WORDS.sql.slice(USER_WORDS.sql.indexOf('insert into'));
-    await fixture.bench.sql(old, `delete from user_words; ${before}`);
+    await fixture.bench.query(old, `delete from user_words; ${before}`);
     assert.notDeepEqual(await words(), kept);
     const find = async (query: string): Promise<number> =>
-      (await identity.searchUsers(callerOf(tokens), { query })).length;
+      (await identity.searchUsers(toCaller(tokens), { query })).length;
     assert.deepEqual(
       [await find('小明'), await find('oneill'), await find('lukasz 1200')],
       [1, 0, 0],
     );
     const killed = new AbortController();
     const position = async (): Promise<Record<string, unknown> | undefined> =>
-      (await fixture.bench.sql(old, 'select position, finished_at from backfills'))[0];
+      (await fixture.bench.query(old, 'select position, finished_at from backfills'))[0];
     // The last batch blocks on this row, so the kill cannot come too late.
     const release = await held(old, 'select from users order by user_id desc limit 1 for update');
-    const first = stores.catchUp(killed.signal);
+    const first = stores.runBackfills(killed.signal);
     while ((await position()) === undefined);
     killed.abort();
     await first;
@@ -317,7 +323,7 @@ describe('profiles on PostgreSQL', () => {
     assert.equal((await position())?.['finished_at'], null);
     // The database may briefly keep holding the killed process's lock.
     while ((await position())?.['finished_at'] === null)
-      await Promise.all([1, 2].map(() => stores.catchUp(new AbortController().signal)));
+      await Promise.all([1, 2].map(() => stores.runBackfills(new AbortController().signal)));
     assert.deepEqual(await words(), kept);
     assert.deepEqual(
       [await find('小明'), await find('oneill'), await find('lukasz 1200')],
@@ -326,49 +332,52 @@ describe('profiles on PostgreSQL', () => {
   });
 
   it('keep a name that changes during the migration of old accounts, even if a connection drops', async () => {
-    const old = await fixture.bench.newDatabase();
-    const { identity, stores } = await fixture.bench.node(old);
+    const old = await fixture.bench.createDatabase();
+    const { identity, stores } = await fixture.bench.createNode(old);
     const names = { username: 'wei_1', displayName: 'Łukasz' };
-    await identity.signUp({ ...names, password: PASSWORD }, HOME);
+    await identity.signUp({ ...names, password: PASSWORD }, CLIENT_ORIGIN);
     const commit = await held(
       old,
       `update users set display_name = 'Nora', search_text = 'wei_1 nora', version = version + 1;
         delete from user_words where word = 'lukasz'; insert into user_words select user_id, 'nora' from users`,
     );
     const atWork = (what: string): Promise<Record<string, unknown>[]> =>
-      fixture.bench.sql(old, `select pid from pg_stat_activity where state = 'active' and ${what}`);
+      fixture.bench.query(
+        old,
+        `select pid from pg_stat_activity where state = 'active' and ${what}`,
+      );
     const began = async (what: string): Promise<unknown> => {
       for (;;) for (const { pid } of await atWork(what)) return pid;
     };
-    const caughtUp = stores.catchUp(new AbortController().signal);
+    const caughtUp = stores.runBackfills(new AbortController().signal);
     const waits = "wait_event_type = 'Lock'";
     const broken = String(await began(waits));
-    await fixture.bench.sql(old, `select pg_terminate_backend(${broken})`);
+    await fixture.bench.query(old, `select pg_terminate_backend(${broken})`);
     await began(`${waits} and pid <> ${broken}`);
     await Promise.all([commit(), caughtUp]);
     const found =
       'select search_text, word from users join user_words using (user_id) order by word';
     assert.deepEqual(
-      (await fixture.bench.sql(old, found)).map((row) => [row['search_text'], row['word']]),
+      (await fixture.bench.query(old, found)).map((row) => [row['search_text'], row['word']]),
       ['1', 'nora', 'wei1'].map((word) => ['wei_1 nora', word]),
     );
   });
 
   it('R126 store the status with the account, and show invisible users as offline', async () => {
-    const ann = callerOf((await fixture.signUp('ann')).tokens);
-    const bob = callerOf((await fixture.signUp('bob')).tokens);
+    const ann = toCaller((await fixture.signUp('ann')).tokens);
+    const bob = toCaller((await fixture.signUp('bob')).tokens);
     await fixture.node.identity.setStatus(ann, { status: 'away', statusText: 'lunch' });
     const seen = await fixture.node.identity.getStatus(bob, ann.userId);
     assert.deepEqual(seen, { userId: ann.userId, status: 'away', statusText: 'lunch' });
     await fixture.node.identity.setStatus(ann, { status: 'invisible' });
     assert.equal((await fixture.node.identity.getStatus(bob, ann.userId)).status, 'offline');
     assert.equal((await fixture.node.identity.getStatus(ann, 'me')).status, 'invisible');
-    await refused(fixture.node.identity.setStatus(ann, { status: 'gone' }), 'UNKNOWN_FIELD');
+    await assertRejected(fixture.node.identity.setStatus(ann, { status: 'gone' }), 'UNKNOWN_FIELD');
   });
 
   it('are fetched by id, 200 at a time, omitting unknown users', async () => {
     const { tokens } = await fixture.signUp('ann');
-    const caller = callerOf(tokens);
+    const caller = toCaller(tokens);
     const nobody = newUserId(1);
     const users = await fixture.node.identity.getUsers(caller, [
       tokens.userId,
@@ -379,10 +388,15 @@ describe('profiles on PostgreSQL', () => {
       users.map((user) => user.userId),
       [tokens.userId],
     );
-    await refused(fixture.node.identity.getUsers(caller, Array(201).fill(nobody)), 'BAD_FIELD');
-    await refused(fixture.node.identity.getUsers(caller, ['usr_1']), 'BAD_ID');
-    await refused(fixture.node.identity.getUser(caller, nobody), 'USER_UNKNOWN');
-    assert.deepEqual(await fixture.node.identity.unknownUsers([tokens.userId, nobody]), [nobody]);
-    assert.deepEqual(await fixture.node.identity.unknownUsers([tokens.userId]), []);
+    await assertRejected(
+      fixture.node.identity.getUsers(caller, Array(201).fill(nobody)),
+      'BAD_FIELD',
+    );
+    await assertRejected(fixture.node.identity.getUsers(caller, ['usr_1']), 'BAD_ID');
+    await assertRejected(fixture.node.identity.getUser(caller, nobody), 'USER_UNKNOWN');
+    assert.deepEqual(await fixture.node.identity.findUnknownUsers([tokens.userId, nobody]), [
+      nobody,
+    ]);
+    assert.deepEqual(await fixture.node.identity.findUnknownUsers([tokens.userId]), []);
   });
 });

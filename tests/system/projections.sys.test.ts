@@ -8,7 +8,7 @@ import { call } from '../../bench/accounts.ts';
 import { decodeId, encodeUuid, type IdPrefix } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { truncate } from '../../core/texts.ts';
-import { runningPostgres } from '../../server/postgres/embedded-postgres.ts';
+import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
 import { previewSql } from '../../services/projections/table-definitions.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { ServerUnderTest } from './server-under-test.ts';
@@ -41,7 +41,8 @@ describe('tables in PostgreSQL (R150-R160)', () => {
   }
 
   async function sql(text: string, values: unknown[] = []): Promise<Json[]> {
-    const connection = runningPostgres(server.dataDir) ?? assert.fail('PostgreSQL does not run');
+    const connection =
+      findRunningPostgres(server.dataDir) ?? assert.fail('PostgreSQL does not run');
     const client = new pg.Client({ ...connection, password: connection.password.reveal() });
     await client.connect();
     try {
@@ -210,7 +211,7 @@ describe('tables in PostgreSQL (R150-R160)', () => {
   });
 
   it('catch up after a PostgreSQL outage, during which chat keeps working', async () => {
-    const postmaster = server.postmasterPid() ?? assert.fail('PostgreSQL does not run');
+    const postmaster = server.readPostmasterPid() ?? assert.fail('PostgreSQL does not run');
     process.kill(postmaster, 'SIGKILL');
     await ask('ana', 'POST /messages', { group_id: group, content: 'still here' });
     await shows(group, 'ahoy sent', 'still here sent');

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
-import { SILENT } from '../../core/observe.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
 import { encodeId } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { codecOf } from '../../proto/codec.ts';
+import { getCodec } from '../../proto/codec.ts';
 import {
   JournalAnswerSchema,
   StandingAnswerSchema,
@@ -16,14 +16,14 @@ import { Database } from '../../services/database/database.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import { ProjectedTables } from '../../services/projections/projected-tables.ts';
 import { Projector } from '../../services/projections/projector.ts';
-import { IdentityBench } from './identity-bench.ts';
-import { StandingDatabase } from './standing-database.ts';
+import { IdentityFixture } from './identity-bench.ts';
+import { StallingDatabase } from './standing-database.ts';
 import type { BrokerJournal } from '../../services/consumers/broker-queries.ts';
 
 const answers = {
-  journal: codecOf(JournalAnswerSchema),
-  stored: codecOf(StoredAnswerSchema),
-  standing: codecOf(StandingAnswerSchema),
+  journal: getCodec(JournalAnswerSchema),
+  stored: getCodec(StoredAnswerSchema),
+  standing: getCodec(StandingAnswerSchema),
 };
 
 /** A single shard with one message per conversation. */
@@ -43,7 +43,7 @@ class WrittenJournal implements BrokerJournal {
     this.#changedAt.set(conversation, ++this.index);
   }
 
-  changes: BrokerJournal['changes'] = async (shard, after) => {
+  readChanges: BrokerJournal['readChanges'] = async (shard, after) => {
     if (shard === this.away) throw new ParleyError('SHARD_UNAVAILABLE', 'nobody leads it');
     const changed = [...this.#changedAt].filter(([, index]) => index > after);
     const conversations = Buffer.concat(changed.map(([number]) => idOf(number)));
@@ -91,7 +91,7 @@ function idOf(number: number): Uint8Array {
 }
 
 describe('populating tables', () => {
-  const bench = new IdentityBench();
+  const bench = new IdentityFixture();
   const open: { projector: Projector; tables: ProjectedTables }[] = [];
   let target: DatabaseTarget;
   let journal: WrittenJournal;
@@ -99,8 +99,8 @@ describe('populating tables', () => {
   before(() => bench.start());
   after(() => bench.stop());
   beforeEach(async () => {
-    target = await bench.newDatabase();
-    await bench.node(target);
+    target = await bench.createDatabase();
+    await bench.createNode(target);
     journal = new WrittenJournal();
   });
   afterEach(async () => {
@@ -112,8 +112,8 @@ describe('populating tables', () => {
 
   function fill(holder = 'one', shards = 1): ProjectedTables {
     const tables = new ProjectedTables(new Database({ target, poolMax: 2 }), holder);
-    const names = (): Promise<never[]> => Promise.resolve([]);
-    const common = { names, clock: REAL_CLOCK, timers: REAL_TIMERS, log: SILENT };
+    const getProfiles = (): Promise<never[]> => Promise.resolve([]);
+    const common = { getProfiles, clock: REAL_CLOCK, timers: REAL_TIMERS, log: NOOP_LOGGER };
     const projector = new Projector({ tables, journal, shards, ...common });
     projector.start();
     open.push({ projector, tables });
@@ -122,7 +122,7 @@ describe('populating tables', () => {
 
   async function contents(): Promise<string> {
     const rows = await bench
-      .sql(target, 'select content from parley_tables.messages order by message_id')
+      .query(target, 'select content from parley_tables.messages order by message_id')
       .catch(() => []);
     return rows.map(({ content }) => content).join();
   }
@@ -151,11 +151,11 @@ describe('populating tables', () => {
   });
 
   it('continues on another server when one stalls in the middle of a write', async () => {
-    const database = new StandingDatabase({ target, poolMax: 1 });
+    const database = new StallingDatabase({ target, poolMax: 1 });
     const one = new ProjectedTables(database, 'one');
     await one.prepare();
     const held = (await one.hold(undefined)) ?? assert.fail('no lease');
-    const stands = database.standStill();
+    const stands = database.stallBeforeCommit();
     const late = assert.rejects(one.open(held), { reason: 'BACKEND_UNAVAILABLE' });
     const goOn = await stands;
     journal.write(1, 'meanwhile');
@@ -204,7 +204,7 @@ describe('populating tables', () => {
     await first?.tables.stop();
     journal.write(2, 'two');
     await shows('one,two');
-    const [row] = await bench.sql(target, 'select holder from parley_tables.projection');
+    const [row] = await bench.query(target, 'select holder from parley_tables.projection');
     assert.equal(row?.['holder'], 'two');
   });
 });

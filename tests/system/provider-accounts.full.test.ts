@@ -3,18 +3,18 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ParleyError } from '../../core/errors.ts';
 import type { IdentitySlice } from '../../server/config/config-slices.ts';
-import type { SignedIn } from '../../services/identity/contract.ts';
+import type { SignInResult } from '../../services/identity/contract.ts';
 import {
   ProviderAccounts,
-  usernameFrom,
+  deriveUsername,
   type ProviderRules,
 } from '../../services/identity/sign-in/provider-accounts.ts';
-import type { ProviderPerson } from '../../services/identity/sign-in/provider.ts';
-import { freshIdentity, HOME, PASSWORD } from './fresh-identity.ts';
-import { callerOf, type Node } from './identity-bench.ts';
-import { refused } from './refusal.ts';
+import type { ProviderUser } from '../../services/identity/sign-in/provider.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './fresh-identity.ts';
+import { toCaller, type Node } from './identity-bench.ts';
+import { assertRejected } from './refusal.ts';
 
-const ADA: ProviderPerson = {
+const ADA: ProviderUser = {
   subject: 'https://login.example.org 17',
   username: 'ada',
   displayName: 'Ada Lund',
@@ -24,7 +24,7 @@ const ADA: ProviderPerson = {
 };
 
 describe('accounts from an identity provider', () => {
-  const fresh = freshIdentity();
+  const fresh = useFreshIdentity();
   const given: string[] = [];
   const accounts = (rules: Partial<ProviderRules> = {}): ProviderAccounts =>
     new ProviderAccounts({
@@ -32,8 +32,8 @@ describe('accounts from an identity provider', () => {
       store: fresh.stores.signIn,
       roles: fresh.stores.administration,
       clock: fresh.node.clock,
-      onRole: (_user, role) => void given.push(role),
-      onMade: () => undefined,
+      onRoleChanged: (_user, role) => void given.push(role),
+      onCreated: () => undefined,
       revokeSessions: () => Promise.resolve(),
       onSessionsRevoked: () => undefined,
       rules: {
@@ -46,21 +46,24 @@ describe('accounts from an identity provider', () => {
         ...rules,
       },
     });
-  const refusal = async (work: Promise<unknown>): Promise<string> =>
+  const rejection = async (work: Promise<unknown>): Promise<string> =>
     work.then(
       () => 'none',
       ({ reason }: ParleyError) => reason,
     );
 
   const nodeWith = (settings: Partial<IdentitySlice>): Promise<Node> =>
-    fresh.bench.nodeOn(fresh.stores, { publicUrl: 'https://chat.example.org', ...settings });
+    fresh.bench.createNodeOnPool(fresh.stores, {
+      publicUrl: 'https://chat.example.org',
+      ...settings,
+    });
   /** Runs a complete sign-in in which the provider returns this user. */
-  async function signIn({ identity }: Node, person: ProviderPerson): Promise<SignedIn> {
-    fresh.bench.providerPerson = person;
+  async function signIn({ identity }: Node, user: ProviderUser): Promise<SignInResult> {
+    fresh.bench.providerPerson = user;
     const returnUrl = 'https://chat.example.org/sign-in';
     const { ticket } = await identity.signIn.beginProvider({ returnUrl });
     const request = { ticket, returnedUrl: returnUrl, inviteCode: '', code: '', passkey: '' };
-    return identity.signIn.continueSignIn(request, HOME);
+    return identity.signIn.continueSignIn(request, CLIENT_ORIGIN);
   }
 
   it('grant nothing to a user who takes the username of an admin who has not signed in yet', async () => {
@@ -71,7 +74,7 @@ describe('accounts from an identity provider', () => {
       [bySso, 'boss.one'],
       [byPassword, 'boss.two'],
     ] as const) {
-      await node.identity.updateMe(callerOf(tokens), { username });
+      await node.identity.updateMe(toCaller(tokens), { username });
       const admin = await signIn(node, { ...ADA, subject: username, username });
       assert.notEqual(admin.user.userId, tokens.userId);
       const [row] = await fresh.stores.accounts.findAccounts([tokens.userId]);
@@ -81,7 +84,10 @@ describe('accounts from an identity provider', () => {
 
   it('are not linked by a username that was registered while linking was enabled', async () => {
     const node = await nodeWith({ oidcLink: 'username' });
-    const { user } = await node.identity.signUp({ username: 'ada', password: PASSWORD }, HOME);
+    const { user } = await node.identity.signUp(
+      { username: 'ada', password: PASSWORD },
+      CLIENT_ORIGIN,
+    );
     assert.notEqual((await signIn(node, ADA)).user.userId, user.userId);
   });
 
@@ -104,11 +110,11 @@ describe('accounts from an identity provider', () => {
 
   it('revoke earlier sessions on linking, but not on later sign-ins', async () => {
     const { tokens } = await fresh.signUp('ada');
-    await fresh.node.identity.updateMe(callerOf(tokens), { username: 'ada', displayName: 'Ada' });
+    await fresh.node.identity.updateMe(toCaller(tokens), { username: 'ada', displayName: 'Ada' });
     const node = await nodeWith({ oidcLink: 'username' });
     const first = await signIn(node, ADA);
     assert.equal(first.user.userId, tokens.userId);
-    await refused(node.identity.refresh(tokens.refreshToken), 'SESSION_REVOKED');
+    await assertRejected(node.identity.refresh(tokens.refreshToken), 'SESSION_REVOKED');
     await signIn(node, ADA);
     await node.identity.refresh(first.tokens.refreshToken);
   });
@@ -125,8 +131,8 @@ describe('accounts from an identity provider', () => {
   it('revoke the sessions on all devices after a rejected sign-in', async () => {
     const node = await nodeWith({ oidcRequiredGroup: 'crew' });
     const { tokens } = await signIn(node, ADA);
-    await refused(signIn(node, { ...ADA, groups: [] }), 'NOT_ADMITTED');
-    await refused(node.identity.refresh(tokens.refreshToken), 'SESSION_REVOKED');
+    await assertRejected(signIn(node, { ...ADA, groups: [] }), 'NOT_ADMITTED');
+    await assertRejected(node.identity.refresh(tokens.refreshToken), 'SESSION_REVOKED');
     assert.deepEqual(
       node.revoked.map(({ sessionId }) => sessionId),
       [tokens.sessionId],
@@ -139,10 +145,10 @@ describe('accounts from an identity provider', () => {
     const node = await nodeWith({ signupDomains: ['example.org'] });
     const ada = { ...ADA, email: 'ada@example.org', isEmailVerified: true };
     for (const hostedDomain of ['', 'other.example'])
-      await refused(signIn(node, { ...ada, hostedDomain }), 'NOT_ADMITTED');
+      await assertRejected(signIn(node, { ...ada, hostedDomain }), 'NOT_ADMITTED');
     const { tokens } = await signIn(node, { ...ada, hostedDomain: 'example.org' });
-    await refused(signIn(node, { ...ada, hostedDomain: '' }), 'NOT_ADMITTED');
-    await refused(node.identity.refresh(tokens.refreshToken), 'SESSION_REVOKED');
+    await assertRejected(signIn(node, { ...ada, hostedDomain: '' }), 'NOT_ADMITTED');
+    await assertRejected(node.identity.refresh(tokens.refreshToken), 'SESSION_REVOKED');
     await signIn(await nodeWith({}), { ...ada, hostedDomain: '' });
   });
 
@@ -150,7 +156,8 @@ describe('accounts from an identity provider', () => {
     const { user } = await fresh.signUp('kai');
     const linking = accounts({ oidcLink: 'username', oidcUsernameDomain: 'Contoso.example' });
     const isLinked = async (username: string): Promise<boolean> =>
-      (await linking.accountOf({ ...ADA, subject: username, username }, '')).userId === user.userId;
+      (await linking.resolveAccount({ ...ADA, subject: username, username }, '')).userId ===
+      user.userId;
     for (const other of [
       'kai',
       'kai@other.example',
@@ -166,19 +173,21 @@ describe('accounts from an identity provider', () => {
   it('neither gain nor lose anything from a sign-in with unknown groups', async () => {
     const unknown = { ...ADA, groups: undefined };
     const node = await nodeWith({ oidcAdminGroup: 'crew' });
-    const roleAfter = async (person: ProviderPerson): Promise<string | undefined> => {
-      const { userId } = (await signIn(node, person)).tokens;
+    const roleAfter = async (user: ProviderUser): Promise<string | undefined> => {
+      const { userId } = (await signIn(node, user)).tokens;
       return (await fresh.stores.accounts.findAccounts([userId]))[0]?.role;
     };
     assert.deepEqual([await roleAfter(unknown), await roleAfter(ADA)], ['', 'admin']);
     const strict = await nodeWith({ oidcAdminGroup: 'crew', oidcRequiredGroup: 'crew' });
-    await refused(signIn(strict, unknown), 'NOT_ADMITTED');
+    await assertRejected(signIn(strict, unknown), 'NOT_ADMITTED');
     assert.deepEqual(strict.revoked, []);
     assert.equal(await roleAfter(unknown), 'admin');
   });
 
   it('are created only once for a concurrent first sign-in on two devices', async () => {
-    const made = await Promise.all(Array.from({ length: 6 }, () => accounts().accountOf(ADA, '')));
+    const made = await Promise.all(
+      Array.from({ length: 6 }, () => accounts().resolveAccount(ADA, '')),
+    );
     assert.equal(new Set(made.map(({ userId }) => userId)).size, 1);
     assert.equal((await fresh.stores.administration.countUsers()).total, 1);
     const [row] = made;
@@ -187,50 +196,57 @@ describe('accounts from an identity provider', () => {
 
   it('get a number appended to a taken name, leaving the existing account with its owner', async () => {
     const { user } = await fresh.signUp('ada');
-    const row = await accounts().accountOf(ADA, '');
+    const row = await accounts().resolveAccount(ADA, '');
     assert.equal(row.username, 'ada2');
     assert.notEqual(row.userId, user.userId);
   });
 
   it('are linked by username only if the operator enables it', async () => {
     const { user } = await fresh.signUp('ada');
-    const linked = await accounts({ oidcLink: 'username' }).accountOf(ADA, '');
+    const linked = await accounts({ oidcLink: 'username' }).resolveAccount(ADA, '');
     assert.equal(linked.userId, user.userId);
-    const again = await accounts().accountOf({ ...ADA, username: 'ada.renamed' }, '');
+    const again = await accounts().resolveAccount({ ...ADA, username: 'ada.renamed' }, '');
     assert.equal(again.userId, user.userId, 'the link holds, whatever the person is called later');
   });
 
   it('are subject to the same sign-up rules as other accounts', async () => {
-    assert.equal(await refusal(accounts({ signup: 'closed' }).accountOf(ADA, '')), 'SIGNUP_CLOSED');
+    assert.equal(
+      await rejection(accounts({ signup: 'closed' }).resolveAccount(ADA, '')),
+      'SIGNUP_CLOSED',
+    );
     const invited = accounts({ signup: 'invite' });
-    assert.equal(await refusal(invited.accountOf(ADA, '')), 'SIGNUP_CLOSED');
+    assert.equal(await rejection(invited.resolveAccount(ADA, '')), 'SIGNUP_CLOSED');
     const code = await fresh.node.identity.createSignupCode(1);
-    const { userId } = await invited.accountOf(ADA, code);
-    assert.equal((await invited.accountOf(ADA, '')).userId, userId);
+    const { userId } = await invited.resolveAccount(ADA, code);
+    assert.equal((await invited.resolveAccount(ADA, '')).userId, userId);
     const bo = { ...ADA, subject: 'https://login.example.org 18' };
-    assert.equal(await refusal(invited.accountOf(bo, code)), 'SIGNUP_CLOSED', 'it was good once');
+    assert.equal(
+      await rejection(invited.resolveAccount(bo, code)),
+      'SIGNUP_CLOSED',
+      'it was good once',
+    );
     const others = accounts({ oidcRequiredGroup: 'captains' });
-    assert.equal(await refusal(others.accountOf(ADA, '')), 'NOT_ADMITTED');
+    assert.equal(await rejection(others.resolveAccount(ADA, '')), 'NOT_ADMITTED');
   });
 
   it('gain and lose the admin role with the operator group, and keep it if no group is configured', async () => {
     const rules = { oidcAdminGroup: 'crew' };
-    assert.equal((await accounts(rules).accountOf(ADA, '')).role, 'admin');
-    assert.equal((await accounts().accountOf({ ...ADA, groups: [] }, '')).role, 'admin');
-    assert.equal((await accounts(rules).accountOf({ ...ADA, groups: [] }, '')).role, '');
+    assert.equal((await accounts(rules).resolveAccount(ADA, '')).role, 'admin');
+    assert.equal((await accounts().resolveAccount({ ...ADA, groups: [] }, '')).role, 'admin');
+    assert.equal((await accounts(rules).resolveAccount({ ...ADA, groups: [] }, '')).role, '');
     assert.deepEqual(given, ['admin', '']);
   });
 
   it('lose the admin role when they are no longer admitted', async () => {
-    const { userId } = await accounts({ oidcAdminGroup: 'crew' }).accountOf(ADA, '');
+    const { userId } = await accounts({ oidcAdminGroup: 'crew' }).resolveAccount(ADA, '');
     const stricter = accounts({ oidcAdminGroup: 'crew', oidcRequiredGroup: 'others' });
-    assert.equal(await stricter.turnAway(ADA), userId);
-    assert.equal((await accounts().accountOf(ADA, '')).role, '');
+    assert.equal(await stricter.revokeIfRejected(ADA), userId);
+    assert.equal((await accounts().resolveAccount(ADA, '')).role, '');
   });
 
   it('derive usernames from the names that the provider supplies', () => {
-    const named = (more: Partial<ProviderPerson>): string =>
-      usernameFrom({ ...ADA, username: '', displayName: '', ...more });
+    const named = (more: Partial<ProviderUser>): string =>
+      deriveUsername({ ...ADA, username: '', displayName: '', ...more });
     assert.equal(named({ username: 'Ada.Lund@example.org' }), 'ada.lund');
     assert.equal(named({ username: 'al', email: 'ada@example.org' }), 'ada');
     assert.equal(named({ displayName: 'Jörg Weiß' }), 'jorg.weiss');

@@ -19,11 +19,11 @@ import {
 } from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
 import { after, before, describe, it } from 'mocha';
-import { ruleOf, type Reason } from '../../core/errors.ts';
-import { freePort } from '../../core/testing/free-port.ts';
+import { getReasonRule, type Reason } from '../../core/errors.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
-import { people } from './conformance/accounts.ts';
-import { ownServer } from './conformance/shared-server.ts';
+import { createUsers } from './conformance/accounts.ts';
+import { useDedicatedServer } from './conformance/shared-server.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const MESSAGES = 10_000;
@@ -61,9 +61,9 @@ interface BrokerClient extends Client {
 describe('retries of broker.v1.Publish', () => {
   const settings: Record<string, string> = {};
   before(async () => {
-    settings['PARLEY_GRPC_PORT'] = String(await freePort());
+    settings['PARLEY_GRPC_PORT'] = String(await findFreePort());
   });
-  const server = ownServer(settings);
+  const server = useDedicatedServer(settings);
   const metadata = new Metadata({ waitForReady: true });
   let client: BrokerClient;
 
@@ -92,7 +92,7 @@ describe('retries of broker.v1.Publish', () => {
       const { commit, error } = answer as Answer;
       const { clientMessageId } = open[answered++]?.send ?? assert.fail('one answer too many');
       if (commit !== undefined) commits.set(clientMessageId, commit);
-      else assert.match(ruleOf(error?.info.reason ?? 'INVARIANT').retry, /^(wait|backoff)$/);
+      else assert.match(getReasonRule(error?.info.reason ?? 'INVARIANT').retry, /^(wait|backoff)$/);
       if (cut !== undefined && answered === ANSWERS_PER_STREAM) return void (await cut(stream));
     }
     assert.equal(cut, undefined, 'the stream ended before it was cut');
@@ -111,7 +111,7 @@ describe('retries of broker.v1.Publish', () => {
   }
 
   it('10,000 pipelined publishes over a stream that is cut 50 times, once by kill -9, produce exactly 10,000 messages', async () => {
-    const [shop, customer] = await people(server().url, 2);
+    const [shop, customer] = await createUsers(server().url, 2);
     assert.ok(shop !== undefined && customer !== undefined);
     const requests = Array.from({ length: MESSAGES }, (_, i) => ({
       as: shop.userId,

@@ -6,15 +6,15 @@ import { nodeWebSocket } from '@parley/sdk/node';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
-import { WebPushStandIn } from '../../services/push/testing/web-push-stand-in.ts';
-import { Somebody } from './push-people.ts';
+import { FakeWebPush } from '../../services/push/testing/web-push-stand-in.ts';
+import { RestUser } from './push-people.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const MEMBERS = 50;
 const ONLINE = 30;
 
 describe('a message to a group of 50 with 30 members online', () => {
-  const service = new WebPushStandIn();
+  const service = new FakeWebPush();
   const server = new ServerUnderTest({ env: { PARLEY_PUSH_PRIVATE: 'on' } });
   const clients: Client[] = [];
 
@@ -30,12 +30,12 @@ describe('a message to a group of 50 with 30 members online', () => {
 
   it('reaches 30 members immediately and notifies the other 20', async () => {
     const people = await Promise.all(
-      Array.from({ length: MEMBERS }, (_, i) => new Somebody(server.url, `member${i}`).signUp()),
+      Array.from({ length: MEMBERS }, (_, i) => new RestUser(server.url, `member${i}`).signUp()),
     );
     const endpoints = await Promise.all(
       people.map(async (person) => {
         const subscription = service.subscribe();
-        await person.register(subscription);
+        await person.registerPush(subscription);
         return subscription.endpoint;
       }),
     );
@@ -43,7 +43,7 @@ describe('a message to a group of 50 with 30 members online', () => {
     assert.ok(ana !== undefined);
     const members = people.slice(1).map(({ userId }) => userId);
     const made = { requestId: randomUUID(), name: 'Fifty', members };
-    const { conversationId } = await ana.ask('POST', '/v1/conversations', made);
+    const { conversationId } = await ana.request('POST', '/v1/conversations', made);
     const got = new Set<string>();
     for (const { token, userId, deviceId } of people.slice(0, ONLINE)) {
       const client = createClient({
@@ -58,20 +58,20 @@ describe('a message to a group of 50 with 30 members online', () => {
         timeoutMs: 60_000,
       });
     }
-    await ana.write(String(conversationId), 'land in sight');
+    await ana.sendText(String(conversationId), 'land in sight');
     await waitFor(() => got.size >= ONLINE - 1, 'the message at all who are there');
     await waitFor(() => service.taken.length >= MEMBERS - ONLINE, 'the notifications');
     // A connected device that does not acknowledge a message is notified after a grace period. Once that has happened
     // for a later message, the grace period for the group message has also expired.
-    const sleeper = await new Somebody(server.url, 'sleeper').signUp();
+    const sleeper = await new RestUser(server.url, 'sleeper').signUp();
     const sentinel = service.subscribe();
-    await sleeper.register(sentinel);
+    await sleeper.registerPush(sentinel);
     const socket = new TestClient({
       url: `${server.url.replace('http', 'ws')}/v1/ws`,
       format: 'json',
     });
     await socket.hello(sleeper.token);
-    await ana.write(`direct:${sleeper.userId}`, 'wake up');
+    await ana.sendText(`direct:${sleeper.userId}`, 'wake up');
     await waitFor(
       () => service.taken.some(({ endpoint }) => endpoint === sentinel.endpoint),
       'the sentinel notification',

@@ -10,8 +10,8 @@ import { after, before, describe, it } from 'mocha';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { WebPushStandIn } from '../../services/push/testing/web-push-stand-in.ts';
-import { Somebody, type Json } from './push-people.ts';
+import { FakeWebPush } from '../../services/push/testing/web-push-stand-in.ts';
+import { RestUser, type Json } from './push-people.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const PAIRS = 8;
@@ -21,8 +21,8 @@ const MESSAGES_BETWEEN_KILLS = 8;
 const SETTLED_MS = 120_000;
 
 interface Pair {
-  readonly writer: Somebody;
-  readonly reader: Somebody;
+  readonly writer: RestUser;
+  readonly reader: RestUser;
   readonly endpoint: string;
   /** Whether the recipient reads incoming messages on another device. */
   readonly isReading: boolean;
@@ -33,7 +33,7 @@ interface Pair {
 }
 
 describe('notifications from a server that is killed under load', () => {
-  const service = new WebPushStandIn();
+  const service = new FakeWebPush();
   const server = new ServerUnderTest({ env: { PARLEY_PUSH_PRIVATE: 'on' } });
   const pairs: Pair[] = [];
   let isOver = false;
@@ -42,10 +42,10 @@ describe('notifications from a server that is killed under load', () => {
     await service.start();
     await server.start();
     for (let i = 0; i < PAIRS; i++) {
-      const writer = await new Somebody(server.url, `writer${i}`).signUp();
-      const reader = await new Somebody(server.url, `reader${i}`).signUp();
+      const writer = await new RestUser(server.url, `writer${i}`).signUp();
+      const reader = await new RestUser(server.url, `reader${i}`).signUp();
       const subscription = service.subscribe();
-      await reader.register(subscription);
+      await reader.registerPush(subscription);
       const { endpoint } = subscription;
       const isReading = i % 2 === 1;
       const at = { conversationId: '', last: 0, readThrough: 0 };
@@ -73,13 +73,13 @@ describe('notifications from a server that is killed under load', () => {
     while (!isOver) {
       const id = randomUUID();
       const to = `direct:${pair.reader.userId}`;
-      const sent = await answered(() => pair.writer.write(to, id, id));
+      const sent = await answered(() => pair.writer.sendText(to, id, id));
       pair.conversationId = String(sent['conversationId']);
       pair.last = Number(sent['sequence']);
       if (pair.isReading) {
         const { conversationId, last: sequence } = pair;
         const read = [{ conversationId, sequence }];
-        await answered(() => pair.reader.ask('POST', '/v1/receipts', { read }));
+        await answered(() => pair.reader.request('POST', '/v1/receipts', { read }));
         pair.readThrough = sequence;
       }
       await deliberatePause(150 + 20 * pairs.indexOf(pair), 'paces the load');
@@ -122,7 +122,7 @@ describe('notifications from a server that is killed under load', () => {
     await newestNotified();
     // Send one more round, whose notifications arrive after any that are still in flight.
     for (const pair of away) {
-      const sent = await answered(() => pair.writer.write(pair.conversationId, 'last'));
+      const sent = await answered(() => pair.writer.sendText(pair.conversationId, 'last'));
       pair.last = Number(sent['sequence']);
     }
     await newestNotified();

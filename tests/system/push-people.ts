@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 
 export type Json = Record<string, unknown>;
 
-export class Somebody {
+export class RestUser {
   readonly name: string;
   readonly #url: string;
   token = '';
@@ -17,13 +17,18 @@ export class Somebody {
 
   async signUp(): Promise<this> {
     const body = { username: this.name, password: 'a long password', displayName: this.name };
-    const { tokens } = await this.ask('POST', '/v1/auth/signup', body);
+    const { tokens } = await this.request('POST', '/v1/auth/signup', body);
     const { accessToken, userId, deviceId } = tokens as Record<string, string>;
     Object.assign(this, { token: accessToken, userId, deviceId });
     return this;
   }
 
-  async ask(method: string, path: string, body?: Json, token: string = this.token): Promise<Json> {
+  async request(
+    method: string,
+    path: string,
+    body?: Json,
+    token: string = this.token,
+  ): Promise<Json> {
     const response = await fetch(this.#url + path, {
       method,
       headers: {
@@ -37,14 +42,14 @@ export class Somebody {
   }
 
   /** Sends with the same `clientMessageId` are treated as the same message. */
-  write(to: string, body: string, clientMessageId: string = randomUUID()): Promise<Json> {
+  sendText(to: string, body: string, clientMessageId: string = randomUUID()): Promise<Json> {
     const content = { message: { text: { body } } };
     const path = `/v1/conversations/${to}/messages`;
-    return this.ask('POST', path, { clientMessageId, body: content });
+    return this.request('POST', path, { clientMessageId, body: content });
   }
 
-  register(subscription: object, preview = 'full', provider = 'webpush'): Promise<Json> {
+  registerPush(subscription: object, preview = 'full', provider = 'webpush'): Promise<Json> {
     const push = { provider, token: JSON.stringify(subscription), preview };
-    return this.ask('PATCH', `/v1/devices/${this.deviceId}`, { push });
+    return this.request('PATCH', `/v1/devices/${this.deviceId}`, { push });
   }
 }

@@ -7,14 +7,14 @@ import { SubjectAlternativeNameExtension, X509CertificateGenerator } from '@pecu
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
-import { pemOf } from '../../server/links/node-certificates.ts';
+import { exportPem } from '../../server/links/node-certificates.ts';
 import type { PushMessage, PushTarget } from '../../services/push/contract.ts';
 import { TEST_MESSAGE } from '../../services/push/notice-text.ts';
 import { Apns, type ApnsKeys } from '../../services/push/providers/apns.ts';
 import { Fcm } from '../../services/push/providers/fcm.ts';
-import { ApnsStandIn } from '../../services/push/testing/apns-stand-in.ts';
-import { FcmStandIn } from '../../services/push/testing/fcm-stand-in.ts';
-import { readOf } from '../../services/push/wording.ts';
+import { FakeApns } from '../../services/push/testing/apns-stand-in.ts';
+import { FakeFcm } from '../../services/push/testing/fcm-stand-in.ts';
+import { buildReadPush } from '../../services/push/wording.ts';
 
 const CONVERSATION = '00000000-0000-8000-8000-000000000001';
 const MESSAGE: PushMessage = {
@@ -35,7 +35,7 @@ describe('notifications for iOS', () => {
   const key = signing.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
   const trusted = getCACertificates('default');
   const phone = (digit: string): PushTarget => target('apns', digit.repeat(64));
-  let service: ApnsStandIn;
+  let service: FakeApns;
   let pair: { readonly cert: string; readonly key: string };
 
   before(async () => {
@@ -44,7 +44,7 @@ describe('notifications for iOS', () => {
     setDefaultCACertificates([...trusted, pair.cert]);
     const publicKey = signing.publicKey.export({ type: 'spki', format: 'pem' }).toString();
     const keys = { publicKey, keyId, teamId };
-    service = new ApnsStandIn({ certificate: pair.cert, key: pair.key, topic, ...keys });
+    service = new FakeApns({ certificate: pair.cert, key: pair.key, topic, ...keys });
     await service.start();
   });
   after(async () => {
@@ -67,7 +67,7 @@ describe('notifications for iOS', () => {
   it('deliver an alert and a read-elsewhere push in the required format', () =>
     withApns({ key, keyId, teamId }, async (apns) => {
       assert.deepEqual(await apns.send(phone('a'), MESSAGE), { is: 'taken', text: '200' });
-      assert.equal((await apns.send(phone('a'), readOf(CONVERSATION, 7, 0))).is, 'taken');
+      assert.equal((await apns.send(phone('a'), buildReadPush(CONVERSATION, 7, 0))).is, 'taken');
       const [shown, read, badge] = service.taken;
       assert.deepEqual(
         [shown?.pushType, shown?.priority, shown?.collapseId],
@@ -152,7 +152,7 @@ describe('notifications for iOS', () => {
 describe('notifications for Android', () => {
   const signing = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const [project, clientEmail] = ['chat-1', 'push@chat-1.example'];
-  const service = new FcmStandIn({
+  const service = new FakeFcm({
     project,
     clientEmail,
     publicKey: signing.publicKey.export({ type: 'spki', format: 'pem' }).toString(),
@@ -194,12 +194,16 @@ describe('notifications for Android', () => {
     assert.equal(service.tokensGiven, 1);
     service.accessTokens.clear();
     assert.equal((await fcm.send(phone('a'), MESSAGE)).is, 'later');
-    assert.equal((await fcm.send(phone('a'), readOf(CONVERSATION, 7, 0))).is, 'taken');
+    assert.equal((await fcm.send(phone('a'), buildReadPush(CONVERSATION, 7, 0))).is, 'taken');
     assert.equal(service.taken.at(-1)?.android?.['notification'], undefined);
   });
 
   it('use a separate channel in quiet hours, and no collapse key', async () => {
-    for (const message of [MESSAGE, { ...MESSAGE, isQuiet: true }, readOf(CONVERSATION, 7, 0)])
+    for (const message of [
+      MESSAGE,
+      { ...MESSAGE, isQuiet: true },
+      buildReadPush(CONVERSATION, 7, 0),
+    ])
       assert.equal((await fcm.send(phone('a'), message)).is, 'taken');
     const sent = service.taken.slice(-3).map(({ android, data }) => {
       const notification = android?.['notification'] as Record<string, unknown> | undefined;
@@ -254,5 +258,5 @@ async function ownCertificate(): Promise<{ readonly cert: string; readonly key: 
     keys,
     extensions: [new SubjectAlternativeNameExtension([{ type: 'ip', value: '127.0.0.1' }])],
   });
-  return { cert: `${certificate.toString('pem')}\n`, key: await pemOf(keys.privateKey) };
+  return { cert: `${certificate.toString('pem')}\n`, key: await exportPem(keys.privateKey) };
 }

@@ -3,27 +3,27 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
-import { secretWrap } from '../../server/storage/key-wrap.ts';
+import { createSecretWrap } from '../../server/storage/key-wrap.ts';
 import { Database } from '../../services/database/database.ts';
-import { uuidOf } from '../../services/database/rows.ts';
-import { Sealing } from '../../services/identity/adapters/sealing.ts';
+import { toUuid } from '../../services/database/rows.ts';
+import { NameEncryption } from '../../services/identity/adapters/sealing.ts';
 import type { Caller } from '../../services/identity/contract.ts';
 import type { PushTarget } from '../../services/push/contract.ts';
 import { PushTables } from '../../services/push/push-tables.ts';
-import { freshIdentity, HOME, PASSWORD } from './fresh-identity.ts';
-import { callerOf } from './identity-bench.ts';
-import { refused } from './refusal.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './fresh-identity.ts';
+import { toCaller } from './identity-bench.ts';
+import { assertRejected } from './refusal.ts';
 
 const OWNERS = 'token-of-the-owners-phone';
 const THIEFS = 'token-of-the-thiefs-phone';
 
 describe('push registration', () => {
-  const fresh = freshIdentity();
+  const fresh = useFreshIdentity();
   let tables: PushTables;
   let owner: Caller;
 
   const sql = (text: string): Promise<Record<string, unknown>[]> =>
-    fresh.bench.sql(fresh.target, text);
+    fresh.bench.query(fresh.target, text);
   const register = (caller: Caller, token: string): Promise<unknown> =>
     fresh.node.identity.updateDevice(caller, caller.deviceId, { push: { provider: 'fcm', token } });
   const encrypt = (): Promise<string> =>
@@ -31,14 +31,14 @@ describe('push registration', () => {
 
   async function logIn(device: { readonly deviceId?: string } = {}): Promise<Caller> {
     const request = { username: 'ann', password: PASSWORD, device };
-    return callerOf((await fresh.node.identity.logIn(request, HOME)).tokens);
+    return toCaller((await fresh.node.identity.logIn(request, CLIENT_ORIGIN)).tokens);
   }
 
   /** Returns the targets to which the push worker would send the owner's notifications. */
   async function targets(): Promise<readonly PushTarget[]> {
     // The worker uses the database's clock, while the test's sessions use a virtual clock.
     await sql("update sessions set expires_at = '2999-01-01', refresh_expires_at = '2999-01-01'");
-    const user = uuidOf('usr', owner.userId);
+    const user = toUuid('usr', owner.userId);
     return (await tables.people([user])).get(user)?.targets ?? [];
   }
   const tokens = async (): Promise<string[]> => (await targets()).map(({ token }) => token);
@@ -46,7 +46,7 @@ describe('push registration', () => {
   /** The statement that version 0.2.0 uses to store a registration. */
   const registerAtOldNode = (token: string): Promise<unknown> =>
     sql(`update devices set push_provider = 'fcm', push_token = '${token}', push_preview = 'full',
-      version = version + 1 where device_id = '${uuidOf('dev', owner.deviceId)}'`);
+      version = version + 1 where device_id = '${toUuid('dev', owner.deviceId)}'`);
 
   async function isInTableFile(token: string): Promise<boolean> {
     await sql('checkpoint');
@@ -58,11 +58,11 @@ describe('push registration', () => {
   beforeEach(async () => {
     await sql("delete from backfills where name like '%push%'");
     const database = new Database({ target: fresh.target, poolMax: 1 });
-    const sealing = new Sealing(database);
-    await sealing.open(secretWrap(new Uint8Array(32).fill(7)));
+    const sealing = new NameEncryption(database);
+    await sealing.open(createSecretWrap(new Uint8Array(32).fill(7)));
     tables = new PushTables(database, sealing.sealer);
     await tables.prepare();
-    owner = callerOf((await fresh.signUp('ann')).tokens);
+    owner = toCaller((await fresh.signUp('ann')).tokens);
   });
   afterEach(() => tables.stop());
 
@@ -71,7 +71,10 @@ describe('push registration', () => {
     await register(owner, OWNERS);
     const thief = await logIn();
     for (const push of [{ provider: 'fcm', token: THIEFS }, { preview: 'full' }])
-      await refused(identity.updateDevice(thief, owner.deviceId, { push }), 'SCOPE_REQUIRED');
+      await assertRejected(
+        identity.updateDevice(thief, owner.deviceId, { push }),
+        'SCOPE_REQUIRED',
+      );
     await identity.updateDevice(thief, owner.deviceId, { name: 'Phone' });
     assert.deepEqual(await tokens(), [OWNERS]);
     await identity.updateDevice(thief, owner.deviceId, { push: null });
@@ -137,7 +140,7 @@ describe('push registration', () => {
       await register(laptop, OWNERS);
       const [target, ...others] = await targets();
       assert.ok(target !== undefined);
-      assert.deepEqual([target.device, others], [uuidOf('dev', laptop.deviceId), []]);
+      assert.deepEqual([target.device, others], [toUuid('dev', laptop.deviceId), []]);
       await tables.forget({ ...target, token: 'an-earlier-token' });
       assert.deepEqual(await tokens(), [OWNERS]);
       await tables.forget(target);

@@ -6,29 +6,29 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { WebPushStandIn, type TakenPush } from '../../services/push/testing/web-push-stand-in.ts';
-import { Somebody, type Json } from './push-people.ts';
+import { FakeWebPush, type AcceptedPush } from '../../services/push/testing/web-push-stand-in.ts';
+import { RestUser, type Json } from './push-people.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const run = promisify(execFile);
 
 describe('push notifications', () => {
-  const service = new WebPushStandIn();
+  const service = new FakeWebPush();
   const server = new ServerUnderTest({ env: { PARLEY_PUSH_PRIVATE: 'on' } });
   let people = 0;
   /** Receives the sentinel notifications, so that `service` only sees the notifications under test. */
-  const sentinelService = new WebPushStandIn();
-  let sentinel: { readonly from: Somebody; readonly to: Somebody; readonly token: string };
+  const sentinelService = new FakeWebPush();
+  let sentinel: { readonly from: RestUser; readonly to: RestUser; readonly token: string };
 
   before(async () => {
     await service.start();
     await sentinelService.start();
     await server.start();
     const [from, to] = [await somebody(), await somebody()];
-    await to.register(sentinelService.subscribe());
+    await to.registerPush(sentinelService.subscribe());
     // Even a message that is sent before the worker has started is pushed.
-    await from.write(`direct:${to.userId}`, 'are notifications on?');
+    await from.sendText(`direct:${to.userId}`, 'are notifications on?');
     sentinel = { from, to, token: await tokenWith('notify', 'sentinel') };
     await waitFor(() => sentinelService.taken.length > 0, 'the first notification', {
       timeoutMs: 60_000,
@@ -44,10 +44,10 @@ describe('push notifications', () => {
     service.refused.length = 0;
   });
 
-  const somebody = (): Promise<Somebody> =>
-    new Somebody(server.url, `somebody${++people}`).signUp();
+  const somebody = (): Promise<RestUser> =>
+    new RestUser(server.url, `somebody${++people}`).signUp();
 
-  async function pushed(count = 1): Promise<readonly TakenPush[]> {
+  async function pushed(count = 1): Promise<readonly AcceptedPush[]> {
     await waitFor(async () => service.taken.length >= count, `${count} notifications`);
     assert.deepEqual(service.refused, []);
     return service.taken;
@@ -66,12 +66,12 @@ describe('push notifications', () => {
         'the sentinel notification',
       );
     for (const id of [randomUUID(), randomUUID()]) {
-      await from.write(`direct:${to.userId}`, id);
+      await from.sendText(`direct:${to.userId}`, id);
       await arrival('body', id);
     }
     const id = randomUUID();
     const request = { userId: to.userId, title: 'Sentinel', data: { id }, requestId: id };
-    await to.ask('POST', '/v1/notifications', request, token);
+    await to.request('POST', '/v1/notifications', request, token);
     await arrival('id', id);
   }
 
@@ -96,9 +96,9 @@ describe('push notifications', () => {
   it('R080 R081 show an offline user the sender, the text and the unread count', async () => {
     const [ana, ben] = [await somebody(), await somebody()];
     const subscription = service.subscribe();
-    const device = await ben.register(subscription);
+    const device = await ben.registerPush(subscription);
     assert.deepEqual(device['push'], { provider: 'webpush', preview: 'full' });
-    const sent = await ana.write(`direct:${ben.userId}`, 'are you there?');
+    const sent = await ana.sendText(`direct:${ben.userId}`, 'are you there?');
     const [first] = await pushed();
     assert.deepEqual(first?.payload, {
       kind: 'message',
@@ -109,7 +109,7 @@ describe('push notifications', () => {
       body: 'are you there?',
     });
     assert.equal(first.topic, sent['conversationId']);
-    await ana.write(`direct:${ben.userId}`, 'hello?');
+    await ana.sendText(`direct:${ben.userId}`, 'hello?');
     const [, second] = await pushed(2);
     assert.equal(second?.payload['badge'], 2);
     assert.equal(second.topic, first.topic);
@@ -120,10 +120,10 @@ describe('push notifications', () => {
 
   it('are retracted when read elsewhere, and not sent at all if read in time', async () => {
     const [ana, ben] = [await somebody(), await somebody()];
-    await ben.register(service.subscribe(), 'full', 'unified');
-    const { conversationId } = await ana.write(`direct:${ben.userId}`, 'one');
+    await ben.registerPush(service.subscribe(), 'full', 'unified');
+    const { conversationId } = await ana.sendText(`direct:${ben.userId}`, 'one');
     await pushed();
-    await ben.ask('POST', '/v1/receipts', { read: [{ conversationId, sequence: 1 }] });
+    await ben.request('POST', '/v1/receipts', { read: [{ conversationId, sequence: 1 }] });
     const [, back] = await pushed(2);
     assert.deepEqual(back?.payload, {
       kind: 'read',
@@ -133,20 +133,20 @@ describe('push notifications', () => {
       quiet: true,
     });
     assert.equal(back.urgency, 'low');
-    await ben.write(`direct:${ana.userId}`, 'own messages are no news');
+    await ben.sendText(`direct:${ana.userId}`, 'own messages are no news');
     await workerCaughtUp();
     assert.equal(service.taken.length, 2);
   });
 
   it('are retracted after the push service responds if the message was read before that', async () => {
     const [ana, ben] = [await somebody(), await somebody()];
-    await ben.register(service.subscribe(), 'full', 'unified');
+    await ben.registerPush(service.subscribe(), 'full', 'unified');
     let answer = (): void => undefined;
     service.answersAfter = new Promise<void>((done) => (answer = done));
     try {
-      const { conversationId } = await ana.write(`direct:${ben.userId}`, 'one');
+      const { conversationId } = await ana.sendText(`direct:${ben.userId}`, 'one');
       await pushed();
-      await ben.ask('POST', '/v1/receipts', { read: [{ conversationId, sequence: 1 }] });
+      await ben.request('POST', '/v1/receipts', { read: [{ conversationId, sequence: 1 }] });
       await workerCaughtUp();
       assert.equal(service.taken.length, 1, 'taking back must not overtake the notification');
     } finally {
@@ -159,14 +159,14 @@ describe('push notifications', () => {
 
   it('include a read push for a browser only while another notification remains', async () => {
     const [ana, ben] = [await somebody(), await somebody()];
-    await ben.register(service.subscribe());
-    const { conversationId: first } = await ana.write(`direct:${ben.userId}`, 'one');
-    const { conversationId: last } = await sentinel.from.write(`direct:${ben.userId}`, 'two');
+    await ben.registerPush(service.subscribe());
+    const { conversationId: first } = await ana.sendText(`direct:${ben.userId}`, 'one');
+    const { conversationId: last } = await sentinel.from.sendText(`direct:${ben.userId}`, 'two');
     await pushed(2);
     await workerCaughtUp();
-    await ben.ask('POST', '/v1/receipts', { read: [{ conversationId: first, sequence: 1 }] });
+    await ben.request('POST', '/v1/receipts', { read: [{ conversationId: first, sequence: 1 }] });
     await pushed(3);
-    await ben.ask('POST', '/v1/receipts', { read: [{ conversationId: last, sequence: 1 }] });
+    await ben.request('POST', '/v1/receipts', { read: [{ conversationId: last, sequence: 1 }] });
     await workerCaughtUp();
     assert.deepEqual(
       service.taken.slice(2).map(({ payload }) => [payload['kind'], payload['conversationId']]),
@@ -174,17 +174,17 @@ describe('push notifications', () => {
     );
   });
 
-  const writeBody = (from: Somebody, to: unknown, body: object): Promise<Json> =>
-    from.ask('POST', `/v1/conversations/${String(to)}/messages`, { body });
+  const writeBody = (from: RestUser, to: unknown, body: object): Promise<Json> =>
+    from.request('POST', `/v1/conversations/${String(to)}/messages`, { body });
   const kinds = (): string[] =>
     service.taken.map(({ payload }) => `${String(payload['kind'])} ${String(payload['sequence'])}`);
 
   it('are retracted when the message that they show is deleted or expires', async () => {
     const [ana, ben] = [await somebody(), await somebody()];
-    await ben.register(service.subscribe());
-    const { conversationId } = await ana.write(`direct:${ben.userId}`, 'replaced');
+    await ben.registerPush(service.subscribe());
+    const { conversationId } = await ana.sendText(`direct:${ben.userId}`, 'replaced');
     await pushed();
-    await traced(await ana.write(`direct:${ben.userId}`, 'shown'));
+    await traced(await ana.sendText(`direct:${ben.userId}`, 'shown'));
     for (const sequence of [1, 2])
       await writeBody(ana, conversationId, { delete: { target: { sequence } } });
     await pushed(3);
@@ -196,15 +196,15 @@ describe('push notifications', () => {
 
   it('are retracted after the push service responds if the message was deleted before that', async () => {
     const [ana, ben, cem] = [await somebody(), await somebody(), await somebody()];
-    await ben.register(service.subscribe());
+    await ben.registerPush(service.subscribe());
     let answer = (): void => undefined;
     service.answersAfter = new Promise<void>((done) => (answer = done));
     try {
-      const { conversationId } = await ana.write(`direct:${ben.userId}`, 'oops');
+      const { conversationId } = await ana.sendText(`direct:${ben.userId}`, 'oops');
       await pushed();
       await writeBody(ana, conversationId, { delete: { target: { sequence: 1 } } });
       // This message's notification shows that the worker has caught up.
-      await cem.write(`direct:${ben.userId}`, 'later');
+      await cem.sendText(`direct:${ben.userId}`, 'later');
       await pushed(2);
     } finally {
       answer();
@@ -215,28 +215,30 @@ describe('push notifications', () => {
 
   it('respect each device’s preview setting, and are not sent for muted conversations', async () => {
     const [ana, ben] = [await somebody(), await somebody()];
-    await ben.register(service.subscribe(), 'none');
-    const { conversationId } = await ana.write(`direct:${ben.userId}`, 'a secret');
+    await ben.registerPush(service.subscribe(), 'none');
+    const { conversationId } = await ana.sendText(`direct:${ben.userId}`, 'a secret');
     const [first] = await pushed();
     assert.deepEqual(first?.payload, { kind: 'message', conversationId, sequence: 1, badge: 1 });
-    await ben.ask('PATCH', `/v1/conversations/${String(conversationId)}/me`, { notify: 'none' });
-    await ana.write(`direct:${ben.userId}`, 'muted');
+    await ben.request('PATCH', `/v1/conversations/${String(conversationId)}/me`, {
+      notify: 'none',
+    });
+    await ana.sendText(`direct:${ben.userId}`, 'muted');
     await workerCaughtUp();
     assert.equal(service.taken.length, 1);
   });
 
   it('are silent during quiet hours', async () => {
     const [ana, ben] = [await somebody(), await somebody()];
-    await ben.register(service.subscribe());
+    await ben.registerPush(service.subscribe());
     const hour = (hours: number): string =>
       new Date(Date.now() + hours * 3_600_000).toISOString().slice(11, 16);
     const quietHours = { from: hour(-1), to: hour(1), timeZone: 'UTC' };
-    const me = await ben.ask('PATCH', '/v1/users/me', { quietHours });
+    const me = await ben.request('PATCH', '/v1/users/me', { quietHours });
     assert.deepEqual(me['quietHours'], quietHours);
-    await ana.write(`direct:${ben.userId}`, 'sleep well');
+    await ana.sendText(`direct:${ben.userId}`, 'sleep well');
     const [first] = await pushed();
     assert.equal(first?.payload['quiet'], true);
-    await ben.ask(
+    await ben.request(
       'POST',
       '/v1/notifications',
       { userId: ben.userId, title: 'Order 7' },
@@ -252,31 +254,31 @@ describe('push notifications', () => {
   it('can be tested on a device, and stop when its subscription ends or it signs out', async () => {
     const [ana, ben] = [await somebody(), await somebody()];
     const subscription = service.subscribe();
-    await ben.register(subscription);
+    await ben.registerPush(subscription);
     const test = `/v1/devices/${ben.deviceId}:test`;
-    const { taken, answer } = await ben.ask('POST', test);
+    const { taken, answer } = await ben.request('POST', test);
     assert.deepEqual([taken, answer], [true, 'webpush: 201']);
-    assert.equal((await ana.ask('POST', test))['reason'], 'DEVICE_UNKNOWN');
-    service.end(subscription);
-    await ana.write(`direct:${ben.userId}`, 'gone?');
+    assert.equal((await ana.request('POST', test))['reason'], 'DEVICE_UNKNOWN');
+    service.unsubscribe(subscription);
+    await ana.sendText(`direct:${ben.userId}`, 'gone?');
     await waitFor(async () => {
-      const { devices } = await ben.ask('GET', '/v1/devices');
+      const { devices } = await ben.request('GET', '/v1/devices');
       return (devices as Json[])[0]?.['push'] === undefined;
     }, 'the device without a subscription');
-    await ben.register(service.subscribe());
-    await ben.ask('DELETE', '/v1/auth/sessions/current');
+    await ben.registerPush(service.subscribe());
+    await ben.request('DELETE', '/v1/auth/sessions/current');
     const before = service.taken.length;
-    await ana.write(`direct:${ben.userId}`, 'not for whoever has that phone now');
+    await ana.sendText(`direct:${ben.userId}`, 'not for whoever has that phone now');
     await workerCaughtUp();
     assert.equal(service.taken.length, before);
   });
 
   it('do not block chat during a push service outage, and are sent once per conversation afterwards', async () => {
     const [ana, ben] = [await somebody(), await somebody()];
-    await ben.register(service.subscribe());
+    await ben.registerPush(service.subscribe());
     service.answer = { status: 503 };
     const before = service.asked;
-    for (let i = 1; i <= 10; i++) await ana.write(`direct:${ben.userId}`, `message ${i}`);
+    for (let i = 1; i <= 10; i++) await ana.sendText(`direct:${ben.userId}`, `message ${i}`);
     await waitFor(() => service.asked > before, 'a try');
     await workerCaughtUp();
     assert.ok(service.asked - before < 10, `${service.asked - before} tries in vain`);
@@ -291,10 +293,10 @@ describe('push notifications', () => {
 
   it('R083 R129 can be sent by services with a dedicated token, and a repeated request sends nothing', async () => {
     const ben = await somebody();
-    await ben.register(service.subscribe());
+    await ben.registerPush(service.subscribe());
     const notify = await tokenWith('notify');
     const plain = { user_id: ben.userId, title: 'Order 7', body: 'is on its way' };
-    const sent = await ben.ask('POST', '/send-notification', plain, notify);
+    const sent = await ben.request('POST', '/send-notification', plain, notify);
     assert.equal(sent['status'], 202);
     const [first] = await pushed();
     assert.deepEqual(first?.payload, {
@@ -309,19 +311,19 @@ describe('push notifications', () => {
       data: { order: '8' },
       requestId: randomUUID(),
     };
-    const once = await ben.ask('POST', '/v1/notifications', request, notify);
-    const again = await ben.ask('POST', '/v1/notifications', request, notify);
+    const once = await ben.request('POST', '/v1/notifications', request, notify);
+    const again = await ben.request('POST', '/v1/notifications', request, notify);
     assert.deepEqual(again, once);
     const [, second] = await pushed(2);
     assert.equal(second?.payload['order'], '8');
     await workerCaughtUp();
     assert.equal(service.taken.length, 2);
     const reasons = await Promise.all([
-      ben.ask('POST', '/v1/notifications', request),
-      ben.ask('POST', '/v1/notifications', request, await tokenWith('broker')),
-      ben.ask('POST', '/v1/notifications', { ...request, data: { kind: 'x' } }, notify),
-      ben.ask('POST', '/v1/notifications', { ...request, userId: ben.deviceId }, notify),
-      ben.ask('POST', '/v1/notifications', { ...request, title: 'Order 9' }, notify),
+      ben.request('POST', '/v1/notifications', request),
+      ben.request('POST', '/v1/notifications', request, await tokenWith('broker')),
+      ben.request('POST', '/v1/notifications', { ...request, data: { kind: 'x' } }, notify),
+      ben.request('POST', '/v1/notifications', { ...request, userId: ben.deviceId }, notify),
+      ben.request('POST', '/v1/notifications', { ...request, title: 'Order 9' }, notify),
     ]);
     assert.deepEqual(
       reasons.map(({ reason }) => reason),
@@ -338,13 +340,18 @@ describe('push notifications', () => {
       readonly events?: readonly { type: string; key: string; eventId: string; data: Json }[];
     }
     const read = async (waitMs: number): Promise<Page> =>
-      (await ana.ask('GET', `${topic}?group=mailer&waitMs=${waitMs}`, undefined, reader)) as never;
+      (await ana.request(
+        'GET',
+        `${topic}?group=mailer&waitMs=${waitMs}`,
+        undefined,
+        reader,
+      )) as never;
     assert.equal((await read(0)).events, undefined, 'a new group begins with what comes');
     const made = { requestId: randomUUID(), name: 'crew', members: [ben.userId, cem.userId] };
-    const { conversationId } = await ana.ask('POST', '/v1/conversations', made);
+    const { conversationId } = await ana.request('POST', '/v1/conversations', made);
     const muted = { notify: 'none' };
-    await cem.ask('PATCH', `/v1/conversations/${String(conversationId)}/me`, muted);
-    const sent = await ana.write(String(conversationId), 'land in sight');
+    await cem.request('PATCH', `/v1/conversations/${String(conversationId)}/me`, muted);
+    const sent = await ana.sendText(String(conversationId), 'land in sight');
     const page = await read(10_000);
     assert.deepEqual(
       page.events?.map(({ type, key, data }) => [type, key, data['messageId']]),
@@ -353,12 +360,12 @@ describe('push notifications', () => {
     const again = await read(10_000);
     assert.equal(again.events?.[0]?.eventId, page.events[0]?.eventId, 'until it is committed');
     const done = { group: 'mailer', position: page.position };
-    assert.equal((await ana.ask('POST', `${topic}:commit`, done, reader))['status'], 204);
+    assert.equal((await ana.request('POST', `${topic}:commit`, done, reader))['status'], 204);
     assert.equal((await read(500)).events, undefined);
     const reasons = [
-      await ana.ask('GET', '/v1/events/weather?group=mailer', undefined, reader),
-      await ana.ask('GET', `${topic}?group=mailer`),
-      await ana.ask('POST', `${topic}:commit`, { ...done, position: 'x' }, reader),
+      await ana.request('GET', '/v1/events/weather?group=mailer', undefined, reader),
+      await ana.request('GET', `${topic}?group=mailer`),
+      await ana.request('POST', `${topic}:commit`, { ...done, position: 'x' }, reader),
     ];
     assert.deepEqual(
       reasons.map(({ reason }) => reason),
@@ -374,15 +381,15 @@ describe('push notifications', () => {
     const before = await key();
     assert.equal(Buffer.from(String(before), 'base64url').length, 65);
     const [ana, ben] = [await somebody(), await somebody()];
-    await ben.register(service.subscribe());
-    const sent = await ana.write(`direct:${ben.userId}`, 'before');
+    await ben.registerPush(service.subscribe());
+    const sent = await ana.sendText(`direct:${ben.userId}`, 'before');
     await pushed();
     // If the server is killed before it records the delivery, it sends the notification again, replacing the first one.
     await traced(sent);
     await server.kill();
     await server.start();
     assert.equal(await key(), before);
-    await ana.write(`direct:${ben.userId}`, 'after');
+    await ana.sendText(`direct:${ben.userId}`, 'after');
     await pushed(2);
     await workerCaughtUp();
     assert.deepEqual(

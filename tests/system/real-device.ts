@@ -1,19 +1,19 @@
 /** The simulator's scripted device on a real WebSocket and the real clock. */
 import WebSocket from 'ws';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
-import type { DeviceParts, DeviceSocket, DeviceWorld } from '../sim/device-world.ts';
+import type { DeviceOptions, DeviceSocket, DeviceEnvironment } from '../sim/device-world.ts';
 import { ScriptedDevice } from '../sim/scripted-device.ts';
 import type { DeviceSocketEvents } from '../sim/virtual-socket.ts';
 
 export interface RealDeviceOptions
-  extends Omit<DeviceParts, 'time' | 'world'>,
-    Omit<DeviceWorld, 'nowMs' | 'open'> {
+  extends Omit<DeviceOptions, 'time' | 'world'>,
+    Omit<DeviceEnvironment, 'nowMs' | 'open'> {
   /** Called for each connection, because a restarted server may use a different port. */
-  readonly url: () => string;
+  readonly getUrl: () => string;
 }
 
-export function realDevice(options: RealDeviceOptions): ScriptedDevice {
-  const open = (events: DeviceSocketEvents): DeviceSocket => connect(options.url(), events);
+export function createRealDevice(options: RealDeviceOptions): ScriptedDevice {
+  const open = (events: DeviceSocketEvents): DeviceSocket => connect(options.getUrl(), events);
   return new ScriptedDevice({
     ...options,
     time: { ...REAL_CLOCK, ...REAL_TIMERS },
@@ -23,14 +23,14 @@ export function realDevice(options: RealDeviceOptions): ScriptedDevice {
 
 function connect(url: string, events: DeviceSocketEvents): DeviceSocket {
   const socket = new WebSocket(`${url.replace('http', 'ws')}/v1/ws`, 'parley.v1.json');
-  socket.on('open', () => events.opened());
+  socket.on('open', () => events.onOpen());
   socket.on('message', (bytes: Buffer) => events.message(bytes.toString()));
-  socket.on('close', (code, reason) => events.closed(code, reason.toString()));
+  socket.on('close', (code, reason) => events.onClose(code, reason.toString()));
   socket.on('error', () => undefined);
   return {
     say: (text) => {
       if (socket.readyState === WebSocket.OPEN) socket.send(text);
     },
-    leave: () => socket.terminate(),
+    disconnect: () => socket.terminate(),
   };
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { ParleyError, type Reason } from '../../core/errors.ts';
 
-export async function refusal(promise: Promise<unknown>): Promise<ParleyError> {
+export async function captureRejection(promise: Promise<unknown>): Promise<ParleyError> {
   const thrown = await promise.then(
     () => assert.fail('it was accepted'),
     (cause: unknown) => cause,
@@ -11,6 +11,6 @@ export async function refusal(promise: Promise<unknown>): Promise<ParleyError> {
   return thrown;
 }
 
-export async function refused(promise: Promise<unknown>, reason: Reason): Promise<void> {
-  assert.equal((await refusal(promise)).reason, reason);
+export async function assertRejected(promise: Promise<unknown>, reason: Reason): Promise<void> {
+  assert.equal((await captureRejection(promise)).reason, reason);
 }

@@ -10,12 +10,12 @@ import { after, afterEach, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { call } from '../../bench/accounts.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { runningPostgres } from '../../server/postgres/embedded-postgres.ts';
+import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
 import {
   SdkDevice,
-  currentSdk,
+  loadCurrentSdk,
   exchangeMessages,
-  releasedSdk,
+  loadReleasedSdk,
   type EncryptedFixture,
   type Sdk,
 } from '../compat/sdk-device.ts';
@@ -31,7 +31,7 @@ const PLAIN_NAMES = `select from users where username is not null or display_nam
 const LEGACY_INDEX = 'select from parley_search.parts';
 
 async function hasRows(dataDir: string, query: string): Promise<boolean> {
-  const connection = runningPostgres(dataDir) ?? assert.fail('PostgreSQL does not run');
+  const connection = findRunningPostgres(dataDir) ?? assert.fail('PostgreSQL does not run');
   const client = new pg.Client({ ...connection, password: connection.password.reveal() });
   await client.connect();
   try {
@@ -93,7 +93,10 @@ describe('the SDK and the encrypted conversations of aff3c3ec', () => {
     server = new ServerUnderTest({ env: { PARLEY_ENCRYPTION: 'on' } });
     const json = readFileSync(join(COMPAT, 'aff3c3ec/encrypted.json'), 'utf8');
     fixture = JSON.parse(json) as EncryptedFixture;
-    sdks = { current: await currentSdk(), released: await releasedSdk('aff3c3ec', server.root) };
+    sdks = {
+      current: await loadCurrentSdk(),
+      released: await loadReleasedSdk('aff3c3ec', server.root),
+    };
     await unpack(join(COMPAT, 'aff3c3ec/stopped.tar.br'), server.root);
     await server.start();
   });

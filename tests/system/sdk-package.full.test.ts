@@ -7,7 +7,7 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
-import { installSdk, releasedTarball } from '../compat/packed-sdk.ts';
+import { installSdk, getReleasedTarball } from '../compat/packed-sdk.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -80,8 +80,8 @@ describe('the packed SDK', () => {
     after(() => server.remove());
 
     for (const [what, tarballOf] of [
-      ['the SDK of d9f5a09', () => releasedTarball('d9f5a09')],
-      ['the SDK of aff3c3ec', () => releasedTarball('aff3c3ec')],
+      ['the SDK of d9f5a09', () => getReleasedTarball('d9f5a09')],
+      ['the SDK of aff3c3ec', () => getReleasedTarball('aff3c3ec')],
       ['that of today', () => today],
     ] as const)
       it(`${what} supports sending, delivery, reads, edits and history`, async () => {

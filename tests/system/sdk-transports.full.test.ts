@@ -5,7 +5,7 @@ import { after, before, describe, it } from 'mocha';
 import { type Client, createClient } from '@parley/sdk';
 import { createAuth } from '@parley/sdk/auth';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { type RequestCarrier, FaultyProxy } from './faulty-proxy.ts';
+import { type RequestTransport, FaultyProxy } from './faulty-proxy.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 /** A timeline has at most 200 rows. */
@@ -43,9 +43,13 @@ describe('SDK on a changing network', () => {
           .get()
           .rows.flatMap((row) => (row.is === 'message' ? (row.content?.text?.body ?? '') : []));
     });
-    const carriers: readonly (RequestCarrier | undefined)[] = [undefined, 'long-poll', 'connect'];
+    const transports: readonly (RequestTransport | undefined)[] = [
+      undefined,
+      'long-poll',
+      'connect',
+    ];
     const said: string[][] = [[], []];
-    for (const carrier of carriers) {
+    for (const carrier of transports) {
       const isOn = (): boolean =>
         people.every(({ client }) => {
           const { phase, transport } = client.connection.get();
@@ -53,9 +57,9 @@ describe('SDK on a changing network', () => {
         });
       // The last message is still in flight when the network changes.
       if (carrier !== undefined) {
-        proxy.letThrough([carrier]);
-        proxy.cut();
-        proxy.mend();
+        proxy.allowTransports([carrier]);
+        proxy.disconnect();
+        proxy.clearFaults();
       }
       const refs = chats.flatMap((chat, who) =>
         Array.from({ length: ROUND }, (_, i) => {
@@ -67,7 +71,7 @@ describe('SDK on a changing network', () => {
       await waitFor(isOn, `live by ${carrier}`);
       await refs[ROUND / 2]?.accepted;
     }
-    const count = 2 * ROUND * carriers.length;
+    const count = 2 * ROUND * transports.length;
     await waitFor(() => seen.every((texts) => texts().length === count), `all ${count} messages`);
     const [anas = [], bos = []] = seen.map((texts) => texts());
     assert.deepEqual(anas, bos);

@@ -6,15 +6,15 @@ import { describe, it } from 'mocha';
 import type { PgStores } from '../../services/identity/adapters/pg-stores.ts';
 import type { Caller } from '../../services/identity/contract.ts';
 import type { Identity } from '../../services/identity/identity.ts';
-import { freshIdentity, HOME, PASSWORD } from './fresh-identity.ts';
-import { callerOf } from './identity-bench.ts';
-import { refusal, refused } from './refusal.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './fresh-identity.ts';
+import { toCaller } from './identity-bench.ts';
+import { captureRejection, assertRejected } from './refusal.ts';
 
 /** The names used by the two users below. They must not appear in PostgreSQL in any letter case or encoding. */
 const SECRETS = ['marisol', 'quetzal', 'fjordtelefon', 'vandaag vrij'];
 
 describe('names in PostgreSQL', () => {
-  const fixture = freshIdentity();
+  const fixture = useFreshIdentity();
 
   interface House {
     readonly identity: Identity;
@@ -25,9 +25,9 @@ describe('names in PostgreSQL', () => {
   }
 
   async function house(): Promise<House> {
-    const target = await fixture.bench.newDatabase();
-    const { identity, stores } = await fixture.bench.node(target);
-    const sql: House['sql'] = (text) => fixture.bench.sql(target, text);
+    const target = await fixture.bench.createDatabase();
+    const { identity, stores } = await fixture.bench.createNode(target);
+    const sql: House['sql'] = (text) => fixture.bench.query(target, text);
     const found = async (): Promise<string[]> => {
       await sql('checkpoint');
       const tables = ['users', 'user_words', 'devices', 'contacts', 'reports'];
@@ -53,8 +53,8 @@ describe('names in PostgreSQL', () => {
         { username: 'bob', displayName: 'Bob' },
       ].map(async (names) => {
         const device = { name: 'Fjordtelefon', platform: 'Fjordtelefon' };
-        const made = await identity.signUp({ ...names, password: PASSWORD, device }, HOME);
-        return callerOf(made.tokens);
+        const made = await identity.signUp({ ...names, password: PASSWORD, device }, CLIENT_ORIGIN);
+        return toCaller(made.tokens);
       }),
     );
     assert.ok(ann !== undefined && bob !== undefined);
@@ -80,15 +80,15 @@ describe('names in PostgreSQL', () => {
       [devices, sessions].map((all) => all.includes('Fjordtelefon')),
       [true, true],
     );
-    await identity.logIn({ username: 'marisol', password: PASSWORD }, HOME);
+    await identity.logIn({ username: 'marisol', password: PASSWORD }, CLIENT_ORIGIN);
     const other = { username: 'marisol', password: 'another password' };
-    await refused(identity.signUp(other, HOME), 'USERNAME_TAKEN');
-    await refused(identity.updateMe(bob, { username: 'marisol' }), 'USERNAME_TAKEN');
+    await assertRejected(identity.signUp(other, CLIENT_ORIGIN), 'USERNAME_TAKEN');
+    await assertRejected(identity.updateMe(bob, { username: 'marisol' }), 'USERNAME_TAKEN');
   }
 
   it('are unreadable for a new account, but still fully searchable', async () => {
     const fresh = await house();
-    await fresh.stores.beginSealing();
+    await fresh.stores.beginNameEncryption();
     const { ann, bob } = await people(fresh);
     await fresh.identity.setContact(bob, ann.userId, 'friend');
     await isWhole(fresh, ann, bob);
@@ -106,46 +106,49 @@ describe('names in PostgreSQL', () => {
     const { ann, bob } = await people(old);
     await isWhole(old, ann, bob);
     assert.deepEqual(await old.found(), SECRETS);
-    await old.stores.beginSealing();
+    await old.stores.beginNameEncryption();
     await isWhole(old, ann, bob);
     // A node that still assumes the old format discovers the new one on its first write.
-    assert.equal(await old.stores.sealNames(new AbortController().signal), 'sealed');
+    assert.equal(await old.stores.encryptNames(new AbortController().signal), 'sealed');
     await isWhole(old, ann, bob);
     assert.deepEqual(await old.found(), []);
-    assert.equal(await old.stores.sealNames(new AbortController().signal), 'nothing');
+    assert.equal(await old.stores.encryptNames(new AbortController().signal), 'nothing');
   });
 
   it('are written in the new form even by a node that has not been notified of the switch', async () => {
-    const target = await fixture.bench.newDatabase();
-    const [one, other] = [await fixture.bench.node(target), await fixture.bench.node(target)];
-    await one.stores.beginSealing();
+    const target = await fixture.bench.createDatabase();
+    const [one, other] = [
+      await fixture.bench.createNode(target),
+      await fixture.bench.createNode(target),
+    ];
+    await one.stores.beginNameEncryption();
     const request = { username: 'late', password: PASSWORD, displayName: 'Late Comer' };
-    const { tokens } = await other.identity.signUp(request, HOME);
-    await other.identity.updateMe(callerOf(tokens), { displayName: 'Later Comer' });
-    const [row] = await fixture.bench.sql(target, 'select username, display_name from users');
+    const { tokens } = await other.identity.signUp(request, CLIENT_ORIGIN);
+    await other.identity.updateMe(toCaller(tokens), { displayName: 'Later Comer' });
+    const [row] = await fixture.bench.query(target, 'select username, display_name from users');
     assert.deepEqual(row, { username: null, display_name: '' });
-    assert.equal((await one.identity.getUser(callerOf(tokens), 'me')).displayName, 'Later Comer');
+    assert.equal((await one.identity.getUser(toCaller(tokens), 'me')).displayName, 'Later Comer');
   });
 
   it('do not use up an invite when they are already taken, whether encrypted or not', async () => {
     const { stores, identity } = await house();
-    await identity.signUp({ username: 'early', password: PASSWORD }, HOME);
-    await stores.beginSealing();
-    const node = await fixture.bench.nodeOn(stores, { signup: 'invite' });
+    await identity.signUp({ username: 'early', password: PASSWORD }, CLIENT_ORIGIN);
+    await stores.beginNameEncryption();
+    const node = await fixture.bench.createNodeOnPool(stores, { signup: 'invite' });
     const inviteCode = await node.identity.createSignupCode(1);
     const signUp = (username: string, password: string): Promise<unknown> =>
-      node.identity.signUp({ username, password, inviteCode }, HOME);
-    await refused(signUp('early', 'another password'), 'USERNAME_TAKEN');
+      node.identity.signUp({ username, password, inviteCode }, CLIENT_ORIGIN);
+    await assertRejected(signUp('early', 'another password'), 'USERNAME_TAKEN');
     await signUp('later', PASSWORD);
-    await refused(signUp('latest', PASSWORD), 'SIGNUP_CLOSED');
+    await assertRejected(signUp('latest', PASSWORD), 'SIGNUP_CLOSED');
   });
 
   it('are decrypted only for prefix matches when an operator searches many accounts', async () => {
     const { stores, identity, sql } = await house();
     const signUp = (username: string, displayName: string): Promise<unknown> =>
-      identity.signUp({ username, displayName, password: PASSWORD }, HOME);
+      identity.signUp({ username, displayName, password: PASSWORD }, CLIENT_ORIGIN);
     await signUp('early', 'Eva Müller');
-    await stores.beginSealing();
+    await stores.beginNameEncryption();
     await signUp('ann.m', 'Ann Müller');
     // Decrypting any of these rows would fail.
     await sql(`insert into users (user_id, password_hash, kind, display_name, search_text, profile_pic_url, status,
@@ -162,9 +165,9 @@ describe('names in PostgreSQL', () => {
   });
 
   it('cannot be decrypted with another key file, and startup reports this', async () => {
-    const target = await fixture.bench.newDatabase();
-    await fixture.bench.node(target);
-    const foreign = fixture.bench.node(target, {}, new Uint8Array(32).fill(8));
-    assert.match((await refusal(foreign)).message, /a different key file/);
+    const target = await fixture.bench.createDatabase();
+    await fixture.bench.createNode(target);
+    const foreign = fixture.bench.createNode(target, {}, new Uint8Array(32).fill(8));
+    assert.match((await captureRejection(foreign)).message, /a different key file/);
   });
 });

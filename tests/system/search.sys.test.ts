@@ -11,12 +11,12 @@ import type { DatabaseTarget } from '../../services/database/database-target.ts'
 import { migrate } from '../../services/database/migrate.ts';
 import { IndexUpgrade } from '../../services/search/index-upgrade.ts';
 import { LegacyIndex } from '../../services/search/legacy-index.ts';
-import { PartBuilder, type Standing } from '../../services/search/part-builder.ts';
+import { PartBuilder, type ConversationState } from '../../services/search/part-builder.ts';
 import { MIGRATIONS, SCHEMA } from '../../services/search/search-schema.ts';
 import { SearchTables } from '../../services/search/search-tables.ts';
 import { TokenHashes } from '../../services/search/token-hashes.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
-import { IdentityBench } from './identity-bench.ts';
+import { IdentityFixture } from './identity-bench.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
@@ -158,7 +158,7 @@ describe('searching messages', () => {
 describe('the upgrade of the legacy index', () => {
   const conversation = new Uint8Array(16).fill(5);
   const hashes = new TokenHashes(new Uint8Array(32));
-  const bench = new IdentityBench();
+  const bench = new IdentityFixture();
   const time = new VirtualTime();
   /** The legacy index has the first 400 of them. */
   const messages = Array.from({ length: 401 }, (_, i) => {
@@ -173,7 +173,10 @@ describe('the upgrade of the legacy index', () => {
         time.skip(1_000);
         const last = Math.min(through + 200, messages.length);
         const page = { messages: messages.slice(through, last), through: last, first: 1 };
-        return Promise.resolve({ ...page, hasMore: last < messages.length } as unknown as Standing);
+        return Promise.resolve({
+          ...page,
+          hasMore: last < messages.length,
+        } as unknown as ConversationState);
       },
     },
     hashes,
@@ -187,13 +190,13 @@ describe('the upgrade of the legacy index', () => {
 
   before(async () => {
     await bench.start();
-    target = await bench.newDatabase();
+    target = await bench.createDatabase();
     const database = new Database({ target, poolMax: 1 });
     await migrate(database, MIGRATIONS.slice(0, 2), undefined, SCHEMA);
     const id = `'${encodeUuid(conversation)}'::uuid`;
     const stems = (...texts: string[]): string =>
       `'{${texts.map((text) => hashes.hash(text)).join()}}'`;
-    await bench.sql(
+    await bench.query(
       target,
       `insert into parley_search.conversations values (${id}, 1, 400, 400);
        insert into parley_search.parts select ${id}, n / 64, min(n), max(n), to_timestamp(min(n) / 1000.0),
@@ -205,9 +208,9 @@ describe('the upgrade of the legacy index', () => {
     upgrade = new IndexUpgrade({
       ...{ tables, builder, hashes, shards: 16, clock: time },
       legacy: new LegacyIndex(database, hashes),
-      heldShards: () => heldShards,
+      getOwnedShards: () => heldShards,
       areNodesUpgraded: () => Promise.resolve(isFinished),
-      rest: (workedMs) => {
+      throttle: (workedMs) => {
         rests.push(workedMs);
         return Promise.resolve();
       },
@@ -238,7 +241,7 @@ describe('the upgrade of the legacy index', () => {
     through: [{ conversation, epoch: 1, through: 401, changesThrough: 401, fragments: 1 }],
   };
   const legacyParts = async (): Promise<number> =>
-    (await bench.sql(target, 'select from parley_search.parts')).length;
+    (await bench.query(target, 'select from parley_search.parts')).length;
 
   it('finds every row once at every step, and frees the legacy index only when the upgrade is finished', async () => {
     const counts = async (): Promise<number[]> => [
@@ -251,7 +254,10 @@ describe('the upgrade of the legacy index', () => {
     // A new message arrives, and an edit rebuilds block 4, before the backfill starts.
     const edited = { conversation, block: 4 };
     const parts = [
-      ...builder.build(conversation, messages.slice(400) as unknown as Standing['messages']),
+      ...builder.build(
+        conversation,
+        messages.slice(400) as unknown as ConversationState['messages'],
+      ),
       ...(await builder.rebuild(edited, 5 * 64 - 1)).parts,
     ];
     await tables.put({ ...step, parts, stale: [edited], continued: [conversation] });
@@ -261,11 +267,11 @@ describe('the upgrade of the legacy index', () => {
     assert.equal(await advance(), false, 'another worker has the shard');
     heldShards = [5];
     for (const backfilled of [256, 384, 401]) {
-      assert.equal(await tables.shardsToBackfill(16), 1);
+      assert.equal(await tables.countBackfillShards(16), 1);
       assert.equal(await advance(), true);
       assert.deepEqual(await counts(), [401, backfilled]);
     }
-    assert.equal(await tables.shardsToBackfill(16), 0);
+    assert.equal(await tables.countBackfillShards(16), 0);
     assert.deepEqual(rests, [1_000, 1_000, 1_000], 'each step is throttled');
 
     await advance();
@@ -280,7 +286,7 @@ describe('the upgrade of the legacy index', () => {
     const partsOf = (first: number, last: number) =>
       builder.build(
         conversation,
-        messages.slice(first - 1, last) as unknown as Standing['messages'],
+        messages.slice(first - 1, last) as unknown as ConversationState['messages'],
       );
     const replaceBlock = { ...step, stale: [{ conversation, block: 0 }], continued: [] };
     const scope = { conversations: conversation, fromTimeMs: 0, untilTimeMs: 0, limit: 1 };
@@ -299,17 +305,17 @@ describe('the upgrade of the legacy index', () => {
     const other = new Uint8Array(16).fill(6);
     for (const column of ['backfill_block', 'through', 'changes_through']) {
       await tables.clear();
-      await bench.sql(
+      await bench.query(
         target,
         `insert into parley_search.progress (conversation_id, epoch, through, changes_through, legacy_through)
          values ('${encodeUuid(conversation)}', 1, 9, 9, 9), ('${encodeUuid(other)}', 1, 9, 9, 9)`,
       );
-      const due = await tables.backfills(16, [5, 6], 2);
+      const due = await tables.listBackfills(16, [5, 6], 2);
       const rebuilt = await Promise.all(due.map((one) => builder.rebuild(one, one.through)));
 
       const { parts } = await builder.rebuild({ conversation, block: 0 }, 10);
       await tables.put({ parts, through: [], stale: [], continued: [] });
-      await bench.sql(
+      await bench.query(
         target,
         `update parley_search.progress set ${column} = ${column} + 1
          where conversation_id = '${encodeUuid(conversation)}'`,
@@ -320,7 +326,7 @@ describe('the upgrade of the legacy index', () => {
         stale: due,
         next: due.map((one) => ({ ...one, nextBlock: 1 })),
       });
-      const stored = await bench.sql(
+      const stored = await bench.query(
         target,
         `select last_sequence::integer as last, legacy_through::integer as pending
          from parley_search.filters join parley_search.progress using (conversation_id) order by conversation_id`,

@@ -5,10 +5,10 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { readyUrl } from '../../bench/server-process.ts';
-import { freePort } from '../../core/testing/free-port.ts';
+import { waitForReadyUrl } from '../../bench/server-process.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { processState } from '../../server/storage/process-state.ts';
+import { readProcessState } from '../../server/storage/process-state.ts';
 
 const MAIN = fileURLToPath(new URL('../../server/main.ts', import.meta.url));
 
@@ -70,10 +70,10 @@ export class ServerUnderTest {
 
   /** Starts the server and waits for the ready line. */
   async start(more: Readonly<Record<string, string>> = {}, deadlineMs?: number): Promise<void> {
-    if (this.url === '') this.#firstPort = String(await freePort());
+    if (this.url === '') this.#firstPort = String(await findFreePort());
     const child = this.spawn(more);
     try {
-      this.url = new URL(await readyUrl(child, deadlineMs)).origin;
+      this.url = new URL(await waitForReadyUrl(child, deadlineMs)).origin;
     } catch (error) {
       throw new TypeError(`${String(error)}\n${this.#log}`);
     }
@@ -109,7 +109,7 @@ export class ServerUnderTest {
 
   /** Sends SIGKILL to the server and its PostgreSQL, simulating the effect of a power cut on processes. */
   async killAll(): Promise<void> {
-    const postmaster = this.postmasterPid();
+    const postmaster = this.readPostmasterPid();
     await this.kill();
     if (postmaster === undefined) return;
     for (const pid of [...childrenOf(postmaster), postmaster]) signal(pid, 'SIGKILL');
@@ -135,7 +135,7 @@ export class ServerUnderTest {
     rmSync(this.root, { recursive: true, force: true });
   }
 
-  postmasterPid(): number | undefined {
+  readPostmasterPid(): number | undefined {
     try {
       const pid = Number(
         readFileSync(join(this.dataDir, 'postgres', 'postmaster.pid'), 'utf8').split('\n')[0],
@@ -158,7 +158,7 @@ function signal(pid: number, name: NodeJS.Signals): void {
 function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
-    return processState(pid)?.isDead !== true;
+    return readProcessState(pid)?.isDead !== true;
   } catch {
     return false;
   }

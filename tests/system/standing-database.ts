@@ -1,11 +1,11 @@
 /** A database wrapper for a node that can stall in the middle of a transaction while holding its locks. */
 import { Database, type DatabaseSession } from '../../services/database/database.ts';
 
-export class StandingDatabase extends Database {
+export class StallingDatabase extends Database {
   #beforeCommit = (): Promise<void> => Promise.resolve();
 
   /** Pauses the next transaction just before it commits. Resolves at that point with a function that resumes it. */
-  standStill(): Promise<() => void> {
+  stallBeforeCommit(): Promise<() => void> {
     return new Promise((stands) => {
       this.#beforeCommit = () => new Promise((goOn) => stands(goOn));
     });

@@ -1,14 +1,14 @@
 /** Spans are exported over OTLP if the operator configures a receiver through the standard OpenTelemetry variables. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { OtlpStandIn } from './otlp-stand-in.ts';
+import { FakeOtlpReceiver } from './otlp-stand-in.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const TRACE_ID = '0af7651916cd43dd8448eb211c80319c';
 const PARENT = 'b7ad6b7169203331';
 
 describe('OpenTelemetry', () => {
-  const receiver = new OtlpStandIn();
+  const receiver = new FakeOtlpReceiver();
   let server: ServerUnderTest;
 
   before(async () => {

@@ -4,9 +4,9 @@ import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { Somebody } from './push-people.ts';
+import { RestUser } from './push-people.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -28,7 +28,7 @@ interface Delivery {
 describe('webhooks', function () {
   this.timeout(240_000);
   const server = new ServerUnderTest({ env: { PARLEY_WEBHOOK_PRIVATE: 'on' } });
-  let [ana, bob] = [new Somebody('', ''), new Somebody('', '')];
+  let [ana, bob] = [new RestUser('', ''), new RestUser('', '')];
   let port = 0;
   let webhook = '';
   let secret = '';
@@ -38,10 +38,10 @@ describe('webhooks', function () {
   before(async () => {
     await server.start({}, START_MS_MAX);
     [ana, bob] = [
-      await new Somebody(server.url, 'ana').signUp(),
-      await new Somebody(server.url, 'bob').signUp(),
+      await new RestUser(server.url, 'ana').signUp(),
+      await new RestUser(server.url, 'bob').signUp(),
     ];
-    port = await freePort();
+    port = await findFreePort();
   });
   after(async () => {
     receiver?.kill();
@@ -92,14 +92,14 @@ describe('webhooks', function () {
   });
 
   it('deliver a message event to the receiver', async () => {
-    const { messageId } = await ana.write(`direct:${bob.userId}`, 'land in sight');
+    const { messageId } = await ana.sendText(`direct:${bob.userId}`, 'land in sight');
     await waitFor(() => received.includes(String(messageId)), 'the event');
     assert.match(received, new RegExp(`notification-events message \\{[^}]*${bob.userId}`));
   });
 
   it('deliver missed events once the receiver is back, using a rotated secret', async () => {
     await stopReceiver();
-    const { messageId } = await ana.write(`direct:${bob.userId}`, 'anybody there?');
+    const { messageId } = await ana.sendText(`direct:${bob.userId}`, 'anybody there?');
     const untaken = async (): Promise<string> =>
       (await parley('deliveries', webhook, '--untaken')).out;
     let seen = '';

@@ -7,22 +7,22 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import { unpack } from '../compat/unpack.ts';
-import { BackupKit } from '../system/backup-kit.ts';
-import { beginLoad, seeded, type Load } from '../system/nemesis-run.ts';
+import { BackupRunner } from '../system/backup-kit.ts';
+import { startLoad, createRandom, type Load } from '../system/nemesis-run.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import {
-  EVERY_MS,
+  SEND_INTERVAL_MS,
   HOLD,
-  featureLevel,
-  goesOn,
+  fetchFeatureLevel,
+  waitForProgress,
   judge,
-  refuses,
-  settings,
-  startAs,
+  assertStartFails,
+  buildSettings,
+  startVersion,
   waitForNewestLevel,
-  world,
+  runDataset,
 } from './upgrade-kit.ts';
-import { RELEASE, THIS_VERSION, releasedVersion } from './versions.ts';
+import { RELEASE, CURRENT_VERSION, extractRelease } from './versions.ts';
 
 const FIRST_FORMAT = fileURLToPath(new URL('../compat/d9f5a09/stopped.tar.br', import.meta.url));
 /** Without a new feature level, there is no upgrade to put on hold, and the released version can always read the data. */
@@ -32,7 +32,7 @@ describe('an upgrade of one node', () => {
   let server: ServerUnderTest;
   let running: Load | undefined;
   beforeEach(() => {
-    server = new ServerUnderTest({ env: settings() });
+    server = new ServerUnderTest({ env: buildSettings() });
     running = undefined;
   });
   afterEach(async () => {
@@ -41,36 +41,36 @@ describe('an upgrade of one node', () => {
   });
 
   it(`from ${RELEASE.commit} rolls back without loss while held, and from a backup once finished`, async () => {
-    const released = await releasedVersion();
-    await startAs(server, released);
-    const load = await beginLoad({ server, random: seeded(21), everyMs: EVERY_MS });
+    const released = await extractRelease();
+    await startVersion(server, released);
+    const load = await startLoad({ server, random: createRandom(21), everyMs: SEND_INTERVAL_MS });
     running = load;
-    await goesOn(load);
+    await waitForProgress(load);
     assert.equal(await server.stop(), 0);
 
-    await startAs(server, THIS_VERSION, HOLD);
-    await goesOn(load);
-    await world('fill', server.url, server.root);
-    assert.equal(await featureLevel(server.url), RELEASE.featureLevel);
+    await startVersion(server, CURRENT_VERSION, HOLD);
+    await waitForProgress(load);
+    await runDataset('fill', server.url, server.root);
+    assert.equal(await fetchFeatureLevel(server.url), RELEASE.featureLevel);
     assert.equal(server.log.includes('the upgrade is on hold'), HAS_NEW_LEVEL, server.log);
-    const backups = new BackupKit(server);
-    await backups.make();
+    const backups = new BackupRunner(server);
+    await backups.create();
     // A faulty new version may crash, so the released version must be able to replay the new version's write-ahead log.
     await server.killAll();
 
-    await startAs(server, released, HOLD);
-    await goesOn(load);
-    await world('check', server.url, server.root);
+    await startVersion(server, released, HOLD);
+    await waitForProgress(load);
+    await runDataset('check', server.url, server.root);
     assert.equal(await server.stop(), 0);
 
-    await startAs(server, THIS_VERSION);
+    await startVersion(server, CURRENT_VERSION);
     await waitForNewestLevel(server.url);
     assert.equal(await server.stop(), 0);
-    if (HAS_NEW_LEVEL) await refuses(server, released, /written by a newer version/);
+    if (HAS_NEW_LEVEL) await assertStartFails(server, released, /written by a newer version/);
 
     // Putting the upgrade on hold again does not undo it once it has finished.
-    await startAs(server, THIS_VERSION, HOLD);
-    await goesOn(load);
+    await startVersion(server, CURRENT_VERSION, HOLD);
+    await waitForProgress(load);
     await waitForNewestLevel(server.url);
     await judge(load);
     assert.equal(await server.stop(), 0);
@@ -78,12 +78,17 @@ describe('an upgrade of one node', () => {
     rmSync(server.dataDir, { recursive: true });
     const restored = await backups.run(['restore', backups.place]);
     assert.equal(restored.code, 0, restored.said);
-    await startAs(server, released);
-    await world('check', server.url, server.root);
+    await startVersion(server, released);
+    await runDataset('check', server.url, server.root);
   });
 
   it('from d9f5a09 cannot be held, and the attempt leaves the store unchanged', async () => {
     await unpack(FIRST_FORMAT, server.root);
-    await refuses(server, THIS_VERSION, /cannot be held.*copy the data directory/, HOLD);
+    await assertStartFails(
+      server,
+      CURRENT_VERSION,
+      /cannot be held.*copy the data directory/,
+      HOLD,
+    );
   });
 });

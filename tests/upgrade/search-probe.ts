@@ -1,6 +1,6 @@
 /** Checks that search keeps working on nodes of both versions while the index changes its format. */
 import assert from 'node:assert/strict';
-import { call, makeUsers } from '../../bench/accounts.ts';
+import { call, createUsers } from '../../bench/accounts.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { WAIT_MS } from './upgrade-kit.ts';
 
@@ -20,7 +20,7 @@ export class SearchProbe {
   }
 
   static async create(url: string): Promise<SearchProbe> {
-    const [user = assert.fail()] = await makeUsers(url, 'searcher', 1);
+    const [user = assert.fail()] = await createUsers(url, 'searcher', 1);
     return new SearchProbe(user.accessToken, user.userId);
   }
 

@@ -6,38 +6,38 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'mocha';
-import { metricOf } from '../../bench/fleet.ts';
-import { freePort } from '../../core/testing/free-port.ts';
+import { fetchMetric } from '../../bench/fleet.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { EmbeddedPostgres, postgresUrlOf } from '../../server/postgres/embedded-postgres.ts';
+import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
 import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { beginLoad, seeded, type Load } from '../system/nemesis-run.ts';
+import { startLoad, createRandom, type Load } from '../system/nemesis-run.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { PART_OF_WORD, SearchProbe, WORD } from './search-probe.ts';
 import {
-  EVERY_MS,
+  SEND_INTERVAL_MS,
   HOLD,
   WAIT_MS,
-  featureLevel,
-  goesOn,
+  fetchFeatureLevel,
+  waitForProgress,
   judge,
-  settings,
-  startAs,
+  buildSettings,
+  startVersion,
   waitForNewestLevel,
-  world,
+  runDataset,
 } from './upgrade-kit.ts';
-import { RELEASE, THIS_VERSION, releasedVersion, type Version } from './versions.ts';
+import { RELEASE, CURRENT_VERSION, extractRelease, type Version } from './versions.ts';
 
 const SHARDS = 4;
-const ENTRIES_UNDER_WAY = 50;
+const ENTRIES_IN_FLIGHT = 50;
 
 describe('an upgrade of three nodes under load', function () {
   // Seven consecutive restarts under load.
   this.timeout(1_200_000);
   const nodes: ServerUnderTest[] = [];
   const serving = new Set<ServerUnderTest>();
-  const random = seeded(21);
+  const random = createRandom(21);
   /** A load balancer that sends each connection to a random serving node. */
   const door = {
     get url(): string {
@@ -60,20 +60,20 @@ describe('an upgrade of three nodes under load', function () {
     root = mkdtempSync(join(tmpdir(), 'parley-upgrade-'));
     postgres = new EmbeddedPostgres({ dataDir: root });
     const addresses: string[] = [];
-    for (const node of [1, 2, 3]) addresses.push(`${node}=127.0.0.1:${await freePort()}`);
+    for (const node of [1, 2, 3]) addresses.push(`${node}=127.0.0.1:${await findFreePort()}`);
     const env = {
-      ...settings(),
+      ...buildSettings(),
       PARLEY_SHARDS: String(SHARDS),
-      PARLEY_POSTGRES_URL: postgresUrlOf(await postgres.start()),
+      PARLEY_POSTGRES_URL: formatPostgresUrl(await postgres.start()),
       PARLEY_KEY_FILE: join(root, 'key'),
       PARLEY_CLUSTER_NODES: addresses.join(','),
     };
     openKeyFile(env.PARLEY_KEY_FILE, { isDataDirectoryNew: true, random: REAL_RANDOM });
     for (const node of [1, 2, 3]) {
-      const own = { PARLEY_NODE_ID: String(node), PARLEY_HTTP_PORT: String(await freePort()) };
+      const own = { PARLEY_NODE_ID: String(node), PARLEY_HTTP_PORT: String(await findFreePort()) };
       nodes.push(new ServerUnderTest({ env: { ...env, ...own } }));
     }
-    await Promise.all(nodes.map((node) => startAs(node, version)));
+    await Promise.all(nodes.map((node) => startVersion(node, version)));
     for (const node of nodes) serving.add(node);
     await level();
   }
@@ -81,7 +81,9 @@ describe('an upgrade of three nodes under load', function () {
   /** Waits until every shard has a leader and no node lags by more than the in-flight entries. */
   async function level(): Promise<void> {
     const overAll = async (name: string): Promise<number> => {
-      const each = await Promise.all(nodes.map(({ url }) => metricOf(url, `parley_store_${name}`)));
+      const each = await Promise.all(
+        nodes.map(({ url }) => fetchMetric(url, `parley_store_${name}`)),
+      );
       return each.reduce((sum, value) => sum + value, 0);
     };
     const isLevel = async (): Promise<boolean> => {
@@ -90,7 +92,7 @@ describe('an upgrade of three nodes under load', function () {
       return (
         (await overAll('shards_led')) === SHARDS &&
         (await overAll('peer_links_down')) === 0 &&
-        (await overAll('follower_lag_entries')) <= ENTRIES_UNDER_WAY
+        (await overAll('follower_lag_entries')) <= ENTRIES_IN_FLIGHT
       );
     };
     // Require two consecutive readings, because the first may have been taken before a restart took effect.
@@ -117,36 +119,36 @@ describe('an upgrade of three nodes under load', function () {
       serving.add(node);
       await level();
       await search.send(door.url);
-      await goesOn(running ?? assert.fail('no load runs'));
+      await waitForProgress(running ?? assert.fail('no load runs'));
       // The old index is maintained only while an old node is running, so a node that is rolled back must catch up.
-      if (node.command !== THIS_VERSION) await search.waitForAll(node.url, WORD);
+      if (node.command !== CURRENT_VERSION) await search.waitForAll(node.url, WORD);
       await search.check(nodes.map(({ url }) => url));
     }
   }
 
   it(`from ${RELEASE.commit} loses nothing, and a held node can roll back until it finishes`, async () => {
-    const released = await releasedVersion();
+    const released = await extractRelease();
     await found(released);
-    const load = await beginLoad({ server: door, random, everyMs: EVERY_MS });
+    const load = await startLoad({ server: door, random, everyMs: SEND_INTERVAL_MS });
     running = load;
     search = await SearchProbe.create(door.url);
     await search.send(door.url);
-    await goesOn(load);
+    await waitForProgress(load);
     await search.check([door.url]);
     const last = nodes[2] ?? assert.fail();
 
-    await change(nodes, (node) => startAs(node, THIS_VERSION, HOLD));
-    for (const { url } of nodes) assert.equal(await featureLevel(url), RELEASE.featureLevel);
-    await change(nodes.slice(0, 2), (node) => startAs(node, THIS_VERSION));
-    await world('fill', door.url, root);
+    await change(nodes, (node) => startVersion(node, CURRENT_VERSION, HOLD));
+    for (const { url } of nodes) assert.equal(await fetchFeatureLevel(url), RELEASE.featureLevel);
+    await change(nodes.slice(0, 2), (node) => startVersion(node, CURRENT_VERSION));
+    await runDataset('fill', door.url, root);
 
     // The released version stops a shard at the first entry that it cannot read, and `change` checks for that.
-    await change([last], (node) => startAs(node, released, HOLD));
-    await world('check', last.url, root);
+    await change([last], (node) => startVersion(node, released, HOLD));
+    await runDataset('check', last.url, root);
 
-    await change([last], (node) => startAs(node, THIS_VERSION));
+    await change([last], (node) => startVersion(node, CURRENT_VERSION));
     for (const { url } of nodes) await waitForNewestLevel(url);
-    await world('check', door.url, root);
+    await runDataset('check', door.url, root);
     await search.waitForAll(door.url, PART_OF_WORD);
     await judge(load, true);
   });

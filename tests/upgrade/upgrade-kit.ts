@@ -10,14 +10,14 @@ import { call } from '../../bench/accounts.ts';
 import { LOAD_SETTINGS } from '../../bench/server-process.ts';
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { check } from '../checker/chat-checker.ts';
-import { NEMESIS_ENV, judged, type Load } from '../system/nemesis-run.ts';
+import { checkHistory } from '../checker/chat-checker.ts';
+import { NEMESIS_ENV, assertGuarantees, type Load } from '../system/nemesis-run.ts';
 import type { ServerUnderTest } from '../system/server-under-test.ts';
 import type { Version } from './versions.ts';
 
 export const HOLD = { PARLEY_UPGRADE: 'hold' } as const;
 /** The interval between sends for each device in the load. */
-export const EVERY_MS = 150;
+export const SEND_INTERVAL_MS = 150;
 export const WAIT_MS = 120_000;
 
 const WORLD = fileURLToPath(new URL('../compat/world.mjs', import.meta.url));
@@ -25,12 +25,12 @@ const COMMITS_A_STEP = 40;
 const run = promisify(execFile);
 
 /** Disables the limits meant for human users, and flushes often enough that each version reads state written by the other. */
-export function settings(): Readonly<Record<string, string>> {
+export function buildSettings(): Readonly<Record<string, string>> {
   const { PARLEY_HTTP_PORT: _, ...others } = LOAD_SETTINGS;
   return { ...others, ...NEMESIS_ENV, PARLEY_LOG_LEVEL: 'info' };
 }
 
-export function startAs(
+export function startVersion(
   server: ServerUnderTest,
   version: Version,
   more: Readonly<Record<string, string>> = {},
@@ -43,14 +43,14 @@ export function startAs(
  * Asserts that this version refuses to start on the stopped server's data, prints a message matching `words`, and
  * leaves the store unchanged.
  */
-export async function refuses(
+export async function assertStartFails(
   server: ServerUnderTest,
   version: Version,
   words: RegExp,
   more: Readonly<Record<string, string>> = {},
 ): Promise<void> {
   const before = storeDigest(server);
-  await assert.rejects(startAs(server, version, more), /ended with code 1 /);
+  await assert.rejects(startVersion(server, version, more), /ended with code 1 /);
   await waitFor(() => words.test(server.log), `${String(words)} in ${server.log}`, {
     timeoutMs: WAIT_MS,
   });
@@ -66,7 +66,7 @@ function storeDigest({ dataDir }: ServerUnderTest): string {
 }
 
 /** Waits until the load has made further progress. */
-export async function goesOn({ events }: Load): Promise<void> {
+export async function waitForProgress({ events }: Load): Promise<void> {
   const seen = events.length;
   const commits = (): number => events.slice(seen).filter(({ is }) => is === 'committed').length;
   await waitFor(() => commits() >= COMMITS_A_STEP, 'sends to be answered', { timeoutMs: WAIT_MS });
@@ -75,23 +75,38 @@ export async function goesOn({ events }: Load): Promise<void> {
 /** Stops the load and runs the checker on its full history. */
 export async function judge(load: Load, mayLosePushes = false): Promise<void> {
   const unanswered = await load.stop();
-  const verdict = check({ events: load.events, finals: await load.readAll(), mayLosePushes });
-  judged({ ...verdict, faults: 0, reconnects: load.reconnects(), unanswered, broken: load.broken });
+  const verdict = checkHistory({
+    events: load.events,
+    finals: await load.readAll(),
+    mayLosePushes,
+  });
+  assertGuarantees({
+    ...verdict,
+    faults: 0,
+    reconnects: load.countReconnects(),
+    unanswered,
+    broken: load.broken,
+  });
   assert.equal(verdict.counts.refused, 0);
 }
 
 /** A data set of users, chats, edits, deletions, roles and markers. `fill` creates it, and `check` signs in and verifies it. */
-export async function world(action: 'fill' | 'check', url: string, folder: string): Promise<void> {
+export async function runDataset(
+  action: 'fill' | 'check',
+  url: string,
+  folder: string,
+): Promise<void> {
   const asked = [WORLD, action, url, join(folder, 'expected.json')];
   const { stdout } = await run(process.execPath, asked);
   assert.match(stdout, action === 'fill' ? /^filled/ : /^everything that was stored is there/);
 }
 
-export async function featureLevel(url: string): Promise<unknown> {
+export async function fetchFeatureLevel(url: string): Promise<unknown> {
   return (await call(url, 'GET', '/v1/meta')).body['featureLevel'];
 }
 
 export async function waitForNewestLevel(url: string): Promise<void> {
-  const isNewest = async (): Promise<boolean> => (await featureLevel(url)) === FEATURE_LEVEL_MAX;
+  const isNewest = async (): Promise<boolean> =>
+    (await fetchFeatureLevel(url)) === FEATURE_LEVEL_MAX;
   await waitFor(isNewest, `feature level ${FEATURE_LEVEL_MAX}`, { timeoutMs: WAIT_MS });
 }

@@ -36,7 +36,7 @@ export function fetchUws(): string {
 }
 
 /** Returns the command prefix that runs Node with a recent enough C library, or an empty prefix if the system's library suffices. */
-export function glibcLoader(): string[] {
+export function findGlibcLoader(): string[] {
   if (process.platform !== 'linux') return [];
   const system = execFileSync('getconf', ['GNU_LIBC_VERSION'], { encoding: 'utf8' }).trim();
   if (Number(system.split('.')[1]) >= GLIBC_MINOR_MIN) return [];

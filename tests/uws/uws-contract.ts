@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
 import { webSocketSuite } from '../../gateways/websocket/contract.ts';
 import { loadUws } from '../../gateways/websocket/uws-library.ts';
-import { UwsCarrier } from '../../gateways/websocket/uws-socket.ts';
+import { UwsTransport } from '../../gateways/websocket/uws-socket.ts';
 import { fastPortTlsSuite } from '../../server/threads/fast-port-contract.ts';
 
 const uws = loadUws();
@@ -12,8 +12,12 @@ const { library } = uws;
 
 webSocketSuite('uWebSockets.js', async ({ gateway, addresses }) => {
   const at = { host: '127.0.0.1', port: 0 };
-  const carrier = new UwsCarrier(library, gateway, { ...at, addresses, limits: DEFAULT_LIMITS });
-  return { port: await carrier.start(), stop: () => carrier.stop() };
+  const transport = new UwsTransport(library, gateway, {
+    ...at,
+    addresses,
+    limits: DEFAULT_LIMITS,
+  });
+  return { port: await transport.start(), stop: () => transport.stop() };
 });
 
 fastPortTlsSuite(uws);

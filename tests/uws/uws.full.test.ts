@@ -4,12 +4,12 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { afterEach, before, describe, it } from 'mocha';
-import { freePort } from '../../core/testing/free-port.ts';
+import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
-import { person } from '../system/conformance/accounts.ts';
+import { createUser } from '../system/conformance/accounts.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
-import { fetchUws, glibcLoader } from './test-library.ts';
+import { fetchUws, findGlibcLoader } from './test-library.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const TIMEOUT_MS = 180_000;
@@ -20,7 +20,7 @@ describe('uWebSockets.js', () => {
   let server: ServerUnderTest | undefined;
 
   before(() => {
-    loader = glibcLoader();
+    loader = findGlibcLoader();
     env = { NODE_PATH: fetchUws() };
   });
   afterEach(async () => {
@@ -48,7 +48,7 @@ describe('uWebSockets.js', () => {
   });
 
   it('is optional: without it, ws serves PARLEY_WS_PORT', async () => {
-    const port = String(await freePort());
+    const port = String(await findFreePort());
     server = new ServerUnderTest({ env: { PARLEY_WS_PORT: port, NODE_PATH: '' } });
     const url = await startAndChat(server, 'served by ws, on PARLEY_WS_PORT');
     assert.equal(url.port, port);
@@ -64,14 +64,14 @@ async function startAndChat(server: ServerUnderTest, logLine: string): Promise<U
   );
   const meta = await fetch(`${server.url}/v1/meta`);
   const { webSocketUrl: url } = (await meta.json()) as { webSocketUrl: string };
-  const [ana, bob] = [await person(server.url, 'ana'), await person(server.url, 'bob')];
+  const [ana, bob] = [await createUser(server.url, 'ana'), await createUser(server.url, 'bob')];
   const sender = new TestClient({ url, format: 'json' });
   const receiver = new TestClient({ url, format: 'proto' });
   await sender.hello(ana.accessToken);
   await receiver.hello(bob.accessToken);
-  const { commit } = await sender.say(`direct:${bob.userId}`, 'Hello Bob');
+  const { commit } = await sender.sendText(`direct:${bob.userId}`, 'Hello Bob');
   assert.ok(commit !== undefined);
-  await receiver.row(commit.conversationId, commit.sequence);
+  await receiver.waitForRow(commit.conversationId, commit.sequence);
   assert.ok(receiver.rows(commit.conversationId).some(({ body }) => body === 'Hello Bob'));
   sender.close();
   receiver.close();

@@ -1,6 +1,6 @@
 /** Generates docs/reference/api.md from the comments in proto/ and the REST route table. */
 import { ScalarType, type DescField } from '@bufbuild/protobuf';
-import { METHOD_TABLE, methodNamed } from '../../gateways/methods.ts';
+import { METHOD_TABLE, getMethod } from '../../gateways/methods.ts';
 import { PUBLIC_METHODS, type MethodName } from '../../gateways/api/method-names.ts';
 import { RouteTable } from '../../gateways/rest/routes.ts';
 import { code, linkToHeading, renderPage, renderTable } from './markdown.ts';
@@ -43,7 +43,7 @@ export function apiDocument(comments: ProtoComments): string {
 }
 
 function renderMethod(method: MethodName, comments: ProtoComments): string[] {
-  const { input, output } = methodNamed(method).descriptor;
+  const { input, output } = getMethod(method).descriptor;
   const facts = [
     ...listRoutes(method),
     ...(PUBLIC_METHODS.has(method) ? ['No access token is required.'] : []),

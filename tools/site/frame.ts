@@ -1,20 +1,28 @@
 /** The layout around every page: search, the menu, and the page's table of contents. */
 import { posix } from 'node:path';
 import { marked } from 'marked';
-import { escaped, HOME, isHeading, isLink, placeOf, wayTo, type Page } from './page.ts';
+import {
+  escapeHtml,
+  HOME,
+  isHeading,
+  isLink,
+  toSitePath,
+  getRelativeLink,
+  type Page,
+} from './page.ts';
 
 export interface MenuGroup {
   readonly title: string;
   readonly entries: { readonly title: string; readonly source: string }[];
 }
 
-interface Frame {
+interface Layout {
   readonly menu: readonly MenuGroup[];
   readonly version: string;
 }
 
 /** Builds the menu from the home page's headings and the links under each. */
-export function menuOf(home: string): MenuGroup[] {
+export function buildMenu(home: string): MenuGroup[] {
   const menu: MenuGroup[] = [];
   void marked.walkTokens(marked.lexer(home), (token) => {
     if (isHeading(token) && token.depth === 2) menu.push({ title: token.text, entries: [] });
@@ -26,15 +34,15 @@ export function menuOf(home: string): MenuGroup[] {
   return menu;
 }
 
-export function framed(page: Page, { menu, version }: Frame): string {
-  const to = (place: string): string => wayTo(page.source, place);
+export function renderLayout(page: Page, { menu, version }: Layout): string {
+  const to = (place: string): string => getRelativeLink(page.source, place);
   const isHome = page.source === HOME;
   return `<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${escaped(page.title)}${isHome ? '' : ' · Parley'}</title>
+<title>${escapeHtml(page.title)}${isHome ? '' : ' · Parley'}</title>
 <link rel="icon" href="${to('assets/icon.svg')}">
 <link rel="stylesheet" href="${to('assets/site.css')}">
 <script defer src="${to('assets/search.js')}"></script>
@@ -50,28 +58,28 @@ export function framed(page: Page, { menu, version }: Frame): string {
 <button type="button" popovertarget="page-menu">Menu</button>
 </header>
 <div class="panes">
-<nav id="page-menu" popover aria-label="Pages">${menu.map((group) => groupOf(group, page)).join('')}</nav>
+<nav id="page-menu" popover aria-label="Pages">${menu.map((group) => renderMenuGroup(group, page)).join('')}</nav>
 <main id="page-text"${isHome ? ' class="home"' : ''}>
 ${page.html}</main>
-${isHome ? '' : sectionsOf(page)}
+${isHome ? '' : renderSections(page)}
 </div>
 </body>
 </html>
 `;
 }
 
-function groupOf({ title, entries }: MenuGroup, page: Page): string {
+function renderMenuGroup({ title, entries }: MenuGroup, page: Page): string {
   const items = entries.map(({ title: name, source }) => {
     const current = source === page.source ? ' aria-current="page"' : '';
-    return `<li><a href="${wayTo(page.source, placeOf(source))}"${current}>${escaped(name)}</a></li>`;
+    return `<li><a href="${getRelativeLink(page.source, toSitePath(source))}"${current}>${escapeHtml(name)}</a></li>`;
   });
-  return `<p>${escaped(title)}</p><ul>${items.join('')}</ul>\n`;
+  return `<p>${escapeHtml(title)}</p><ul>${items.join('')}</ul>\n`;
 }
 
-function sectionsOf({ sections }: Page): string {
+function renderSections({ sections }: Page): string {
   if (sections.length < 2) return '';
   const items = sections.map(
-    ({ anchor, heading }) => `<li><a href="#${anchor}">${escaped(heading)}</a></li>`,
+    ({ anchor, heading }) => `<li><a href="#${anchor}">${escapeHtml(heading)}</a></li>`,
   );
   return `<nav class="sections" aria-label="On this page"><p>On this page</p><ul>${items.join('')}</ul></nav>`;
 }

@@ -28,26 +28,26 @@ const ELSEWHERE = /^([a-z]+:|#)/;
 const ROW_CHARS_MAX = 70;
 
 /** Returns the site path of a repository file. */
-export function placeOf(source: string): string {
+export function toSitePath(source: string): string {
   if (source === HOME) return 'index.html';
   if (source.startsWith('docs/')) return `${source.slice(5).replace(/\.md$/, '')}.html`;
   return `source/${source.replace(/\.md$/, '')}.html`;
 }
 
 /** Returns the relative link from the page for `source` to a site path. */
-export function wayTo(source: string, place: string): string {
-  return posix.relative(`/${posix.dirname(placeOf(source))}`, `/${place}`);
+export function getRelativeLink(source: string, place: string): string {
+  return posix.relative(`/${posix.dirname(toSitePath(source))}`, `/${place}`);
 }
 
-export function escaped(text: string): string {
+export function escapeHtml(text: string): string {
   return text.replaceAll(/[&<>"]/g, (mark) => `&#${mark.charCodeAt(0)};`);
 }
 
-export function pageOf(source: string, markdown: string): Page {
-  return new PageWriter(source).written(markdown);
+export function renderPage(source: string, markdown: string): Page {
+  return new PageRenderer(source).render(markdown);
 }
 
-class PageWriter {
+class PageRenderer {
   readonly #source: string;
   readonly #targets: string[] = [];
   readonly #sections: Omit<Passage, 'text'>[] = [];
@@ -55,7 +55,7 @@ class PageWriter {
   readonly #anchors = new Map<string, number>();
   /** Anything that looks like a tag in a document, such as <user>, is treated as text. */
   readonly #marked = new Marked({
-    renderer: { html: ({ text }) => (text.startsWith('<!--') ? '' : escaped(text)) },
+    renderer: { html: ({ text }) => (text.startsWith('<!--') ? '' : escapeHtml(text)) },
   });
   #section = { anchor: '', heading: '', text: '' };
   #title = '';
@@ -64,14 +64,14 @@ class PageWriter {
     this.#source = source;
   }
 
-  written(markdown: string): Page {
+  render(markdown: string): Page {
     const tokens = this.#marked.lexer(markdown);
     void this.#marked.walkTokens(tokens, (token) => {
-      if (isLink(token)) token.href = this.#followed(token.href);
+      if (isLink(token)) token.href = this.#resolveLink(token.href);
       if (token.type === 'image')
-        token.href = wayTo(this.#source, `images/${posix.basename(String(token.href))}`);
+        token.href = getRelativeLink(this.#source, `images/${posix.basename(String(token.href))}`);
     });
-    const html = tokens.map((token) => this.#block(token)).join('');
+    const html = tokens.map((token) => this.#renderBlock(token)).join('');
     return {
       source: this.#source,
       title: this.#title || this.#source,
@@ -82,28 +82,28 @@ class PageWriter {
     };
   }
 
-  #followed(href: string): string {
+  #resolveLink(href: string): string {
     if (ELSEWHERE.test(href)) return href;
     const [file = '', anchor] = href.split('#');
     const target = posix.join(posix.dirname(this.#source), file).replace(/\/$/, '');
     this.#targets.push(target);
-    return `${wayTo(this.#source, placeOf(target))}${anchor === undefined ? '' : `#${anchor}`}`;
+    return `${getRelativeLink(this.#source, toSitePath(target))}${anchor === undefined ? '' : `#${anchor}`}`;
   }
 
-  #block(token: Token): string {
-    if (isHeading(token)) return this.#heading(token);
-    if (isTable(token)) return this.#table(token);
+  #renderBlock(token: Token): string {
+    if (isHeading(token)) return this.#renderHeading(token);
+    if (isTable(token)) return this.#renderTable(token);
     const html = this.#marked.parser([token]);
-    this.#section.text = `${this.#section.text} ${textOf(html)}`.trim();
+    this.#section.text = `${this.#section.text} ${extractText(html)}`.trim();
     // Horizontally scrolling blocks must be reachable by keyboard.
     return html.replaceAll('<pre>', '<pre tabindex="0">');
   }
 
-  #heading({ depth, tokens }: Tokens.Heading): string {
-    const html = this.#inline(tokens);
-    const heading = textOf(html);
+  #renderHeading({ depth, tokens }: Tokens.Heading): string {
+    const html = this.#renderInline(tokens);
+    const heading = extractText(html);
     // Generate anchors as GitHub does, so that links work in both places.
-    const anchor = this.#unique(
+    const anchor = this.#dedupeAnchor(
       heading
         .toLowerCase()
         .replaceAll(/[^\p{L}\p{N}\s_-]/gu, '')
@@ -117,17 +117,17 @@ class PageWriter {
   }
 
   /** Indexes each row as its own passage, so that a search for a log line finds the exact row. */
-  #table({ header, rows }: Tokens.Table): string {
-    const heads = header.map(({ tokens }) => this.#inline(tokens));
+  #renderTable({ header, rows }: Tokens.Table): string {
+    const heads = header.map(({ tokens }) => this.#renderInline(tokens));
     let longest = 0;
     const body = rows.map((row) => {
-      const cells = row.map(({ tokens }) => this.#inline(tokens));
-      const text = cells.map(textOf).filter(Boolean).join(' · ');
-      const anchor = this.#unique(`${this.#section.anchor}--row`);
+      const cells = row.map(({ tokens }) => this.#renderInline(tokens));
+      const text = cells.map(extractText).filter(Boolean).join(' · ');
+      const anchor = this.#dedupeAnchor(`${this.#section.anchor}--row`);
       this.#passages.push({ anchor, heading: this.#section.heading, text });
       longest = Math.max(longest, text.length);
       const labelled = cells.map(
-        (cell, i) => `<td data-label="${escaped(textOf(heads[i] ?? ''))}">${cell}</td>`,
+        (cell, i) => `<td data-label="${escapeHtml(extractText(heads[i] ?? ''))}">${cell}</td>`,
       );
       return `<tr id="${anchor}">${labelled.join('')}</tr>\n`;
     });
@@ -136,18 +136,18 @@ class PageWriter {
     return `<div class="${kind}" tabindex="0"><table>${heads.join('') === '' ? '' : head}<tbody>${body.join('')}</tbody></table></div>\n`;
   }
 
-  #inline(tokens: Token[]): string {
+  #renderInline(tokens: Token[]): string {
     return this.#marked.Parser.parseInline(tokens, this.#marked.defaults);
   }
 
-  #unique(name: string): string {
+  #dedupeAnchor(name: string): string {
     const count = this.#anchors.get(name) ?? 0;
     this.#anchors.set(name, count + 1);
     return count === 0 ? name : `${name}-${count}`;
   }
 }
 
-function textOf(html: string): string {
+function extractText(html: string): string {
   let text = '';
   new Parser({ ontext: (piece) => (text += piece) }).end(html);
   return text.replaceAll(/\s+/g, ' ').trim();

@@ -14,11 +14,11 @@ import {
 } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { programVersion } from '../../server/monitoring/version.ts';
-import { framed, menuOf } from './frame.ts';
-import { HOME, pageOf, placeOf, type Page } from './page.ts';
+import { readProgramVersion } from '../../server/monitoring/version.ts';
+import { renderLayout, buildMenu } from './frame.ts';
+import { HOME, renderPage, toSitePath, type Page } from './page.ts';
 
-export interface SitePlaces {
+export interface SitePaths {
   /** The repository root. */
   readonly root: string;
   readonly folder: string;
@@ -36,27 +36,27 @@ const UNLISTED = /^(\.|node_modules$|dist$)/;
 const MANUAL =
   /^(docs\/(concepts|install|operate|administer|build|reference)\/.+|README|CHANGELOG)\.md$/;
 
-export function buildSite({ root, folder }: SitePlaces): BuiltSite {
-  const { pages, deadLinks } = pagesOf(root);
+export function buildSite({ root, folder }: SitePaths): BuiltSite {
+  const { pages, deadLinks } = collectPages(root);
   const write = (place: string, text: string): void => {
     mkdirSync(dirname(join(folder, place)), { recursive: true });
     writeFileSync(join(folder, place), text);
   };
-  const menu = menuOf(readFileSync(join(root, HOME), 'utf8'));
-  const version = programVersion();
-  for (const page of pages) write(placeOf(page.source), framed(page, { menu, version }));
-  write('assets/site.css', stylesOf(root));
+  const menu = buildMenu(readFileSync(join(root, HOME), 'utf8'));
+  const version = readProgramVersion();
+  for (const page of pages) write(toSitePath(page.source), renderLayout(page, { menu, version }));
+  write('assets/site.css', buildStyles(root));
   write('assets/search.js', readFileSync(join(HERE, 'search.js'), 'utf8'));
   write(
     'assets/passages.js',
-    `${library()}\n;window.passages = ${JSON.stringify(passagesOf(pages))};\n`,
+    `${loadSearchLibrary()}\n;window.passages = ${JSON.stringify(collectPassages(pages))};\n`,
   );
   cpSync(join(root, 'clients/web/public/icon.svg'), join(folder, 'assets/icon.svg'));
   cpSync(join(root, 'docs/images'), join(folder, 'images'), { recursive: true });
   return { pages: pages.length, deadLinks };
 }
 
-function pagesOf(root: string): { readonly pages: Page[]; readonly deadLinks: string[] } {
+function collectPages(root: string): { readonly pages: Page[]; readonly deadLinks: string[] } {
   const documents = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' });
   // Iterating over a set also visits items that are added during the iteration.
   const sources = new Set(
@@ -65,7 +65,7 @@ function pagesOf(root: string): { readonly pages: Page[]; readonly deadLinks: st
   const pages: Page[] = [];
   const deadLinks: string[] = [];
   for (const source of sources) {
-    const page = pageOf(source, markdownOf(root, source));
+    const page = renderPage(source, loadMarkdown(root, source));
     pages.push(page);
     for (const target of page.targets)
       if (!target.startsWith('..') && existsSync(join(root, target))) sources.add(target);
@@ -75,7 +75,7 @@ function pagesOf(root: string): { readonly pages: Page[]; readonly deadLinks: st
 }
 
 /** A directory is rendered as a listing, and a file that is not a document is rendered as code. */
-function markdownOf(root: string, source: string): string {
+function loadMarkdown(root: string, source: string): string {
   const path = join(root, source);
   if (statSync(path).isDirectory()) {
     const names = readdirSync(path).filter((name) => !UNLISTED.test(name));
@@ -87,12 +87,12 @@ function markdownOf(root: string, source: string): string {
   return source.endsWith('.md') ? text : `# ${source}\n\n${fence}\n${text.trimEnd()}\n${fence}\n`;
 }
 
-function passagesOf(pages: readonly Page[]): object[] {
+function collectPassages(pages: readonly Page[]): object[] {
   return pages
     .filter(({ source }) => source.endsWith('.md') && source !== HOME)
     .flatMap(({ source, title, passages }) =>
       passages.map(({ anchor, heading, text }) => ({
-        url: anchor === '' ? placeOf(source) : `${placeOf(source)}#${anchor}`,
+        url: anchor === '' ? toSitePath(source) : `${toSitePath(source)}#${anchor}`,
         page: title,
         heading,
         text,
@@ -102,7 +102,7 @@ function passagesOf(pages: readonly Page[]): object[] {
 }
 
 /** Uses the web client's colors and font. The font is inlined, because browsers may refuse to load one from disk. */
-function stylesOf(root: string): string {
+function buildStyles(root: string): string {
   const tokens = readFileSync(join(root, 'clients/web/src/styles/tokens.css'), 'utf8');
   const withFont = tokens.replace(FONT, (_, name: string) => {
     const font = readFileSync(fileURLToPath(import.meta.resolve(name)));
@@ -113,7 +113,7 @@ function stylesOf(root: string): string {
   return `${withFont.replace('font-display: optional', 'font-display: block')}\n${own}`;
 }
 
-function library(): string {
+function loadSearchLibrary(): string {
   const entry = import.meta.resolve('minisearch');
   const license = readFileSync(new URL('../../LICENSE.txt', entry), 'utf8');
   const code = readFileSync(new URL('../umd/index.js', entry), 'utf8');

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { processState } from '../../server/storage/process-state.ts';
+import { readProcessState } from '../../server/storage/process-state.ts';
 import { findTestFiles } from './test-files.ts';
 import { runTests, type RunOptions } from './test-run.ts';
 import { affectedTests, watchSources } from './watch.ts';
@@ -92,9 +92,9 @@ describe('the test runner', () => {
     assert.equal(lines.at(-2), 'FLAKY tests/a.sys.test.ts: fails once: Error: too slow');
   });
 
-  const findsLoss = `const { check } = await import('${CHECKER}');
+  const findsLoss = `const { checkHistory } = await import('${CHECKER}');
     const rows = [{ sequence: 2, server: true, content: '' }];
-    throw new Error(check({ events: [], finals: [{ conversation: 'c', rows }] }).violations[0].text)`;
+    throw new Error(checkHistory({ events: [], finals: [{ conversation: 'c', rows }] }).violations[0].text)`;
   const notRerun: [string, Record<string, string>, Partial<RunOptions>?][] = [
     [
       'two failed files',
@@ -127,7 +127,7 @@ describe('the test runner', () => {
     });
     assert.equal(isPassed, true);
     const pid = Number(readFileSync(join(root, 'pid'), 'utf8'));
-    await waitFor(() => processState(pid)?.isDead ?? true, 'the leaked process to end');
+    await waitFor(() => readProcessState(pid)?.isDead ?? true, 'the leaked process to end');
   });
 
   it('selects the tests that import a changed file in watch mode', async () => {

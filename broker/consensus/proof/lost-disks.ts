@@ -1,13 +1,13 @@
 /**
  * Generates random histories in which replicas lose their disks and rejoin under their old IDs while messages from
  * their previous incarnations are still in flight. Only a minority of replicas can be missing their state at any one
- * time. `SafetyJudge` checks every step. Membership changes and reads are covered by `simulation.ts`.
+ * time. `SafetyChecker` checks every step. Membership changes and reads are covered by `simulation.ts`.
  */
 import { invariant } from '../../../core/invariant.ts';
 import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
 import { seededRandom } from '../../../core/testing/seeded-random.ts';
 import type { Message } from '../message.ts';
-import { SafetyJudge } from './safety-judge.ts';
+import { SafetyChecker } from './safety-judge.ts';
 import { SimulatedReplica } from './simulated-replica.ts';
 
 const ELECTION_TICKS = 4;
@@ -39,7 +39,7 @@ export function simulateLostDisks(seed: number, voters: number, steps: number): 
 class LostDisks {
   readonly #random: () => number;
   readonly #replicas: readonly SimulatedReplica[];
-  readonly #judge: SafetyJudge;
+  readonly #checker: SafetyChecker;
   /** The replicas that have lost their state, each mapped to the state transfer that it was promised. */
   readonly #lacking = new Map<SimulatedReplica, Promised | undefined>();
   /** The probability that a message is skipped over, which makes some messages arrive very late. */
@@ -63,7 +63,7 @@ class LostDisks {
           heartbeatTicks: HEARTBEAT_TICKS,
         }),
     );
-    this.#judge = new SafetyJudge(this.#replicas);
+    this.#checker = new SafetyChecker(this.#replicas);
     this.#lateness = this.#pick([0.1, 0.8, 0.95]);
   }
 
@@ -78,13 +78,13 @@ class LostDisks {
     else if (drawn < 0.91) raft?.campaign();
     else if (drawn < 0.915) this.#settle();
     else if (drawn < 0.94) this.#lose(replica);
-    else if (drawn < 0.97) this.#ask();
+    else if (drawn < 0.97) this.#requestTransfer();
     else this.#return();
     for (const one of this.#replicas) this.#turn(one);
   }
 
   result(): LostDisksResult {
-    const { committed, elections } = this.#judge.counts();
+    const { committed, elections } = this.#checker.getCounts();
     return { committed, elections, lost: this.#lost, returned: this.#returned };
   }
 
@@ -95,12 +95,12 @@ class LostDisks {
     this.#lacking.set(replica, undefined);
     replica.crash();
     replica.wipe();
-    this.#judge.crashed(replica);
+    this.#checker.afterCrash(replica);
     replica.restart(true);
   }
 
   /** Makes a wiped replica request a state transfer from a replica that believes it is the leader. */
-  #ask(): void {
+  #requestTransfer(): void {
     const by = this.#pick(this.#replicas);
     const [replica] = this.#lacking.keys();
     if (replica === undefined || by.raft?.isReady !== true) return;
@@ -115,8 +115,8 @@ class LostDisks {
       const isLeading = status.role === 'leader' && status.term === promised.term;
       if (!isLeading || status.applied < promised.index) continue;
       promised.by.flush(status.applied);
-      replica.adopt(promised.by);
-      this.#judge.crashed(replica);
+      replica.copyStateFrom(promised.by);
+      this.#checker.afterCrash(replica);
       this.#lacking.delete(replica);
       this.#returned++;
     }
@@ -124,13 +124,13 @@ class LostDisks {
 
   #turn(replica: SimulatedReplica): void {
     while (replica.raft?.hasEffects() === true) {
-      const effects = replica.turn();
-      this.#judge.turned(replica, effects);
+      const effects = replica.runIteration();
+      this.#checker.afterIteration(replica, effects);
       this.#network.push(...effects.sendNow);
       while (replica.writing.length > 0) {
         const messages = replica.sync();
-        this.#judge.acted(replica);
-        this.#judge.synced(replica, messages);
+        this.#checker.afterInput(replica);
+        this.#checker.afterSync(replica, messages);
         this.#network.push(...messages);
       }
     }
@@ -149,9 +149,9 @@ class LostDisks {
     const replica = this.#replicas[message.to - 1];
     invariant(replica !== undefined, 'lost-disks.replica-known', { id: message.to });
     replica.raft?.step(message);
-    this.#judge.acted(replica);
+    this.#checker.afterInput(replica);
     if (message.kind === 'snapshot')
-      this.#replicas[message.from - 1]?.raft?.snapshotStatus(message.to, true);
+      this.#replicas[message.from - 1]?.raft?.reportSnapshot(message.to, true);
   }
 
   /** Delivers all new messages immediately. Messages that are already delayed stay queued. */

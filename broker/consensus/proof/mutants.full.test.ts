@@ -47,7 +47,7 @@ describe('consensus mutants', () => {
 
   for (const mutant of MUTANTS)
     it(`${mutant.name} is detected`, async () => {
-      const verdict = await judge(mutant, join(folder, mutant.name), scripts);
+      const verdict = await testMutant(mutant, join(folder, mutant.name), scripts);
       verdicts.push(verdict);
       const isNoticed = verdict.scripts.length > 0 || verdict.seed !== '';
       assert.ok(isNoticed, `${mutant.name} survives: ${mutant.fault}`);
@@ -60,7 +60,7 @@ describe('consensus mutants', () => {
   });
 });
 
-async function judge(
+async function testMutant(
   mutant: Mutant,
   folder: string,
   scripts: ReadonlyMap<string, string>,

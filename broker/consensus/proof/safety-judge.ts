@@ -20,7 +20,7 @@ interface Seen {
   commit: number;
 }
 
-export class SafetyJudge {
+export class SafetyChecker {
   readonly #replicas: readonly SimulatedReplica[];
   readonly #leaders = new Map<Term, ReplicaId>();
   /** Maps every (index, term) ever written to its payload and the previous entry's term. */
@@ -39,34 +39,34 @@ export class SafetyJudge {
   }
 
   /** Called after every input. */
-  acted(replica: SimulatedReplica): void {
+  afterInput(replica: SimulatedReplica): void {
     const { raft } = replica;
     if (raft === undefined) return;
     const seen = this.#seenOf(replica);
     const commit = raft.commitIndex;
-    if (commit !== seen.commit) this.#judgeCommit(replica, raft, seen.commit);
+    if (commit !== seen.commit) this.#checkCommit(replica, raft, seen.commit);
     seen.commit = commit;
   }
 
   /** Called after each loop iteration of a replica, before any of the resulting messages are delivered. */
-  turned(replica: SimulatedReplica, effects: Effects): void {
+  afterIteration(replica: SimulatedReplica, effects: Effects): void {
     for (const { role, term } of effects.transitions)
       if (role === 'leader') this.#elected(replica, term);
-    for (const message of effects.sendNow) judgePromise(message);
-    for (const entry of effects.append) this.#judgeWritten(replica, entry);
-    if (effects.hard !== undefined) this.#judgeHard(replica, effects.hard);
+    for (const message of effects.sendNow) checkImmediateSend(message);
+    for (const entry of effects.append) this.#checkWritten(replica, entry);
+    if (effects.hard !== undefined) this.#checkHardState(replica, effects.hard);
     if (effects.installSnapshot !== undefined) {
       this.#snapshots++;
       const { index, term } = effects.installSnapshot;
       const known = this.#committed[index - 1];
       invariant(known?.term === term, 'judge.snapshot-of-committed', { index });
     }
-    this.#judgeApplied(replica, effects);
-    for (const read of effects.reads) this.#judgeRead(read);
+    this.#checkApplied(replica, effects);
+    for (const read of effects.reads) this.#checkRead(read);
   }
 
   /** Called after writes become durable. `messages` are the messages that were waiting for those writes. */
-  synced(replica: SimulatedReplica, messages: readonly Message[]): void {
+  afterSync(replica: SimulatedReplica, messages: readonly Message[]): void {
     for (const message of messages) {
       if (message.kind === 'append-reply')
         invariant(message.index <= replica.durableLast, 'judge.acknowledged-is-durable');
@@ -77,22 +77,22 @@ export class SafetyJudge {
     }
   }
 
-  crashed(replica: SimulatedReplica): void {
+  afterCrash(replica: SimulatedReplica): void {
     const seen = this.#seenOf(replica);
     seen.hard = replica.disk.hard;
     seen.commit = 0;
   }
 
   /** The read must see everything that is committed at this point. */
-  readAsked(context: number): void {
+  onReadRequested(context: number): void {
     this.#readFloor.set(context, this.#committed.length);
   }
 
-  reconfigured(): void {
+  onReconfigured(): void {
     this.#configurations++;
   }
 
-  counts(): {
+  getCounts(): {
     committed: number;
     elections: number;
     snapshots: number;
@@ -127,7 +127,7 @@ export class SafetyJudge {
   }
 
   /** Checks log matching by induction: the same (index, term) implies the same payload and the same predecessor. */
-  #judgeWritten(replica: SimulatedReplica, entry: Entry): void {
+  #checkWritten(replica: SimulatedReplica, entry: Entry): void {
     const key = entry.term * 1e6 + entry.index;
     const before = this.#termBefore(replica, entry);
     const known = this.#written.get(key);
@@ -147,7 +147,7 @@ export class SafetyJudge {
     return raft.entry(at).term;
   }
 
-  #judgeHard(replica: SimulatedReplica, hard: HardState): void {
+  #checkHardState(replica: SimulatedReplica, hard: HardState): void {
     const seen = this.#seenOf(replica);
     const { term, vote } = seen.hard;
     invariant(hard.term >= term, 'judge.term-never-falls', { id: replica.id });
@@ -156,12 +156,12 @@ export class SafetyJudge {
     seen.hard = hard;
   }
 
-  #judgeCommit(replica: SimulatedReplica, raft: Raft, from: number): void {
+  #checkCommit(replica: SimulatedReplica, raft: Raft, from: number): void {
     const { commit, first } = raft.status();
     for (let at = Math.max(from + 1, first); at <= commit; at++) {
       const entry = raft.entry(at as Index);
       const known = this.#committed[at - 1];
-      if (known === undefined) this.#judgeFirstCommit(raft, entry);
+      if (known === undefined) this.#checkFirstCommit(raft, entry);
       else
         invariant(
           known.term === entry.term && known.payload === entry.payload,
@@ -172,10 +172,10 @@ export class SafetyJudge {
     invariant(commit <= this.#committed.length, 'judge.commit-known', { commit });
   }
 
-  #judgeFirstCommit(raft: Raft, entry: Entry): void {
+  #checkFirstCommit(raft: Raft, entry: Entry): void {
     invariant(entry.index === this.#committed.length + 1, 'judge.commits-in-order');
     invariant(raft.role === 'leader' || raft.leader === 0, 'judge.leaders-commit');
-    const holds = (id: ReplicaId): boolean => this.#replicas[id - 1]?.holds(entry) === true;
+    const holds = (id: ReplicaId): boolean => this.#replicas[id - 1]?.hasEntry(entry) === true;
     // A single input may commit entries under one configuration and then switch to the next configuration.
     invariant(
       newestConfigurations(raft).some((configuration) => isQuorum(configuration, holds)),
@@ -185,16 +185,16 @@ export class SafetyJudge {
     this.#committed.push({ term: entry.term, payload: entry.payload, inTerm: raft.term });
   }
 
-  #judgeApplied(replica: SimulatedReplica, { committed }: Effects): void {
+  #checkApplied(replica: SimulatedReplica, { committed }: Effects): void {
     if (committed === undefined || replica.raft === undefined) return;
     for (let at = committed.from; at <= committed.to; at = (at + 1) as Index) {
       const entry = replica.raft.entry(at);
       invariant(entry.payload === this.#committed[at - 1]?.payload, 'judge.applied-is-committed');
-      invariant(replica.holds(entry), 'judge.applied-is-durable', { at, id: replica.id });
+      invariant(replica.hasEntry(entry), 'judge.applied-is-durable', { at, id: replica.id });
     }
   }
 
-  #judgeRead(read: { readonly context: number; readonly index: Index }): void {
+  #checkRead(read: { readonly context: number; readonly index: Index }): void {
     this.#reads++;
     const floor = this.#readFloor.get(read.context) ?? 0;
     invariant(read.index >= floor, 'judge.read-sees-what-was-committed', {
@@ -224,7 +224,7 @@ function newestConfigurations(raft: Raft): Configuration[] {
 }
 
 /** A message that is sent immediately must not promise anything that a crash could undo. */
-function judgePromise(message: Message): void {
+function checkImmediateSend(message: Message): void {
   const isPromise =
     message.kind === 'append-reply' ||
     message.kind === 'vote' ||

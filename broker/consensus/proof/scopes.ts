@@ -1,7 +1,7 @@
 /** The searches that run as part of the test suite. Each finishes within a second. */
-import type { Act, Scope } from './small-scope.ts';
+import type { Action, Scope } from './small-scope.ts';
 
-const LED_BY_1: readonly Act[] = [{ do: 'stand', id: 1 }, { do: 'settle' }];
+const LED_BY_1: readonly Action[] = [{ do: 'stand', id: 1 }, { do: 'settle' }];
 
 export const SCOPES: readonly Scope[] = [
   // Exhaustive search with a single voter and two crashes at any point.

@@ -41,7 +41,7 @@ export class SimulatedReplica {
   constructor(options: SimulatedReplicaOptions) {
     this.id = options.id;
     this.#options = options;
-    this.disk = blankDisk(newShard(options.voters));
+    this.disk = blankDisk(createInitialState(options.voters));
     this.raft = this.#open(false);
   }
 
@@ -60,12 +60,12 @@ export class SimulatedReplica {
   /** Replaces the disk with an empty one. The replica keeps its ID. */
   wipe(): void {
     this.#lost.push(this.disk);
-    this.disk = blankDisk(newShard([]));
+    this.disk = blankDisk(createInitialState([]));
     this.disk.snapshot = { ...this.disk.snapshot, configuration: this.#firstConfiguration() };
   }
 
   /** Resets this replica to a copy of another replica's flushed state. */
-  adopt(from: SimulatedReplica): void {
+  copyStateFrom(from: SimulatedReplica): void {
     const { snapshot } = from.disk;
     const { index: commit, term } = snapshot;
     this.disk = { hard: { term, vote: 0 as ReplicaId, commit }, snapshot, entries: [] };
@@ -77,11 +77,11 @@ export class SimulatedReplica {
    * Runs one iteration of the runtime loop: takes the effects, queues the writes and applies committed entries. The
    * caller sends the messages.
    */
-  turn(): Effects {
+  runIteration(): Effects {
     const raft = this.#running();
     const effects = raft.take();
     if (effects.token !== undefined) this.writing.push(effects);
-    if (effects.committed !== undefined) raft.applied(effects.committed.to);
+    if (effects.committed !== undefined) raft.reportApplied(effects.committed.to);
     return effects;
   }
 
@@ -113,7 +113,7 @@ export class SimulatedReplica {
   }
 
   /** Returns true if the current disk or a lost disk contains the entry, either in its log or in its flushed state. */
-  holds(entry: { readonly index: Index; readonly term: number }): boolean {
+  hasEntry(entry: { readonly index: Index; readonly term: number }): boolean {
     return [this.disk, ...this.#lost].some(({ snapshot, entries }) => {
       if (entry.index <= snapshot.index) return true;
       return entries[entry.index - snapshot.index - 1]?.term === entry.term;
@@ -160,7 +160,7 @@ export class SimulatedReplica {
   }
 
   #firstConfiguration(): Configuration {
-    return newShard(this.#options.voters).snapshot.configuration;
+    return createInitialState(this.#options.voters).snapshot.configuration;
   }
 }
 
@@ -168,7 +168,7 @@ export class SimulatedReplica {
  * Returns the state of a replica that has never run. All initial voters are given the same `voters`. A replica that
  * joins later is given an empty list and learns the voters from the log.
  */
-export function newShard(voters: readonly ReplicaId[]): RestoredReplica {
+export function createInitialState(voters: readonly ReplicaId[]): RestoredReplica {
   const zero = 0 as Index & Term;
   const configuration = { voters, outgoing: [], learners: [] };
   return {

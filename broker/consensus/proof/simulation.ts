@@ -1,17 +1,17 @@
 /**
  * Generates one random history per seed. The network drops, duplicates and reorders messages, and disks lose unsynced
  * writes. Histories include crashes, partitions, reads, leadership transfers, snapshots and membership changes.
- * `SafetyJudge` checks every step. At the end, all faults are healed, and the shard must elect a leader, serve requests
+ * `SafetyChecker` checks every step. At the end, all faults are healed, and the shard must elect a leader, serve requests
  * and converge. Each seed enables a different subset of fault types, because faults that always occur together mask
  * each other.
  */
 import { invariant } from '../../../core/invariant.ts';
 import type { Index, ReplicaId } from '../../../core/ids.ts';
 import { seededRandom } from '../../../core/testing/seeded-random.ts';
-import { membersOf } from '../configuration.ts';
+import { getMembers } from '../configuration.ts';
 import type { Message } from '../message.ts';
 import type { Raft } from '../raft.ts';
-import { SafetyJudge } from './safety-judge.ts';
+import { SafetyChecker } from './safety-judge.ts';
 import { SimulatedReplica } from './simulated-replica.ts';
 
 const ELECTION_TICKS = 6;
@@ -42,7 +42,7 @@ export function simulate(seed: number, steps: number): SimulationResult {
 class Simulation {
   readonly #random: () => number;
   readonly #replicas: SimulatedReplica[];
-  readonly #judge: SafetyJudge;
+  readonly #checker: SafetyChecker;
   readonly #actions: { readonly weight: number; readonly act: () => void }[];
   readonly #weightSum: number;
   #network: Message[] = [];
@@ -77,7 +77,7 @@ class Simulation {
           limits,
         }),
     );
-    this.#judge = new SafetyJudge(this.#replicas);
+    this.#checker = new SafetyChecker(this.#replicas);
     this.#isLossy = this.#chance(0.5);
     this.#promptness = this.#pick([0.2, 0.7, 0.95]);
     this.#actions = this.#swarm();
@@ -113,7 +113,7 @@ class Simulation {
   }
 
   result(steps: number): SimulationResult {
-    return { ...this.#judge.counts(), steps, crashes: this.#crashes };
+    return { ...this.#checker.getCounts(), steps, crashes: this.#crashes };
   }
 
   /** True if all members of the leader's configuration have applied its whole log. */
@@ -121,7 +121,7 @@ class Simulation {
     const { last, configuration } = leader.status();
     return (
       configuration.outgoing.length === 0 &&
-      membersOf(configuration).every(
+      getMembers(configuration).every(
         (id) => this.#replicas[id - 1]?.raft?.status().applied === last,
       )
     );
@@ -167,8 +167,8 @@ class Simulation {
 
   #turn(replica: SimulatedReplica): void {
     if (replica.raft?.hasEffects() !== true) return;
-    const effects = replica.turn();
-    this.#judge.turned(replica, effects);
+    const effects = replica.runIteration();
+    this.#checker.afterIteration(replica, effects);
     this.#send(effects.sendNow);
   }
 
@@ -181,8 +181,8 @@ class Simulation {
   #sync(replica: SimulatedReplica): void {
     if (replica.writing.length === 0) return;
     const messages = replica.sync();
-    this.#judge.acted(replica);
-    this.#judge.synced(replica, messages);
+    this.#checker.afterInput(replica);
+    this.#checker.afterSync(replica, messages);
     this.#send(messages);
     this.#maybeTurn(replica);
   }
@@ -214,16 +214,16 @@ class Simulation {
     const receiver = this.#replicas[message.to - 1];
     const raft = receiver?.raft;
     raft?.step(message);
-    if (receiver !== undefined) this.#judge.acted(receiver);
+    if (receiver !== undefined) this.#checker.afterInput(receiver);
     if (message.kind !== 'snapshot') return;
     const sender = this.#replicas[message.from - 1]?.raft;
-    sender?.snapshotStatus(message.to, raft !== undefined && this.#chance(0.8));
+    sender?.reportSnapshot(message.to, raft !== undefined && this.#chance(0.8));
   }
 
   /** The runtime is always notified of the outcome of a snapshot transfer. */
   #lose(message: Message | undefined): void {
     if (message?.kind !== 'snapshot') return;
-    this.#replicas[message.from - 1]?.raft?.snapshotStatus(message.to, false);
+    this.#replicas[message.from - 1]?.raft?.reportSnapshot(message.to, false);
   }
 
   #propose(raft: Raft): void {
@@ -238,7 +238,7 @@ class Simulation {
 
   #read(raft: Raft): void {
     const context = ++this.#reads;
-    if (raft.readIndex(context).ok) this.#judge.readAsked(context);
+    if (raft.readIndex(context).ok) this.#checker.onReadRequested(context);
   }
 
   #crashOrRestart(): void {
@@ -251,7 +251,7 @@ class Simulation {
     if (replica.raft === undefined) return;
     this.#crashes++;
     replica.crash(Math.floor(this.#random() * (replica.writing.length + 1)));
-    this.#judge.crashed(replica);
+    this.#checker.afterCrash(replica);
   }
 
   /** Cuts links in one direction, so that partial partitions also occur. */
@@ -286,7 +286,7 @@ class Simulation {
     const learners = this.#replicas
       .map(({ id }) => id)
       .filter((id) => !voters.includes(id) && this.#chance(0.6));
-    if (raft.proposeConf({ voters, learners }).ok) this.#judge.reconfigured();
+    if (raft.proposeConf({ voters, learners }).ok) this.#checker.onReconfigured();
   }
 
   /** Runs the replicas, syncs their disks and delivers messages until the system is quiescent. */

@@ -6,14 +6,14 @@
 import { invariant } from '../../../core/invariant.ts';
 import type { Index, ReplicaId } from '../../../core/ids.ts';
 import type { Message } from '../message.ts';
-import { SafetyJudge } from './safety-judge.ts';
+import { SafetyChecker } from './safety-judge.ts';
 import { SimulatedReplica } from './simulated-replica.ts';
-import { textOfEntry, textOfMessage, textOfStatus } from './transcript-text.ts';
+import { formatEntry, formatMessage, formatStatus } from './transcript-text.ts';
 
 export interface Scope {
   readonly replicas: number;
   /** The actions that every history starts with. */
-  readonly prefix: readonly Act[];
+  readonly prefix: readonly Action[];
   readonly candidacies: number;
   readonly proposals: number;
   readonly crashes: number;
@@ -24,7 +24,7 @@ export interface Scope {
 }
 
 /** `settle` delivers and syncs until the system is quiescent. Every other action is a single input. */
-export type Act =
+export type Action =
   | { readonly do: 'settle' }
   | { readonly do: 'stand' | 'propose' | 'sync' | 'crash'; readonly id: number }
   | { readonly do: 'deliver'; readonly place: number };
@@ -38,9 +38,9 @@ interface SearchResult {
 
 export function searchSmallScope(scope: Scope): SearchResult {
   const seen = new Set<string>();
-  let frontier: Act[][] = [[]];
+  let frontier: Action[][] = [[]];
   for (let depth = 0; frontier.length > 0; depth++) {
-    const next: Act[][] = [];
+    const next: Action[][] = [];
     for (const history of frontier) {
       const world = replay(scope, history);
       const fingerprint = world.fingerprint();
@@ -55,7 +55,7 @@ export function searchSmallScope(scope: Scope): SearchResult {
   return { states: seen.size, depth: 0, isExhausted: true };
 }
 
-function replay(scope: Scope, history: readonly Act[]): ScopedWorld {
+function replay(scope: Scope, history: readonly Action[]): ScopedWorld {
   const world = new ScopedWorld(scope);
   for (const act of scope.prefix) world.run(act);
   for (const act of history) world.run(act);
@@ -70,7 +70,7 @@ const TURNS_MAX = 20;
 
 class ScopedWorld {
   readonly #replicas: SimulatedReplica[];
-  readonly #judge: SafetyJudge;
+  readonly #checker: SafetyChecker;
   readonly #areDisksSlow: boolean;
   #network: Message[] = [];
   #proposals = 0;
@@ -89,10 +89,10 @@ class ScopedWorld {
           limits: { appendBytesMax: 0 },
         }),
     );
-    this.#judge = new SafetyJudge(this.#replicas);
+    this.#checker = new SafetyChecker(this.#replicas);
   }
 
-  run(act: Act): void {
+  run(act: Action): void {
     if (act.do === 'settle') this.#settle();
     else if (act.do === 'deliver') {
       const [message] = this.#network.splice(act.place, 1);
@@ -100,10 +100,10 @@ class ScopedWorld {
     } else this.#runOn(this.#replica(act.id), act.do);
   }
 
-  choices(scope: Scope, history: readonly Act[]): Act[] {
-    const left = (kind: Act['do'], budget: number): boolean =>
+  choices(scope: Scope, history: readonly Action[]): Action[] {
+    const left = (kind: Action['do'], budget: number): boolean =>
       history.filter((act) => act.do === kind).length < budget;
-    const choices: Act[] = this.#network.map((_, place) => ({ do: 'deliver', place }));
+    const choices: Action[] = this.#network.map((_, place) => ({ do: 'deliver', place }));
     for (const replica of this.#replicas) {
       const { id, raft, writing } = replica;
       if (writing.length > 0) choices.push({ do: 'sync', id });
@@ -118,20 +118,20 @@ class ScopedWorld {
 
   /** Captures all state that can affect future behavior. Network order is excluded, because any message may be delivered next. */
   fingerprint(): string {
-    const network = this.#network.map(textOfMessage).sort().join('|');
+    const network = this.#network.map(formatMessage).sort().join('|');
     const replicas = this.#replicas.map((replica) => {
       const { disk, writing, raft } = replica;
       const log: string[] = [];
       const status = raft?.status();
       if (raft !== undefined && status !== undefined)
         for (let at = status.first; at <= status.last; at = (at + 1) as Index)
-          log.push(textOfEntry(raft.entry(at)));
-      const written = `${disk.hard.term},${disk.hard.vote},${disk.entries.map(textOfEntry).join()}`;
+          log.push(formatEntry(raft.entry(at)));
+      const written = `${disk.hard.term},${disk.hard.vote},${disk.entries.map(formatEntry).join()}`;
       const waiting = writing.map(
         ({ hard, truncateTo, append, sendAfterPersist }) =>
-          `${hard?.term},${hard?.vote},${truncateTo?.index},${append.length},${sendAfterPersist.map(textOfMessage).join()}`,
+          `${hard?.term},${hard?.vote},${truncateTo?.index},${append.length},${sendAfterPersist.map(formatMessage).join()}`,
       );
-      return `${textOfStatus(replica)} ${status?.vote} ${log.join()} ${written} ${waiting.join(';')}`;
+      return `${formatStatus(replica)} ${status?.vote} ${log.join()} ${written} ${waiting.join(';')}`;
     });
     return `${network} ${replicas.join(' ')}`;
   }
@@ -150,7 +150,7 @@ class ScopedWorld {
         break;
       case 'crash':
         replica.crash();
-        this.#judge.crashed(replica);
+        this.#checker.afterCrash(replica);
         replica.restart();
         break;
     }
@@ -159,16 +159,16 @@ class ScopedWorld {
 
   #sync(replica: SimulatedReplica): void {
     const messages = replica.sync();
-    this.#judge.acted(replica);
-    this.#judge.synced(replica, messages);
+    this.#checker.afterInput(replica);
+    this.#checker.afterSync(replica, messages);
     this.#network.push(...messages);
   }
 
   #turn(replica: SimulatedReplica): void {
     for (let turns = 0; replica.raft?.hasEffects() === true; turns++) {
       invariant(turns < TURNS_MAX, 'scope.effects-end');
-      const effects = replica.turn();
-      this.#judge.turned(replica, effects);
+      const effects = replica.runIteration();
+      this.#checker.afterIteration(replica, effects);
       this.#network.push(...effects.sendNow);
       while (!this.#areDisksSlow && replica.writing.length > 0) this.#sync(replica);
     }
@@ -179,7 +179,7 @@ class ScopedWorld {
     // The search has no clock, so a follower's leader timeout may have expired at any point.
     if (message.kind === 'vote' || message.kind === 'pre-vote') replica.raft?.forgetLeader();
     replica.raft?.step(message);
-    this.#judge.acted(replica);
+    this.#checker.afterInput(replica);
     this.#turn(replica);
   }
 

@@ -5,11 +5,11 @@ import type { Configuration, Entry, Message, SnapshotDescriptor } from '../messa
 import type { SimulatedReplica } from './simulated-replica.ts';
 
 /** Formats an entry. For example, `3/2:text` is index 3 in term 2. */
-export function textOfEntry(entry: Entry): string {
+export function formatEntry(entry: Entry): string {
   return `${entry.index}/${entry.term}:${contentsOf(entry)}`;
 }
 
-export function textOfMessage(message: Message): string {
+export function formatMessage(message: Message): string {
   const head = `${message.from}->${message.to} ${message.kind} term=${message.term}`;
   switch (message.kind) {
     case 'pre-vote':
@@ -23,7 +23,7 @@ export function textOfMessage(message: Message): string {
       return `${head} ${message.isGranted ? 'granted' : 'refused'}`;
     case 'append': {
       const after = `after ${message.previousIndex}/${message.previousTerm}`;
-      const entries = message.entries.map(textOfEntry).join(' ');
+      const entries = message.entries.map(formatEntry).join(' ');
       return `${head} ${after} [${entries}] commit=${message.commit}`;
     }
     case 'append-reply':
@@ -42,21 +42,21 @@ export function textOfMessage(message: Message): string {
   }
 }
 
-export function textOfEffects(id: number, effects: Effects): string[] {
+export function formatEffects(id: number, effects: Effects): string[] {
   const { hard, truncateTo, append, installSnapshot, committed, transitions } = effects;
   const lines: string[] = [];
   for (const { role, term, leader, cause, from } of transitions) {
     const origin = from === 0 ? '' : ` from ${from}`;
     lines.push(`becomes ${role} term=${term} leader=${leader}: ${cause}${origin}`);
   }
-  effects.sendNow.forEach((message) => void lines.push(`sends ${textOfMessage(message)}`));
+  effects.sendNow.forEach((message) => void lines.push(`sends ${formatMessage(message)}`));
   if (hard !== undefined)
     lines.push(`writes term=${hard.term} vote=${hard.vote} commit=${hard.commit}`);
   if (truncateTo !== undefined) lines.push(`truncates from ${truncateTo.index + 1}`);
   if (installSnapshot !== undefined) lines.push(`installs ${textOfSnapshot(installSnapshot)}`);
-  if (append.length > 0) lines.push(`appends ${append.map(textOfEntry).join(' ')}`);
+  if (append.length > 0) lines.push(`appends ${append.map(formatEntry).join(' ')}`);
   effects.sendAfterPersist.forEach(
-    (message) => void lines.push(`then sends ${textOfMessage(message)}`),
+    (message) => void lines.push(`then sends ${formatMessage(message)}`),
   );
   if (committed !== undefined) lines.push(`applies ${committed.from}..${committed.to}`);
   for (const { context, index } of effects.reads) lines.push(`reads ${context} at ${index}`);
@@ -64,7 +64,7 @@ export function textOfEffects(id: number, effects: Effects): string[] {
   return lines.map((line) => `${id} ${line}`);
 }
 
-export function textOfStatus(replica: SimulatedReplica): string {
+export function formatStatus(replica: SimulatedReplica): string {
   if (replica.raft === undefined) return `${replica.id} down`;
   const status = replica.raft.status();
   const { role, term, leader, last, persisted, commit, applied } = status;

@@ -24,7 +24,7 @@ import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
 import type { Effects, RaftLimits } from '../contract.ts';
 import type { Entry, Message } from '../message.ts';
 import { SimulatedReplica } from './simulated-replica.ts';
-import { textOfEffects, textOfEntry, textOfMessage, textOfStatus } from './transcript-text.ts';
+import { formatEffects, formatEntry, formatMessage, formatStatus } from './transcript-text.ts';
 import type { Raft } from '../raft.ts';
 
 /** The maximum number of rounds in one `settle`. */
@@ -69,7 +69,7 @@ class ScriptedWorld {
     transfer: ([id, to]) => this.#raft(id).transferLeader(replicaId(to)),
     forget: ([id]) => this.#raft(id).forgetLeader(),
     unreachable: ([id, to]) => this.#raft(id).reportUnreachable(replicaId(to)),
-    snapshot: ([id, to, how]) => this.#raft(id).snapshotStatus(replicaId(to), how === 'ok'),
+    snapshot: ([id, to, how]) => this.#raft(id).reportSnapshot(replicaId(to), how === 'ok'),
     turn: ([id]) => this.#turn(this.#replica(id), true),
     sync: ([id, count = '1']) => {
       for (let i = 0; i < Number(count); i++) this.#sync(this.#replica(id));
@@ -91,12 +91,12 @@ class ScriptedWorld {
       const index = this.#raft(id).forgetLog(replicaId(follower));
       this.#lines.push(`${follower} needs state through ${index}`);
     },
-    adopt: ([id, from]) => this.#replica(id).adopt(this.#replica(from)),
+    adopt: ([id, from]) => this.#replica(id).copyStateFrom(this.#replica(from)),
     flush: ([id, index]) => this.#replica(id).flush(Number(index) as Index),
     status: (args) => this.#status(args),
     log: ([id]) => this.#log(this.#replica(id)),
     network: () =>
-      this.#network.forEach((message) => void this.#lines.push(textOfMessage(message))),
+      this.#network.forEach((message) => void this.#lines.push(formatMessage(message))),
   };
 
   run(line: string): string[] {
@@ -146,14 +146,14 @@ class ScriptedWorld {
   }
 
   #turn(replica: SimulatedReplica, isTold: boolean): void {
-    const effects = replica.turn();
+    const effects = replica.runIteration();
     this.#network.push(...effects.sendNow);
-    if (isTold) this.#lines.push(...textOfEffects(replica.id, effects));
-    else this.#tellReads(replica, effects);
+    if (isTold) this.#lines.push(...formatEffects(replica.id, effects));
+    else this.#logReads(replica, effects);
     this.#checkApplied(replica, effects);
   }
 
-  #tellReads(replica: SimulatedReplica, { reads, refusedReads }: Effects): void {
+  #logReads(replica: SimulatedReplica, { reads, refusedReads }: Effects): void {
     for (const { context, index } of reads)
       this.#lines.push(`${replica.id} read ${context} at ${index}`);
     for (const context of refusedReads) this.#lines.push(`${replica.id} read ${context} refused`);
@@ -171,7 +171,7 @@ class ScriptedWorld {
       return;
     }
     if (!args.includes('copy')) this.#network.splice(this.#network.indexOf(message), 1);
-    this.#lines.push(textOfMessage(message));
+    this.#lines.push(formatMessage(message));
     this.#hand(message);
   }
 
@@ -195,13 +195,13 @@ class ScriptedWorld {
       const due = this.#network.filter(isInside);
       this.#network = this.#network.filter((message) => !isInside(message));
       due.forEach((message) => this.#hand(message));
-      if (isQuiet && due.length === 0 && !this.#tellCommits(ids)) return;
+      if (isQuiet && due.length === 0 && !this.#propagateCommits(ids)) return;
     }
     this.#lines.push('never quiet');
   }
 
   /** Propagates the commit index as the next heartbeats would. Returns false if all followers already had it. */
-  #tellCommits(ids: ReadonlySet<number>): boolean {
+  #propagateCommits(ids: ReadonlySet<number>): boolean {
     let isNews = false;
     for (const id of ids) {
       const leader = this.#raft(String(id)).status();
@@ -229,26 +229,26 @@ class ScriptedWorld {
   }
 
   #status(args: Arguments): void {
-    for (const replica of this.#chosen(args)) this.#lines.push(textOfStatus(replica));
+    for (const replica of this.#chosen(args)) this.#lines.push(formatStatus(replica));
   }
 
   #log(replica: SimulatedReplica): void {
     const { snapshot, entries } = replica.disk;
     this.#lines.push(
-      `disk above ${snapshot.index}/${snapshot.term}: ${entries.map(textOfEntry).join(' ')}`,
+      `disk above ${snapshot.index}/${snapshot.term}: ${entries.map(formatEntry).join(' ')}`,
     );
     if (replica.raft === undefined) return;
     const { first, last } = replica.raft.status();
     const held: string[] = [];
     for (let at = first; at <= last; at = (at + 1) as Index)
-      held.push(textOfEntry(replica.raft.entry(at)));
+      held.push(formatEntry(replica.raft.entry(at)));
     this.#lines.push(`memory above ${first - 1}: ${held.join(' ')}`);
   }
 
   #checkApplied(replica: SimulatedReplica, { committed }: Effects): void {
     if (committed === undefined || replica.raft === undefined) return;
     for (let at = committed.from; at <= committed.to; at = (at + 1) as Index) {
-      const text = textOfEntry(replica.raft.entry(at));
+      const text = formatEntry(replica.raft.entry(at));
       const known = this.#applied.get(at) ?? text;
       this.#applied.set(at, known);
       if (known !== text) this.#lines.push(`! ${replica.id} applies ${text}, another ${known}`);

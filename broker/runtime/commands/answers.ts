@@ -4,10 +4,10 @@
  * another leader.
  */
 import { invariant } from '../../../core/invariant.ts';
-import type { Refusal } from '../../../core/link-payload.ts';
+import type { ErrorFields } from '../../../core/link-payload.ts';
 
 /** The response to an applied command. The object is reused, so read it before the call returns. */
-export interface CommitAnswer {
+export interface CommitResponse {
   shard: number;
   /** The conversation, or the user for an account command. */
   key: Uint8Array;
@@ -21,21 +21,21 @@ export interface CommitAnswer {
 }
 
 /** The recipient of responses: a gateway's Link, the courier, or the store itself. */
-export interface Answerer {
-  committed(request: number, answer: CommitAnswer): void;
-  refused(request: number, refusal: Refusal): void;
+export interface Responder {
+  onCommit(request: number, answer: CommitResponse): void;
+  refused(request: number, rejection: ErrorFields): void;
 }
 
 /** A recipient that only needs to know whether the command succeeded. */
-export interface PlainAnswerer {
-  committed(request: number): void;
+export interface SimpleResponder {
+  onCommit(request: number): void;
   refused(request: number): void;
 }
 
 /** A pending response. `bytes` is the amount charged to the budget for the command. */
-export interface Due {
+export interface PendingResponse {
   readonly command: Uint8Array;
-  readonly answerer: Answerer;
+  readonly answerer: Responder;
   readonly request: number;
   readonly bytes: number;
 }
@@ -46,9 +46,9 @@ const COMPACT_AT = 4096;
  * The commands awaiting a response, oldest first: those already in the log, then those not yet proposed. They are
  * stored in arrays that are reused once empty, which avoids allocating an object per send and resizing per batch.
  */
-export class DueAnswers {
+export class PendingResponses {
   readonly #commands: (Uint8Array | undefined)[] = [];
-  readonly #answerers: (Answerer | undefined)[] = [];
+  readonly #responders: (Responder | undefined)[] = [];
   readonly #requests: number[] = [];
   readonly #bytes: number[] = [];
   /** The log positions of the proposed commands. */
@@ -60,7 +60,7 @@ export class DueAnswers {
   #end = 0;
 
   // The result of `take`. The code that sends the response clears `answerer`, so that a response is never sent twice.
-  answerer: Answerer | undefined;
+  answerer: Responder | undefined;
   request = 0;
   bytes = 0;
 
@@ -71,22 +71,22 @@ export class DueAnswers {
     return this.#end - this.#proposed;
   }
 
-  add(command: Uint8Array, answerer: Answerer, request: number, bytes: number): void {
+  add(command: Uint8Array, answerer: Responder, request: number, bytes: number): void {
     if (this.#head >= COMPACT_AT && this.#head * 2 > this.#end) this.#compact();
     const at = this.#end++;
     this.#commands[at] = command;
-    this.#answerers[at] = answerer;
+    this.#responders[at] = answerer;
     this.#requests[at] = request;
     this.#bytes[at] = bytes;
   }
 
   /** Returns the commands that have not been proposed yet. */
-  commandsToPropose(): Uint8Array[] {
+  getUnproposed(): Uint8Array[] {
     return this.#commands.slice(this.#proposed, this.#end) as Uint8Array[];
   }
 
   /** Marks all commands as appended to the log. The first newly proposed command has index `first`. */
-  proposed(first: number, term: number): void {
+  markProposed(first: number, term: number): void {
     for (let index = first; this.#proposed < this.#end; index++) {
       const at = this.#proposed++;
       this.#indexes[at] = index;
@@ -106,41 +106,41 @@ export class DueAnswers {
     const due = this.#indexes[at] ?? 0;
     invariant(due >= index, 'answers.none-passed-over', () => ({ due, index }));
     if (due !== index || this.#terms[at] !== term) return false;
-    this.answerer = this.#answerers[at];
+    this.answerer = this.#responders[at];
     this.request = this.#requests[at] ?? 0;
     this.bytes = this.#bytes[at] ?? 0;
     this.#commands[at] = undefined;
-    this.#answerers[at] = undefined;
+    this.#responders[at] = undefined;
     this.#head++;
     if (this.#head === this.#end) this.#head = this.#proposed = this.#end = 0;
     return true;
   }
 
   /** Removes and returns the commands that are in the log. */
-  forgetProposed(): Due[] {
+  takeProposed(): PendingResponse[] {
     const due = this.#clear(this.#head, this.#proposed);
     this.#head = this.#proposed;
     return due;
   }
 
   /** Removes and returns the commands that have not been proposed. */
-  withdraw(): Due[] {
+  takeUnproposed(): PendingResponse[] {
     const due = this.#clear(this.#proposed, this.#end);
     this.#end = this.#proposed;
     return due;
   }
 
-  #clear(from: number, end: number): Due[] {
-    const cleared: Due[] = [];
+  #clear(from: number, end: number): PendingResponse[] {
+    const cleared: PendingResponse[] = [];
     for (let at = from; at < end; at++)
       cleared.push({
         command: this.#commands[at] as Uint8Array,
-        answerer: this.#answerers[at] as Answerer,
+        answerer: this.#responders[at] as Responder,
         request: this.#requests[at] ?? 0,
         bytes: this.#bytes[at] ?? 0,
       });
     this.#commands.fill(undefined, from, end);
-    this.#answerers.fill(undefined, from, end);
+    this.#responders.fill(undefined, from, end);
     return cleared;
   }
 
@@ -149,7 +149,7 @@ export class DueAnswers {
     const end = this.#end;
     for (const numbers of [this.#indexes, this.#terms, this.#requests, this.#bytes])
       numbers.copyWithin(0, from, end);
-    for (const held of [this.#commands, this.#answerers]) {
+    for (const held of [this.#commands, this.#responders]) {
       held.copyWithin(0, from, end);
       held.fill(undefined, end - from);
     }

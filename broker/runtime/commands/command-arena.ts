@@ -3,22 +3,22 @@
  * command has been trimmed from the log. Retaining the slabs instead would cost 64 KiB for each command that arrived on
  * its own.
  */
-import type { NewChunk } from '../../../core/bytes.ts';
+import type { ChunkAllocator } from '../../../core/bytes.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 const LARGE_BYTES = 32 * 1024;
 
 export class CommandArena {
-  readonly #newChunk: NewChunk;
+  readonly #newChunk: ChunkAllocator;
   #chunk: Uint8Array = new Uint8Array(0);
   #used = 0;
 
-  constructor(newChunk: NewChunk) {
+  constructor(newChunk: ChunkAllocator) {
     this.#newChunk = newChunk;
   }
 
   /** Returns a private copy that is never overwritten. */
-  keep(bytes: Uint8Array): Uint8Array {
+  copy(bytes: Uint8Array): Uint8Array {
     const { length } = bytes;
     if (length > LARGE_BYTES) return bytes.slice();
     if (this.#used + length > this.#chunk.length) {

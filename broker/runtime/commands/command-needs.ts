@@ -9,10 +9,10 @@ import { BODY_KIND } from '../../../core/row.ts';
 import type { Tasks } from '../../../core/tasks.ts';
 import type { AccountMachine } from '../../account/contract.ts';
 import type { ConversationMachine } from '../../conversation/contract.ts';
-import { extentOf, type BlockReads } from '../rows/block-reads.ts';
+import { toExtent, type BlockReads } from '../rows/block-reads.ts';
 import type { HotTail } from '../rows/hot-tail.ts';
 import type { Overlays } from '../rows/overlays.ts';
-import type { Held } from './lanes.ts';
+import type { QueuedCommand } from './lanes.ts';
 import type { Residency } from './residency.ts';
 
 const BODY_KIND_AT = 56;
@@ -20,7 +20,7 @@ const BUSY_MS = 5;
 /** The maximum number of rows in memory at once while completing a marker. */
 const MARK_ROWS_AT_ONCE = 1024;
 
-export interface CommandNeedsParts {
+export interface CommandLoaderDependencies {
   readonly machine: ConversationMachine;
   readonly accounts: AccountMachine;
   readonly residency: Residency;
@@ -31,65 +31,66 @@ export interface CommandNeedsParts {
   readonly timers: Timers;
 }
 
-type Done = (error?: unknown) => void;
+type DoneCallback = (error?: unknown) => void;
 
-export class CommandNeeds {
-  readonly #parts: CommandNeedsParts;
+export class CommandLoader {
+  readonly #deps: CommandLoaderDependencies;
 
-  constructor(parts: CommandNeedsParts) {
-    this.#parts = parts;
+  constructor(deps: CommandLoaderDependencies) {
+    this.#deps = deps;
   }
 
   /** Returns the command in the form to propose, with any marker completed, or undefined if state must be loaded first. */
-  ready(command: Uint8Array): Uint8Array | undefined {
-    const { machine, accounts } = this.#parts;
+  tryPrepare(command: Uint8Array): Uint8Array | undefined {
+    const { machine, accounts } = this.#deps;
     const kind = commandKind(command);
-    if (isOfAccount(kind)) return accounts.isResident(commandKey(command)) ? command : undefined;
-    if (isOfShard(kind)) return command;
+    if (isAccountCommand(kind))
+      return accounts.isResident(commandKey(command)) ? command : undefined;
+    if (isShardCommand(kind)) return command;
     if (!machine.isResident(commandKey(command))) return undefined;
-    if (kind === COMMAND_KIND.mark) return this.#completedMark(command);
+    if (kind === COMMAND_KIND.mark) return this.#tryCompleteMarker(command);
     if (!mayChangeRow(command)) return command;
-    const { conversation, target } = machine.needs(command);
+    const { conversation, target } = machine.getPrerequisites(command);
     return conversation || target !== 0 ? undefined : command;
   }
 
-  /** Loads the first item that `ready` was missing. Call `ready` again afterward, because more may be missing. */
-  load(held: Held, done: Done): void {
-    const { machine, accounts, residency } = this.#parts;
+  /** Loads the first item that `tryPrepare` was missing. Call `tryPrepare` again afterward, because more may be missing. */
+  load(held: QueuedCommand, done: DoneCallback): void {
+    const { machine, accounts, residency } = this.#deps;
     const { command } = held;
     const key = commandKey(command);
-    if (isOfAccount(commandKind(command))) residency.account(accounts, key, done);
-    else if (!machine.isResident(key)) residency.conversation(machine, key, done);
-    else if (commandKind(command) === COMMAND_KIND.mark) this.#loadMarkRows(held, done);
+    if (isAccountCommand(commandKind(command))) residency.loadAccount(accounts, key, done);
+    else if (!machine.isResident(key)) residency.loadConversation(machine, key, done);
+    else if (commandKind(command) === COMMAND_KIND.mark) this.#loadMarkerRows(held, done);
     else this.#loadTarget(command, done);
   }
 
   /** Whether the state for a log entry is in memory. Markers in the log are already complete. */
-  mayApply(command: Uint8Array): boolean {
-    const { machine, accounts } = this.#parts;
+  canApply(command: Uint8Array): boolean {
+    const { machine, accounts } = this.#deps;
     const kind = commandKind(command);
-    if (isOfAccount(kind)) return accounts.isResident(commandKey(command));
-    if (isOfShard(kind)) return true;
+    if (isAccountCommand(kind)) return accounts.isResident(commandKey(command));
+    if (isShardCommand(kind)) return true;
     if (!machine.isResident(commandKey(command))) return false;
-    return !mayChangeRow(command) || machine.needs(command).target === 0;
+    return !mayChangeRow(command) || machine.getPrerequisites(command).target === 0;
   }
 
-  loadToApply(command: Uint8Array, done: Done): void {
+  loadToApply(command: Uint8Array, done: DoneCallback): void {
     this.load({ command, bytes: 0, answerer: NO_ANSWERER, request: 0, isCompleted: true }, done);
   }
 
   /** Prefetches state for the later entries in the blocked entry's batch, as far as memory allows. */
   prefetch(commands: Iterable<Uint8Array>): void {
-    const { machine, accounts, residency } = this.#parts;
+    const { machine, accounts, residency } = this.#deps;
     let room = residency.aheadMax;
     for (const command of commands) {
       const kind = commandKind(command);
       const key = commandKey(command);
-      if (isOfAccount(kind)) {
-        if (!accounts.isResident(key)) residency.account(accounts, key, ignore);
-      } else if (!isOfShard(kind) && !machine.isResident(key)) {
+      if (isAccountCommand(kind)) {
+        if (!accounts.isResident(key)) residency.loadAccount(accounts, key, noop);
+      } else if (!isShardCommand(kind) && !machine.isResident(key)) {
         if (room-- <= 0) return;
-        residency.conversation(machine, key, ignore);
+        residency.loadConversation(machine, key, noop);
       }
     }
   }
@@ -97,38 +98,38 @@ export class CommandNeeds {
   /** Keeps the command's state in memory until its entry is applied, which unpins it. */
   pin(command: Uint8Array): void {
     const kind = commandKind(command);
-    if (isOfAccount(kind)) this.#parts.accounts.pin(commandKey(command));
-    else if (!isOfShard(kind)) this.#parts.machine.pin(command);
+    if (isAccountCommand(kind)) this.#deps.accounts.pin(commandKey(command));
+    else if (!isShardCommand(kind)) this.#deps.machine.pin(command);
   }
 
   /** Unpins the state of a command that will not be applied. */
   unpin(command: Uint8Array): void {
     const kind = commandKind(command);
-    if (isOfAccount(kind)) this.#parts.accounts.unpin(commandKey(command));
-    else if (!isOfShard(kind)) this.#parts.machine.unpin(command);
+    if (isAccountCommand(kind)) this.#deps.accounts.unpin(commandKey(command));
+    else if (!isShardCommand(kind)) this.#deps.machine.unpin(command);
   }
 
-  appliedAccount(user: Uint8Array): void {
-    this.#parts.accounts.unpin(user);
+  unpinAccount(user: Uint8Array): void {
+    this.#deps.accounts.unpin(user);
   }
 
-  #completedMark(command: Uint8Array): Uint8Array | undefined {
-    const { machine, hotTail } = this.#parts;
-    const range = machine.markNeedsRows(command);
+  #tryCompleteMarker(command: Uint8Array): Uint8Array | undefined {
+    const { machine, hotTail } = this.#deps;
+    const range = machine.getMarkerScanRange(command);
     if (range === undefined) return command;
     const { from, to } = range;
-    if (from >= to) return machine.completeMark(command, undefined);
+    if (from >= to) return machine.completeMarker(command, undefined);
     const conversation = commandKey(command);
-    const tail = hotTail.tail(conversation);
+    const tail = hotTail.getTail(conversation);
     if (tail === undefined || from + 1 < tail.first) return undefined;
     const tally = machine.startTally(command);
-    tally?.add(hotTail.rows(conversation, from + 1, to));
-    return machine.completeMark(command, tally);
+    tally?.add(hotTail.getRows(conversation, from + 1, to));
+    return machine.completeMarker(command, tally);
   }
 
-  #loadMarkRows(held: Held, done: Done): void {
-    const { machine, reads } = this.#parts;
-    const range = machine.markNeedsRows(held.command);
+  #loadMarkerRows(held: QueuedCommand, done: DoneCallback): void {
+    const { machine, reads } = this.#deps;
+    const range = machine.getMarkerScanRange(held.command);
     const view = machine.view(commandKey(held.command));
     const tally = machine.startTally(held.command);
     if (range === undefined || view === undefined || tally === undefined) {
@@ -136,31 +137,31 @@ export class CommandNeeds {
       done();
       return;
     }
-    this.#run('store.mark-rows', held.command, done, async () => {
-      const extent = extentOf(view);
+    this.#runPinned('store.mark-rows', held.command, done, async () => {
+      const extent = toExtent(view);
       // LIMIT: this blocks the conversation's other commands, for about a second per 100,000 rows.
       for (let from = range.from + 1; from <= range.to; from += MARK_ROWS_AT_ONCE) {
         const through = Math.min(range.to, from + MARK_ROWS_AT_ONCE - 1);
-        tally.add(await reads.rows(extent, from, through));
+        tally.add(await reads.readRows(extent, from, through));
       }
-      held.command = machine.completeMark(held.command, tally);
+      held.command = machine.completeMarker(held.command, tally);
       held.isCompleted = true;
     });
   }
 
-  #loadTarget(command: Uint8Array, done: Done): void {
-    const { machine, reads, overlays } = this.#parts;
-    const { target } = machine.needs(command);
+  #loadTarget(command: Uint8Array, done: DoneCallback): void {
+    const { machine, reads, overlays } = this.#deps;
+    const { target } = machine.getPrerequisites(command);
     const key = commandKey(command).slice();
     const view = machine.view(key);
     if (target === 0 || view === undefined) {
       done();
       return;
     }
-    this.#run('store.target', command, done, async () => {
-      const extent = extentOf(view);
-      const [row] = await reads.rows(extent, target, target);
-      const stored = await reads.overlays(extent, target, target);
+    this.#runPinned('store.target', command, done, async () => {
+      const extent = toExtent(view);
+      const [row] = await reads.readRows(extent, target, target);
+      const stored = await reads.readOverlays(extent, target, target);
       if (row === undefined) return;
       const overlay = (overlays.get(key, target) ?? stored.get(target))?.value ?? EMPTY;
       if (!machine.hasTarget(key, target))
@@ -169,10 +170,15 @@ export class CommandNeeds {
   }
 
   /** Pins the conversation while the work runs. Otherwise a store that is low on memory could evict and reload it forever. */
-  #run(name: string, command: Uint8Array, done: Done, work: () => Promise<void>): void {
-    const { machine, tasks, timers } = this.#parts;
+  #runPinned(
+    name: string,
+    command: Uint8Array,
+    done: DoneCallback,
+    work: () => Promise<void>,
+  ): void {
+    const { machine, tasks, timers } = this.#deps;
     machine.pin(command);
-    const end: Done = (error) => {
+    const end: DoneCallback = (error) => {
       machine.unpin(command);
       done(error);
     };
@@ -189,12 +195,12 @@ export class CommandNeeds {
   }
 }
 
-function isOfAccount(kind: number): boolean {
+function isAccountCommand(kind: number): boolean {
   return kind >= COMMAND_KIND.accountMembership && kind < COMMAND_KIND.shardSettings;
 }
 
 /** Commands that apply to the shard itself do not need any state. */
-function isOfShard(kind: number): boolean {
+function isShardCommand(kind: number): boolean {
   return kind >= COMMAND_KIND.shardSettings;
 }
 
@@ -205,8 +211,8 @@ function mayChangeRow(command: Uint8Array): boolean {
   return bodyKind !== BODY_KIND.message && bodyKind !== BODY_KIND.sealed;
 }
 
-function ignore(): void {
+function noop(): void {
   // Nothing to do, because the caller only needed the state to be loaded.
 }
 
-const NO_ANSWERER = { committed: ignore, refused: ignore };
+const NO_ANSWERER = { onCommit: noop, refused: noop };

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { idOf, sendCommand } from '../../conversation/test-kit.ts';
+import { testId, buildSendCommand } from '../../conversation/test-kit.ts';
 import type { AppendResult, ShardLog } from '../log/shard-log.ts';
-import type { Answerer } from './answers.ts';
-import { CommandsUnderWay, type CommandsUnderWayParts } from './commands-under-way.ts';
+import type { Responder } from './answers.ts';
+import { InFlightCommands, type InFlightCommandsOptions } from './commands-under-way.ts';
 import { StoreBudget } from './store-budget.ts';
 
 /** Sets up commands for a shard whose state is loaded when the `loads` callbacks are called. The log accepts every command. */
-function underWay(): {
-  readonly commands: CommandsUnderWay;
+function setUp(): {
+  readonly commands: InFlightCommands;
   readonly loads: (() => void)[];
   readonly state: { isResident: boolean; pins: number };
   readonly said: string[];
@@ -17,7 +17,7 @@ function underWay(): {
   const loads: (() => void)[] = [];
   const state = { isResident: false, pins: 0 };
   const needs = {
-    ready: (command: Uint8Array) => (state.isResident ? command : undefined),
+    tryPrepare: (command: Uint8Array) => (state.isResident ? command : undefined),
     load: (_: unknown, done: () => void) => loads.push(done),
     pin: () => state.pins++,
     unpin: () => state.pins--,
@@ -29,18 +29,18 @@ function underWay(): {
     unflushedBytes: () => 0,
     unflushedBytesMax: 1,
   });
-  const arena = { keep: (bytes: Uint8Array) => bytes };
+  const arena = { copy: (bytes: Uint8Array) => bytes };
   const stamps = { now: () => 1, aheadMs: 0 };
-  const parts = { shard: 0, needs, arena, budget, stamps, arm: () => undefined };
-  const commands = new CommandsUnderWay(parts as unknown as CommandsUnderWayParts);
+  const parts = { shard: 0, needs, arena, budget, stamps, schedule: () => undefined };
+  const commands = new InFlightCommands(parts as unknown as InFlightCommandsOptions);
   const said: string[] = [];
-  const answerer: Answerer = {
-    committed: (request) => void said.push(`${request} committed`),
+  const answerer: Responder = {
+    onCommit: (request) => void said.push(`${request} committed`),
     refused: (request, { reason }) => void said.push(`${request} ${reason}`),
   };
   const take = (request: number): void =>
-    commands.take(
-      sendCommand({ to: idOf(1), from: idOf(2), clientSeq: request }),
+    commands.accept(
+      buildSendCommand({ to: testId(1), from: testId(2), clientSeq: request }),
       answerer,
       request,
     );
@@ -49,9 +49,9 @@ function underWay(): {
 
 describe('in-flight commands', () => {
   it('keep their order when a load that started before leadership was lost finishes late', () => {
-    const { commands, loads, state, said, take } = underWay();
+    const { commands, loads, state, said, take } = setUp();
     take(1);
-    commands.leadershipLost();
+    commands.onLeadershipLost();
     assert.deepEqual(said, ['1 NOT_LEADER']);
     take(2);
     loads[0]?.();
@@ -63,20 +63,20 @@ describe('in-flight commands', () => {
   });
 
   it('leave nothing pinned in memory when leadership is lost', () => {
-    const { commands, state, said, take } = underWay();
+    const { commands, state, said, take } = setUp();
     state.isResident = true;
     take(1);
     take(2);
     commands.propose({ append: () => ({ ok: true, term: 1, first: 7 }) } as unknown as ShardLog);
     take(3);
-    commands.leadershipLost();
+    commands.onLeadershipLost();
     commands.propose({ append: () => ({ ok: false, why: 'not_owner' }) } as unknown as ShardLog);
     assert.deepEqual(said, ['1 COMMIT_UNKNOWN', '2 COMMIT_UNKNOWN', '3 NOT_LEADER']);
     assert.equal(state.pins, 0);
   });
 
   it('wait during a log handover, and keep their order if the handover does not happen', () => {
-    const { commands, state, said, take } = underWay();
+    const { commands, state, said, take } = setUp();
     state.isResident = true;
     let proposed = 0;
     let isStaying = false;
@@ -95,7 +95,7 @@ describe('in-flight commands', () => {
     isStaying = false;
     take(3);
     commands.propose(log);
-    commands.leadershipLost();
+    commands.onLeadershipLost();
     assert.deepEqual(said, ['1 COMMIT_UNKNOWN', '2 COMMIT_UNKNOWN', '3 NOT_LEADER']);
   });
 });

@@ -4,16 +4,16 @@
  * outbox.
  */
 import { IdMap } from '../../../core/id-map.ts';
-import type { Answerer } from './answers.ts';
+import type { Responder } from './answers.ts';
 
 /** The maximum number of waiting commands per conversation. A session has at most 32 sends in flight per conversation. */
 const LANE_COMMANDS_MAX = 1024;
 
-export interface Held {
+export interface QueuedCommand {
   command: Uint8Array;
   /** The amount charged to the budget. */
   readonly bytes: number;
-  readonly answerer: Answerer;
+  readonly answerer: Responder;
   readonly request: number;
   /** True if `command` is a marker that has been completed or needs no completion. */
   isCompleted: boolean;
@@ -21,7 +21,7 @@ export interface Held {
 
 export class Lane {
   readonly key: Uint8Array;
-  readonly #held: Held[] = [];
+  readonly #queue: QueuedCommand[] = [];
   #head = 0;
 
   constructor(key: Uint8Array) {
@@ -29,15 +29,15 @@ export class Lane {
   }
 
   get size(): number {
-    return this.#held.length - this.#head;
+    return this.#queue.length - this.#head;
   }
-  get first(): Held | undefined {
-    return this.#held[this.#head];
+  get first(): QueuedCommand | undefined {
+    return this.#queue[this.#head];
   }
   /** Returns false if the lane is full. */
-  push(held: Held): boolean {
+  push(held: QueuedCommand): boolean {
     if (this.size >= LANE_COMMANDS_MAX) return false;
-    this.#held.push(held);
+    this.#queue.push(held);
     return true;
   }
   shift(): void {

@@ -3,16 +3,20 @@
  * requests cheaply.
  */
 import { ParleyError } from '../../../core/errors.ts';
-import type { Refusal } from '../../../core/link-payload.ts';
+import type { ErrorFields } from '../../../core/link-payload.ts';
 
 /** How long a client should wait before retrying when a queue is full. The client adds jitter. */
 const OVERLOAD_RETRY_MS = 500;
 
-function refusal(reason: Refusal['reason'], message: string, retryAfterMs?: number): Refusal {
+function createRejection(
+  reason: ErrorFields['reason'],
+  message: string,
+  retryAfterMs?: number,
+): ErrorFields {
   return Object.freeze({ reason, message, details: Object.freeze({}), retryAfterMs });
 }
 
-export type RefusalKind =
+export type RejectionKind =
   | 'overloaded'
   | 'storeOverloaded'
   | 'behind'
@@ -28,41 +32,56 @@ export type RefusalKind =
   | 'moved'
   | 'tooLarge';
 
-export const REFUSED: Readonly<Record<RefusalKind, Refusal>> = {
-  overloaded: refusal('OVERLOADED', 'the shard has too many requests in flight', OVERLOAD_RETRY_MS),
-  storeOverloaded: refusal(
+export const REJECTIONS: Readonly<Record<RejectionKind, ErrorFields>> = {
+  overloaded: createRejection(
+    'OVERLOADED',
+    'the shard has too many requests in flight',
+    OVERLOAD_RETRY_MS,
+  ),
+  storeOverloaded: createRejection(
     'OVERLOADED',
     'the store has too many requests in flight',
     OVERLOAD_RETRY_MS,
   ),
-  behind: refusal('OVERLOADED', 'the state store cannot keep up with the log', OVERLOAD_RETRY_MS),
-  laneFull: refusal(
+  behind: createRejection(
+    'OVERLOADED',
+    'the state store cannot keep up with the log',
+    OVERLOAD_RETRY_MS,
+  ),
+  laneFull: createRejection(
     'OVERLOADED',
     'too many commands are queued for this conversation',
     OVERLOAD_RETRY_MS,
   ),
-  lowDisk: refusal(
+  lowDisk: createRejection(
     'OVERLOADED',
     'the disk is nearly full: only deletions, markers and settings are accepted',
     5000,
   ),
-  queries: refusal('OVERLOADED', 'the store has too many queries in flight', OVERLOAD_RETRY_MS),
-  draining: refusal('DRAINING', 'the store is stopping'),
-  starting: refusal('SHARD_UNAVAILABLE', 'the shard is not ready yet'),
-  engineAway: refusal('SHARD_UNAVAILABLE', 'the log engine is unavailable'),
-  stopped: refusal(
+  queries: createRejection(
+    'OVERLOADED',
+    'the store has too many queries in flight',
+    OVERLOAD_RETRY_MS,
+  ),
+  draining: createRejection('DRAINING', 'the store is stopping'),
+  starting: createRejection('SHARD_UNAVAILABLE', 'the shard is not ready yet'),
+  engineAway: createRejection('SHARD_UNAVAILABLE', 'the log engine is unavailable'),
+  stopped: createRejection(
     'SHARD_UNAVAILABLE',
     'the shard stopped after an internal error and needs operator attention',
   ),
-  notLeader: refusal('NOT_LEADER', 'another replica leads this shard'),
-  unknown: refusal('COMMIT_UNKNOWN', 'leadership was lost before the outcome was known'),
-  moved: refusal('MOVED', 'this shard does not own the slot'),
-  tooLarge: refusal('PAYLOAD_TOO_LARGE', 'the command exceeds the maximum log entry size'),
+  notLeader: createRejection('NOT_LEADER', 'another replica leads this shard'),
+  unknown: createRejection('COMMIT_UNKNOWN', 'leadership was lost before the outcome was known'),
+  moved: createRejection('MOVED', 'this shard does not own the slot'),
+  tooLarge: createRejection('PAYLOAD_TOO_LARGE', 'the command exceeds the maximum log entry size'),
 };
 
 /** Converts a rejection to an error object, for callers that await a promise. */
-export function refusalError(kind: RefusalKind, details: ParleyError['details'] = {}): ParleyError {
-  const { reason, message, retryAfterMs } = REFUSED[kind];
+export function toRejectionError(
+  kind: RejectionKind,
+  details: ParleyError['details'] = {},
+): ParleyError {
+  const { reason, message, retryAfterMs } = REJECTIONS[kind];
   return new ParleyError(
     reason,
     message,

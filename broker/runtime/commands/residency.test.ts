@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { compareBytes } from '../../../core/bytes.ts';
-import { SILENT } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { Tasks } from '../../../core/tasks.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import {
@@ -13,10 +13,10 @@ import {
 import { headerKey, senderRecordKey } from '../../../storage-engine/keys.ts';
 import { encodeSparse } from '../../../storage-engine/sparse.ts';
 import type { ConversationMachine, StateUnit } from '../../conversation/contract.ts';
-import { idOf } from '../../conversation/test-kit.ts';
+import { testId } from '../../conversation/test-kit.ts';
 import { Residency } from './residency.ts';
 
-const CONVERSATION = idOf(1, 4);
+const CONVERSATION = testId(1, 4);
 const VALUE = new Uint8Array(1);
 
 interface Loaded {
@@ -52,7 +52,7 @@ async function load(
   const machine = {
     residentBytes: 0,
     residentCount: 0,
-    sendersOf: () => named,
+    listSenders: () => named,
     isResident: () => units.length > 0,
     load: (_: Uint8Array, found: readonly StateUnit[]) => void units.push(...found),
   } as unknown as ConversationMachine;
@@ -61,13 +61,17 @@ async function load(
   const residency = new Residency({
     state,
     timers: time,
-    tasks: new Tasks({ max: 4, log: SILENT, failed: (_, error) => void failures.push(error) }),
+    tasks: new Tasks({
+      max: 4,
+      log: NOOP_LOGGER,
+      onError: (_, error) => void failures.push(error),
+    }),
     bytesMax: 1e9,
     machines: [machine],
     accounts: [],
   });
   let isDone = false;
-  residency.conversation(machine, CONVERSATION, () => {
+  residency.loadConversation(machine, CONVERSATION, () => {
     isDone = true;
   });
   await time.settle();
@@ -81,26 +85,26 @@ describe('residency', () => {
     const writers = STATE_RANGE_LIMIT_MAX + 10;
     const entries: StateEntry[] = [{ key: headerKey(CONVERSATION), value: VALUE }];
     for (let writer = 1; writer <= writers; writer++)
-      entries.push({ key: senderRecordKey(CONVERSATION, idOf(writer)), value: VALUE });
+      entries.push({ key: senderRecordKey(CONVERSATION, testId(writer)), value: VALUE });
     const { units } = await load(entries, undefined);
     assert.equal(units.length, writers + 1);
-    assert.deepEqual(units.at(-1)?.user, idOf(writers));
+    assert.deepEqual(units.at(-1)?.user, testId(writers));
   });
 
   it('loads a small conversation by the keys listed in its header, without a range scan', async () => {
     const entries: StateEntry[] = [
       { key: headerKey(CONVERSATION), value: VALUE },
-      { key: senderRecordKey(CONVERSATION, idOf(2)), value: VALUE },
-      { key: senderRecordKey(CONVERSATION, idOf(3)), value: VALUE },
+      { key: senderRecordKey(CONVERSATION, testId(2)), value: VALUE },
+      { key: senderRecordKey(CONVERSATION, testId(3)), value: VALUE },
     ];
-    const named = new Uint8Array([...idOf(1), ...idOf(2), ...idOf(3)]);
+    const named = new Uint8Array([...testId(1), ...testId(2), ...testId(3)]);
     const { units, gets, ranges } = await load(entries, named);
     assert.deepEqual(
       units.map(({ kind, user }) => [kind, [...user]]),
       [
         [0, []],
-        [2, [...idOf(2)]],
-        [2, [...idOf(3)]],
+        [2, [...testId(2)]],
+        [2, [...testId(3)]],
       ],
     );
     assert.deepEqual([gets, ranges], [2, 0]);
@@ -111,10 +115,10 @@ describe('residency', () => {
     const value = (i: number): Uint8Array => Uint8Array.of(1, ...new Uint8Array(30), i);
     const entries: StateEntry[] = [
       { key: headerKey(CONVERSATION), value: encodeSparse(value(1)).slice() },
-      { key: senderRecordKey(CONVERSATION, idOf(2)), value: encodeSparse(value(2)).slice() },
-      { key: senderRecordKey(CONVERSATION, idOf(3)), value: value(3) },
+      { key: senderRecordKey(CONVERSATION, testId(2)), value: encodeSparse(value(2)).slice() },
+      { key: senderRecordKey(CONVERSATION, testId(3)), value: value(3) },
     ];
-    for (const named of [new Uint8Array([...idOf(2), ...idOf(3)]), undefined]) {
+    for (const named of [new Uint8Array([...testId(2), ...testId(3)]), undefined]) {
       const { units } = await load(entries, named);
       assert.deepEqual(
         units.map((unit) => unit.value),

@@ -63,8 +63,8 @@ export class Residency {
   readonly #options: ResidencyOptions;
   readonly #conversations = new IdMap<Load>();
   readonly #accounts = new IdMap<Load>();
-  #wanted: Load[] = [];
-  #isArmed = false;
+  #queue: Load[] = [];
+  #isScheduled = false;
   #running = 0;
   loads = 0;
   evictions = 0;
@@ -75,7 +75,7 @@ export class Residency {
 
   /** The number of loads not yet assigned to a batch. */
   get waiting(): number {
-    return this.#wanted.length;
+    return this.#queue.length;
   }
 
   get residentBytes(): number {
@@ -98,12 +98,12 @@ export class Residency {
   }
 
   /** Calls `done` in a later event loop iteration, once the conversation is resident or known to be absent. */
-  conversation(machine: ConversationMachine, raw: Uint8Array, done: () => void): void {
-    this.#want(this.#conversations, raw, { machine, accounts: undefined }, done);
+  loadConversation(machine: ConversationMachine, raw: Uint8Array, done: () => void): void {
+    this.#enqueue(this.#conversations, raw, { machine, accounts: undefined }, done);
   }
 
-  account(accounts: AccountMachine, user: Uint8Array, done: () => void): void {
-    this.#want(this.#accounts, user, { machine: undefined, accounts }, done);
+  loadAccount(accounts: AccountMachine, user: Uint8Array, done: () => void): void {
+    this.#enqueue(this.#accounts, user, { machine: undefined, accounts }, done);
   }
 
   /** Evicts flushed state in LRU order, down to 90% of the limits. */
@@ -116,7 +116,7 @@ export class Residency {
     if (accounts.residentCount <= ACCOUNTS_RESIDENT_MAX) return;
     const wanted = accounts.residentCount - (ACCOUNTS_RESIDENT_MAX * 9) / 10;
     const users: Uint8Array[] = [];
-    accounts.eachEvictable((user) => {
+    accounts.forEachEvictable((user) => {
       users.push(user);
       return users.length < wanted;
     });
@@ -134,7 +134,7 @@ export class Residency {
       const ids: Uint8Array[] = [];
       const average = machine.residentBytes / Math.max(1, machine.residentCount);
       const wanted = Math.ceil(share / Math.max(1, average));
-      machine.eachEvictable((id) => {
+      machine.forEachEvictable((id) => {
         ids.push(id.slice());
         return ids.length < wanted;
       });
@@ -145,7 +145,7 @@ export class Residency {
     }
   }
 
-  #want(
+  #enqueue(
     loads: IdMap<Load>,
     id: Uint8Array,
     into: Pick<Load, 'machine' | 'accounts'>,
@@ -158,30 +158,30 @@ export class Residency {
     }
     const load: Load = { id: id.slice(), ...into, done: [done] };
     loads.set(load.id, load);
-    this.#wanted.push(load);
-    this.#arm();
+    this.#queue.push(load);
+    this.#schedule();
   }
 
-  #arm(): void {
-    if (this.#isArmed || this.#wanted.length === 0 || this.#running >= LOAD_BATCHES_MAX) return;
-    this.#isArmed = true;
-    this.#options.timers.soon(this.#begin);
+  #schedule(): void {
+    if (this.#isScheduled || this.#queue.length === 0 || this.#running >= LOAD_BATCHES_MAX) return;
+    this.#isScheduled = true;
+    this.#options.timers.soon(this.#startBatch);
   }
 
-  readonly #begin = (): void => {
-    this.#isArmed = false;
-    const batch = this.#wanted.slice(0, LOAD_BATCH_MAX);
+  readonly #startBatch = (): void => {
+    this.#isScheduled = false;
+    const batch = this.#queue.slice(0, LOAD_BATCH_MAX);
     try {
       this.#options.tasks.run('store.load', () => this.#run(batch));
     } catch {
       // Too many tasks are running. Leave the loads queued and retry shortly.
-      this.#isArmed = true;
-      this.#options.timers.after(BUSY_MS, this.#begin);
+      this.#isScheduled = true;
+      this.#options.timers.after(BUSY_MS, this.#startBatch);
       return;
     }
-    this.#wanted.splice(0, batch.length);
+    this.#queue.splice(0, batch.length);
     this.#running++;
-    this.#arm();
+    this.#schedule();
   };
 
   async #run(batch: readonly Load[]): Promise<void> {
@@ -198,7 +198,7 @@ export class Residency {
         if (!load.accounts.isResident(load.id)) load.accounts.load(load.id, entries.map(toPage));
       }
     }
-    this.#arm();
+    this.#schedule();
     for (const load of batch) for (const done of load.done) done();
     // Defer to a later event loop iteration, so that waiting commands and reads can use the state before it is evicted.
     if (this.residentBytes > this.#options.bytesMax) this.#options.timers.soon(() => this.shrink());
@@ -221,7 +221,7 @@ export class Residency {
       const { id, machine } = batch[i] as Load;
       if (stored === undefined) continue;
       const value = decodeSparse(stored);
-      const users = machine?.sendersOf(value);
+      const users = machine?.listSenders(value);
       if (users === undefined) {
         ranges.push(i);
         continue;
@@ -259,7 +259,7 @@ export class Residency {
       await Promise.all(
         part.map(async (i) => {
           const { id, machine } = batch[i] as Load;
-          found[i] = await allOf(state, machine ? headerUnitsRange(id) : accountRange(id));
+          found[i] = await readRange(state, machine ? headerUnitsRange(id) : accountRange(id));
         }),
       );
     }
@@ -268,11 +268,11 @@ export class Residency {
 
 /** Returns all units stored under a conversation ID or a shard's settings key, in key order. */
 export async function readUnits(state: StateStore, id: Uint8Array): Promise<StateUnit[]> {
-  return (await allOf(state, headerUnitsRange(id))).map(toUnit);
+  return (await readRange(state, headerUnitsRange(id))).map(toUnit);
 }
 
 /** Reads a range to the end. Treating a partially read conversation as complete would lose send windows. */
-async function allOf(state: StateStore, { gte, lt }: KeyRange): Promise<StateEntry[]> {
+async function readRange(state: StateStore, { gte, lt }: KeyRange): Promise<StateEntry[]> {
   const entries = await state.range({ gte, lt });
   for (let part = entries; part.length === STATE_RANGE_LIMIT_MAX; entries.push(...part))
     part = await state.range({ gte: keyAfter((part.at(-1) as StateEntry).key), lt });

@@ -5,7 +5,7 @@
  */
 import { COMMAND_KIND, SendView, commandKind } from '../../../core/command.ts';
 import { BODY_KIND } from '../../../core/row.ts';
-import type { RefusalKind } from './refusals.ts';
+import type { RejectionKind } from './refusals.ts';
 
 /** The memory overhead of an in-flight command, in addition to its own bytes. */
 const COMMAND_OVERHEAD_BYTES = 256;
@@ -30,7 +30,7 @@ export class StoreBudget {
   isDiskLow = false;
   /** True while the store is shutting down. */
   isDraining = false;
-  readonly refused: Partial<Record<RefusalKind, number>> = {};
+  readonly refused: Partial<Record<RejectionKind, number>> = {};
 
   constructor(options: StoreBudgetOptions) {
     this.#options = options;
@@ -42,17 +42,17 @@ export class StoreBudget {
   }
 
   /**
-   * Returns the reason for rejecting the command, or undefined if it is accepted. `giveBack` must be called for each
+   * Returns the reason for rejecting the command, or undefined if it is accepted. `release` must be called for each
    * accepted command.
    */
-  take(shard: number, command: Uint8Array): RefusalKind | undefined {
+  tryAcquire(shard: number, command: Uint8Array): RejectionKind | undefined {
     if (this.isDraining) return 'draining';
-    if (this.isDiskLow && !isTakenOnLowDisk(command)) return 'lowDisk';
+    if (this.isDiskLow && !isAllowedOnLowDisk(command)) return 'lowDisk';
     const bytes = command.length + COMMAND_OVERHEAD_BYTES;
     const { shardBytesMax, storeBytesMax } = this.#options;
     if ((this.#shards[shard] ?? 0) + bytes > shardBytesMax) return 'overloaded';
     if (this.#bytes + bytes > storeBytesMax) return 'storeOverloaded';
-    if (this.isBehind && !isTakenOnLowDisk(command)) return 'behind';
+    if (this.isBehind && !isAllowedOnLowDisk(command)) return 'behind';
     this.#add(shard, bytes);
     return undefined;
   }
@@ -67,11 +67,11 @@ export class StoreBudget {
     this.#add(shard, commandBytes + COMMAND_OVERHEAD_BYTES);
   }
 
-  giveBack(shard: number, commandBytes: number): void {
+  release(shard: number, commandBytes: number): void {
     this.#add(shard, -(commandBytes + COMMAND_OVERHEAD_BYTES));
   }
 
-  countRefusal(kind: RefusalKind): void {
+  countRejection(kind: RejectionKind): void {
     this.refused[kind] = (this.refused[kind] ?? 0) + 1;
   }
 
@@ -86,7 +86,7 @@ export class StoreBudget {
  * that protect users or keep logs consistent (removals, blocks, session revocations, joins being forwarded to account
  * logs), and small, infrequent commands (gateways coalesce markers). New content and new members are rejected.
  */
-export function isTakenOnLowDisk(command: Uint8Array): boolean {
+export function isAllowedOnLowDisk(command: Uint8Array): boolean {
   switch (commandKind(command)) {
     case COMMAND_KIND.send:
       return new SendView(command).bodyKind === BODY_KIND.delete;

@@ -9,7 +9,7 @@ import { blockKey, blockRange, readBlockKey } from '../../../storage-engine/keys
 /** The maximum number of blocks that one merge reads. */
 const MERGE_BLOCKS_MAX = 64;
 /** The maximum number of queued requests. Additional requests are dropped, and the next reader requests the merge again. */
-export const MERGES_WAITING_MAX = 1024;
+export const PENDING_MERGES_MAX = 1024;
 
 export interface MergeRequest {
   readonly conversation: Uint8Array;
@@ -25,7 +25,7 @@ export async function mergeStored(state: StateStore, request: MergeRequest): Pro
   const { conversation, bucket, from, through } = request;
   const range = blockRange(bucket, conversation, from, through + 1);
   const entries = await state.range({ ...range, reverse: true, limit: MERGE_BLOCKS_MAX });
-  const open = openRun(entries.reverse());
+  const open = getTrailingBlocks(entries.reverse());
   if (open.length < 2) return 0;
   const merged = mergeBlocks(open.map(({ value }) => value));
   if (merged.length >= open.length) return 0;
@@ -38,7 +38,7 @@ export async function mergeStored(state: StateStore, request: MergeRequest): Pro
 }
 
 /** Returns the blocks after the last full block. Full blocks are left unchanged. */
-function openRun(entries: readonly StateEntry[]): readonly StateEntry[] {
+function getTrailingBlocks(entries: readonly StateEntry[]): readonly StateEntry[] {
   let from = 0;
   for (const [i, { value }] of entries.entries())
     if (decodeBlock(value).rows === BLOCK_ROWS_MAX) from = i + 1;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SILENT } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { Tasks } from '../../../core/tasks.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { shardKey } from '../../../storage-engine/keys.ts';
@@ -38,7 +38,11 @@ class Life {
     this.#time = time;
     this.state = state;
     for (const shard of found) this.#erased.add(shard);
-    const tasks = new Tasks({ max: 1, log: SILENT, failed: (_, e) => assert.fail(String(e)) });
+    const tasks = new Tasks({
+      max: 1,
+      log: NOOP_LOGGER,
+      onError: (_, e) => assert.fail(String(e)),
+    });
     this.#compaction = new Compaction({ state, clock: time, tasks, erased: this.#erased });
   }
 
@@ -149,8 +153,8 @@ describe('compaction of erased data', () => {
   });
 
   it('is scheduled at startup from the marker left by a flush, whatever an older server listed in it', async () => {
-    const node = await TestNode.started();
-    await node.flushed();
+    const node = await TestNode.create();
+    await node.waitForFlush();
     const state = new MemoryStateStore({ medium: node.medium });
     await state.open();
     const batch = state.newBatch();

@@ -13,7 +13,7 @@ const COMPACT_MS = 20 * 60 * 60 * 1000;
 /** The delay used when markers are found at startup, so that stores that restart daily still get compacted. */
 const COMPACT_AT_START_MS = 60_000;
 
-interface CompactionParts {
+interface CompactionDependencies {
   readonly state: StateStore;
   readonly clock: Clock;
   readonly tasks: Tasks;
@@ -24,7 +24,7 @@ interface CompactionParts {
  * The value of SHARD_PART.erased: u8 version · u8 1 · u32 0. Servers before RocksDB 11 used it to list what to compact.
  * Now all files are compacted regardless of the value.
  */
-export const ERASED_MARK: Uint8Array = Uint8Array.of(1, 1, 0, 0, 0, 0);
+export const ERASED_MARKER: Uint8Array = Uint8Array.of(1, 1, 0, 0, 0, 0);
 
 /**
  * Tracks the shards whose erased message bodies are still present in older store files. A per-shard marker is written
@@ -41,7 +41,7 @@ export class ErasedShards {
   /** Records that bodies were erased, by this process or an earlier one. Returns the marker to store with the flush. */
   add(shard: number): Uint8Array {
     this.#shards.set(shard, true);
-    return ERASED_MARK;
+    return ERASED_MARKER;
   }
 
   /** Called when a full compaction starts. Bodies erased after this point may still end up in the new files. */
@@ -50,7 +50,7 @@ export class ErasedShards {
   }
 
   /** Called when the compaction finishes. Returns the shards whose markers should be deleted. */
-  done(): readonly number[] {
+  finish(): readonly number[] {
     const done = [...this.#shards].filter(([, isFresh]) => !isFresh).map(([shard]) => shard);
     for (const shard of done) this.#shards.delete(shard);
     return done;
@@ -58,29 +58,29 @@ export class ErasedShards {
 }
 
 export class Compaction {
-  readonly #parts: CompactionParts;
+  readonly #deps: CompactionDependencies;
   /** The last time that a compaction finished or there was nothing to compact. */
-  #restedMs: number;
+  #idleSinceMs: number;
   #stage: 'resting' | 'running' | 'ended' = 'resting';
 
-  constructor(parts: CompactionParts) {
-    this.#parts = parts;
-    this.#restedMs = parts.clock.monotonicMs();
-    if (!parts.erased.isEmpty) this.#restedMs -= COMPACT_MS - COMPACT_AT_START_MS;
+  constructor(deps: CompactionDependencies) {
+    this.#deps = deps;
+    this.#idleSinceMs = deps.clock.monotonicMs();
+    if (!deps.erased.isEmpty) this.#idleSinceMs -= COMPACT_MS - COMPACT_AT_START_MS;
   }
 
   /** Starts a compaction if one is due, without waiting for it to finish. Called while no other writer is running. */
   async step(): Promise<void> {
     if (this.#stage === 'running') return;
-    const { erased, clock } = this.#parts;
+    const { erased, clock } = this.#deps;
     const nowMs = clock.monotonicMs();
     if (this.#stage === 'ended') await this.#end(nowMs);
-    if (erased.isEmpty) this.#restedMs = nowMs;
-    if (nowMs - this.#restedMs >= COMPACT_MS) this.#begin();
+    if (erased.isEmpty) this.#idleSinceMs = nowMs;
+    if (nowMs - this.#idleSinceMs >= COMPACT_MS) this.#begin();
   }
 
   #begin(): void {
-    const { tasks, state, erased } = this.#parts;
+    const { tasks, state, erased } = this.#deps;
     try {
       tasks.run('store.compact', async () => {
         this.#stage = 'running';
@@ -99,11 +99,11 @@ export class Compaction {
   }
 
   async #end(nowMs: number): Promise<void> {
-    const { state, erased } = this.#parts;
+    const { state, erased } = this.#deps;
     const batch = state.newBatch();
-    for (const shard of erased.done()) batch.del(shardKey(shard, SHARD_PART.erased));
+    for (const shard of erased.finish()) batch.del(shardKey(shard, SHARD_PART.erased));
     await batch.write({ sync: true });
     this.#stage = 'resting';
-    this.#restedMs = nowMs;
+    this.#idleSinceMs = nowMs;
   }
 }

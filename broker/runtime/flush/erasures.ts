@@ -4,7 +4,7 @@
  */
 import { IdMap } from '../../../core/id-map.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { redactedRow } from '../../../core/row.ts';
+import { redactRow } from '../../../core/row.ts';
 import { decodeBlock, encodeBlock } from '../../../storage-engine/block.ts';
 import type { StateBatch, StateStore } from '../../../storage-engine/contract.ts';
 import { blockKey, blockRange } from '../../../storage-engine/keys.ts';
@@ -22,12 +22,12 @@ export interface Erasure {
 
 /** A shard's deleted rows whose stored bodies have not been erased yet. These rows are redacted when they are read. */
 export class Erasures {
-  #fresh: Erasure[] = [];
+  #pending: Erasure[] = [];
   #flushing: Erasure[] = [];
   readonly #rows = new IdMap<Set<number>>();
 
   add(erasure: Erasure): void {
-    this.#fresh.push(erasure);
+    this.#pending.push(erasure);
     const rows = this.#rows.get(erasure.conversation);
     if (rows === undefined) this.#rows.set(erasure.conversation, new Set([erasure.sequence]));
     else rows.add(erasure.sequence);
@@ -38,25 +38,26 @@ export class Erasures {
   }
 
   /** Returns a snapshot of a conversation's pending erasures, or undefined if it has none. */
-  of(conversation: Uint8Array): ReadonlySet<number> | undefined {
+  getPending(conversation: Uint8Array): ReadonlySet<number> | undefined {
     const rows = this.#rows.size === 0 ? undefined : this.#rows.get(conversation);
     return rows && new Set(rows);
   }
 
   /** Returns the held rows whose bodies exist only in stored blocks. */
-  held(conversation: Uint8Array): readonly number[] {
-    const isOf = (one: Erasure): boolean => one.isHeld === true && isSame(one, { conversation });
-    return [...this.#flushing, ...this.#fresh].filter(isOf).map(({ sequence }) => sequence);
+  listHeld(conversation: Uint8Array): readonly number[] {
+    const isOf = (one: Erasure): boolean =>
+      one.isHeld === true && isSameConversation(one, { conversation });
+    return [...this.#flushing, ...this.#pending].filter(isOf).map(({ sequence }) => sequence);
   }
 
   /** Takes the pending erasures for the next flush. */
   cut(): readonly Erasure[] {
-    this.#flushing = this.#fresh;
-    this.#fresh = [];
+    this.#flushing = this.#pending;
+    this.#pending = [];
     return this.#flushing;
   }
 
-  flushed(): void {
+  onFlushed(): void {
     for (const { conversation, sequence } of this.#flushing) {
       const rows = this.#rows.get(conversation);
       rows?.delete(sequence);
@@ -86,9 +87,10 @@ export async function eraseStored(
     for (const other of erasures) {
       const i = other.sequence - block.first;
       const row = rows[i];
-      if (other.bucket !== bucket || row === undefined || !isSame(other, erasure)) continue;
+      if (other.bucket !== bucket || row === undefined || !isSameConversation(other, erasure))
+        continue;
       if (other.isHeld === true) putHeld({ conversation, sequence: other.sequence, row }, batch);
-      rows[i] = redactedRow(row);
+      rows[i] = redactRow(row);
       done.add(other);
     }
     batch.put(blockKey(bucket, conversation, block.first), encodeBlock(block.first, rows));
@@ -97,7 +99,10 @@ export async function eraseStored(
   return blocks;
 }
 
-function isSame(a: Pick<Erasure, 'conversation'>, b: Pick<Erasure, 'conversation'>): boolean {
+function isSameConversation(
+  a: Pick<Erasure, 'conversation'>,
+  b: Pick<Erasure, 'conversation'>,
+): boolean {
   for (let i = 15; i >= 0; i--) if (a.conversation[i] !== b.conversation[i]) return false;
   return true;
 }

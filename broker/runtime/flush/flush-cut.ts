@@ -2,15 +2,19 @@
  * The data that one flush writes for one shard: all changes between two applied indexes. The changes are captured in a
  * single event loop iteration, so the rows, state, journal and applied index are consistent.
  */
-import { u53At, viewOf, writeU53 } from '../../../core/bytes.ts';
+import { u53At, toDataView, writeU53 } from '../../../core/bytes.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { ROW_AT } from '../../../core/row.ts';
-import { BLOCK_ROWS_MAX, packBlocks, sharedSpace } from '../../../storage-engine/block.ts';
+import {
+  BLOCK_ROWS_MAX,
+  packBlocks,
+  createReusingAllocator,
+} from '../../../storage-engine/block.ts';
 import type { StateBatch, StateStore } from '../../../storage-engine/contract.ts';
 import {
   accountKey,
   blockKey,
-  bucketOf,
+  getBucket,
   changeKey,
   headerKey,
   journalKey,
@@ -30,12 +34,12 @@ import {
   storedOverlayKey,
   type PendingOverlay,
 } from '../rows/overlays.ts';
-import { putDue, type DueChange } from '../trims/due-messages.ts';
+import { putExpiryChanges, type ExpiryChange } from '../trims/due-messages.ts';
 import { eraseOverlays, type TrimmedRows } from '../trims/trimmed-overlays.ts';
 import { eraseStored, type Erasure } from './erasures.ts';
 import { putHeld, type HeldRow } from './held-rows.ts';
 import { SHARD_PART, encodeApplied, encodeCouriers, type AppliedMeta } from './shard-meta.ts';
-import type { Slices } from './slices.ts';
+import type { TimeSlicer } from './slices.ts';
 
 export interface FlushCut {
   readonly shard: number;
@@ -47,18 +51,18 @@ export interface FlushCut {
   readonly overlays: readonly PendingOverlay[];
   readonly erasures: readonly Erasure[];
   readonly held: readonly HeldRow[];
-  readonly due: readonly DueChange[];
+  readonly due: readonly ExpiryChange[];
   readonly trimmed: readonly TrimmedRows[];
   readonly journal: JournalCut | undefined;
 }
 
-const LOOK_UPS_AT_ONCE = 256;
+const LOOKUP_BATCH_SIZE = 256;
 const ROWS_PER_STEP: number = 2 * BLOCK_ROWS_MAX;
 /** All blocks share one buffer, because a batch encrypts its input before `put` returns. */
-const blockSpace = sharedSpace();
+const blockBuffer = createReusingAllocator();
 
 /** Whether the cut erases data that older store files still contain: message bodies, or keys that include an erased user's ID. */
-export function erases({ erasures, pages }: FlushCut): boolean {
+export function hasErasures({ erasures, pages }: FlushCut): boolean {
   return erasures.length > 0 || pages.some(({ value }) => value.length === 0);
 }
 
@@ -67,33 +71,33 @@ export async function writeCut(
   cut: FlushCut,
   batch: StateBatch,
   state: StateStore,
-  slices: Slices,
+  slices: TimeSlicer,
 ): Promise<void> {
   for (const { conversation, from, rows } of cut.rows) {
     // A single busy group can have thousands of rows.
     for (let i = 0; i < rows.length; i += ROWS_PER_STEP) {
       const step = rows.length <= ROWS_PER_STEP ? rows : rows.slice(i, i + ROWS_PER_STEP);
       putRows(batch, conversation, from + i, step);
-      if (slices.isOver) await slices.rest();
+      if (slices.isOver) await slices.yieldToLoop();
     }
   }
   for (const unit of cut.units) {
-    if (unit.value.length === 0) batch.del(unitKey(unit));
-    else batch.put(unitKey(unit), encodeSparse(unit.value));
-    if (slices.isOver) await slices.rest();
+    if (unit.value.length === 0) batch.del(encodeUnitKey(unit));
+    else batch.put(encodeUnitKey(unit), encodeSparse(unit.value));
+    if (slices.isOver) await slices.yieldToLoop();
   }
   for (const { user, page, value } of cut.pages) {
     const key = accountKey(user, ACCOUNT_PART, page);
     if (value.length === 0) batch.del(key);
     else batch.put(key, encodeSparse(value));
-    if (slices.isOver) await slices.rest();
+    if (slices.isOver) await slices.yieldToLoop();
   }
   if (cut.overlays.length > 0) await putOverlays(cut.overlays, batch, state);
   for (const held of cut.held) putHeld(held, batch);
   if (cut.erasures.length > 0) await eraseStored(state, batch, cut.erasures);
-  putDue(cut.due, batch);
+  putExpiryChanges(cut.due, batch);
   if (cut.trimmed.length > 0) await eraseOverlays(state, batch, cut.trimmed);
-  if (slices.isOver) await slices.rest();
+  if (slices.isOver) await slices.yieldToLoop();
   const { shard, journal } = cut;
   if (journal !== undefined) batch.put(journalKey(shard, journal.firstIndex), journal.value);
   batch.put(shardKey(shard, SHARD_PART.couriers), encodeCouriers(cut.couriers));
@@ -109,22 +113,22 @@ function putRows(
 ): void {
   let begin = 0;
   while (begin < rows.length) {
-    const bucket = bucketOfRow(rows[begin]);
+    const bucket = getRowBucket(rows[begin]);
     let end = begin + 1;
-    while (end < rows.length && bucketOfRow(rows[end]) === bucket) end++;
+    while (end < rows.length && getRowBucket(rows[end]) === bucket) end++;
     const part = end - begin === rows.length ? rows : rows.slice(begin, end);
-    for (const block of packBlocks(first + begin, part, blockSpace))
+    for (const block of packBlocks(first + begin, part, blockBuffer))
       batch.put(blockKey(bucket, conversation, block.first), block.value);
     begin = end;
   }
 }
 
-function bucketOfRow(row: Uint8Array | undefined): number {
+function getRowBucket(row: Uint8Array | undefined): number {
   invariant(row !== undefined, 'flush.row-there');
-  return bucketOf(u53At(row, ROW_AT.timeMs));
+  return getBucket(u53At(row, ROW_AT.timeMs));
 }
 
-function unitKey(unit: DirtyUnit): Uint8Array {
+function encodeUnitKey(unit: DirtyUnit): Uint8Array {
   if (unit.kind === 0) return headerKey(unit.conversation);
   if (unit.kind === 1) return memberPageKey(unit.conversation, unit.page);
   return senderRecordKey(unit.conversation, unit.user);
@@ -136,8 +140,8 @@ async function putOverlays(
   batch: StateBatch,
   state: StateStore,
 ): Promise<void> {
-  for (let from = 0; from < overlays.length; from += LOOK_UPS_AT_ONCE) {
-    const part = overlays.slice(from, from + LOOK_UPS_AT_ONCE);
+  for (let from = 0; from < overlays.length; from += LOOKUP_BATCH_SIZE) {
+    const part = overlays.slice(from, from + LOOKUP_BATCH_SIZE);
     const keys = part.map(({ conversation, target }) => storedOverlayKey(conversation, target));
     const before = await state.getMany(keys);
     for (const [i, overlay] of part.entries()) {
@@ -146,7 +150,7 @@ async function putOverlays(
       if (older !== undefined)
         batch.del(changeKey(conversation, decodeStoredOverlay(older).changeSequence));
       const value = new Uint8Array(8);
-      writeU53(viewOf(value), 0, target);
+      writeU53(toDataView(value), 0, target);
       batch.put(changeKey(conversation, changeSequence), value);
       batch.put(storedOverlayKey(conversation, target), encodeStoredOverlay(overlay));
     }

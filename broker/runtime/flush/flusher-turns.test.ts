@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Index, Term } from '../../../core/ids.ts';
-import { SILENT } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { Tasks } from '../../../core/tasks.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { MemoryStateStore, StateMedium } from '../../../storage-engine/memory-state-store.ts';
-import { idOf } from '../../conversation/test-kit.ts';
+import { testId } from '../../conversation/test-kit.ts';
 import { BlockCache } from '../rows/block-cache.ts';
 import { HotTail } from '../rows/hot-tail.ts';
-import { blankRow } from '../testing/blank-row.ts';
+import { createBlankRow } from '../testing/blank-row.ts';
 import type { FlushCut } from './flush-cut.ts';
-import { Flusher, type FlushedShard } from './flusher.ts';
+import { Flusher, type FlushableShard } from './flusher.ts';
 
 const SHARDS = 4;
 const INTERVAL_MS = 1000;
@@ -19,7 +19,7 @@ const ROW_BYTES = 100;
 const FAR_MS = 1e9;
 
 /** A shard whose log index increases by one for each row added. */
-class CountingShard implements FlushedShard {
+class CountingShard implements FlushableShard {
   readonly #shard: number;
   readonly #tail: HotTail;
   readonly #flushes: number[];
@@ -34,7 +34,7 @@ class CountingShard implements FlushedShard {
 
   apply(bytes: number): void {
     const sequence = ++this.#applied;
-    this.#tail.append(this.#shard, idOf(1 + this.#shard), sequence, blankRow(bytes));
+    this.#tail.append(this.#shard, testId(1 + this.#shard), sequence, createBlankRow(bytes));
   }
 
   cut(): FlushCut | undefined {
@@ -60,7 +60,7 @@ class CountingShard implements FlushedShard {
     };
   }
 
-  flushed(cut: FlushCut): void {
+  onFlushed(cut: FlushCut): void {
     this.durable = cut.applied.at.index;
   }
 }
@@ -92,11 +92,15 @@ async function flusherOver(): Promise<{
     cache: new BlockCache(1000),
     clock: time,
     timers: time,
-    tasks: new Tasks({ max: 10, log: SILENT, failed: (_, error) => assert.fail(String(error)) }),
+    tasks: new Tasks({
+      max: 10,
+      log: NOOP_LOGGER,
+      onError: (_, error) => assert.fail(String(error)),
+    }),
     intervalMs: INTERVAL_MS,
     bytesMax: BYTES_MAX,
     trimWal: (flushed) => trims.push(new Map(flushed)),
-    erasing: () => new Uint8Array(0),
+    onErase: () => new Uint8Array(0),
     maintain: () => Promise.resolve(),
   });
   return { time, medium, flusher, shards, flushes, trims };
@@ -129,12 +133,12 @@ describe('flusher scheduling', () => {
     flusher.start();
     for (let row = 0; row < 10; row++) shards[2]?.apply(BYTES_MAX / 8);
     for (let look = 0; look < SHARDS; look++) {
-      flusher.applied();
+      flusher.onApplied();
       await time.settle();
     }
     assert.deepEqual(flushes, [2]);
     assert.equal(shards[2]?.durable, 10);
-    flusher.applied();
+    flusher.onApplied();
     await time.settle();
     assert.deepEqual(flushes, [2]);
   });

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SILENT } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { Tasks } from '../../../core/tasks.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
-import { idOf } from '../../conversation/test-kit.ts';
+import { testId } from '../../conversation/test-kit.ts';
 import { BlockCache } from '../rows/block-cache.ts';
 import { HotTail } from '../rows/hot-tail.ts';
-import { blankRow } from '../testing/blank-row.ts';
+import { createBlankRow } from '../testing/blank-row.ts';
 import type { FlushCut } from './flush-cut.ts';
 import { Flusher } from './flusher.ts';
 
 const SHARD = 3;
-const CONVERSATION = idOf(1, 4);
+const CONVERSATION = testId(1, 4);
 
 interface Bench {
   readonly flusher: Flusher;
@@ -74,16 +74,20 @@ function bench(): Bench {
   };
   const flusher = new Flusher({
     state,
-    shards: [{ cut, flushed: ({ applied }) => void done.push(`flushed ${applied.at.index}`) }],
+    shards: [{ cut, onFlushed: ({ applied }) => void done.push(`flushed ${applied.at.index}`) }],
     hotTail,
     cache,
     clock: time,
     timers: time,
-    tasks: new Tasks({ max: 4, log: SILENT, failed: (_, error) => void failures.push(error) }),
+    tasks: new Tasks({
+      max: 4,
+      log: NOOP_LOGGER,
+      onError: (_, error) => void failures.push(error),
+    }),
     intervalMs: 1000,
     bytesMax: 1e6,
     trimWal: (flushed) => void done.push(`trimmed ${flushed.get(SHARD)}`),
-    erasing: () => new Uint8Array(0),
+    onErase: () => new Uint8Array(0),
     maintain: () => Promise.resolve(),
   });
   return {
@@ -99,7 +103,7 @@ function bench(): Bench {
       if (error === undefined) resolve();
       else reject(error);
     },
-    append: () => hotTail.append(SHARD, CONVERSATION, ++index, blankRow(200)),
+    append: () => hotTail.append(SHARD, CONVERSATION, ++index, createBlankRow(200)),
   };
 }
 
@@ -110,13 +114,13 @@ describe('the flusher', () => {
     append();
     await time.advance(1500);
     assert.deepEqual(done, ['written']);
-    assert.equal(hotTail.tail(CONVERSATION)?.durable, 0);
-    assert.ok(hotTail.row(CONVERSATION, 1) !== undefined);
+    assert.equal(hotTail.getTail(CONVERSATION)?.durable, 0);
+    assert.ok(hotTail.getRow(CONVERSATION, 1) !== undefined);
     const { generation } = cache;
     end();
     await time.settle();
     assert.deepEqual(done, ['written', 'flushed 1', 'trimmed 1']);
-    assert.equal(hotTail.row(CONVERSATION, 1), undefined);
+    assert.equal(hotTail.getRow(CONVERSATION, 1), undefined);
     // Overlays found by an earlier read are now stale.
     assert.ok(cache.generation > generation);
   });
@@ -130,7 +134,7 @@ describe('the flusher', () => {
     await time.settle();
     assert.deepEqual(done, ['written']);
     assert.equal(failures.length, 1);
-    assert.ok(hotTail.row(CONVERSATION, 1) !== undefined);
+    assert.ok(hotTail.getRow(CONVERSATION, 1) !== undefined);
   });
 
   it('waits for the flush in progress on stop, then flushes the rest', async () => {

@@ -12,22 +12,22 @@ import type { StateStore } from '../../../storage-engine/contract.ts';
 import { shardKey } from '../../../storage-engine/keys.ts';
 import type { BlockCache } from '../rows/block-cache.ts';
 import type { HotTail } from '../rows/hot-tail.ts';
-import { MERGES_WAITING_MAX, mergeStored, type MergeRequest } from './block-merge.ts';
-import { erases, writeCut, type FlushCut } from './flush-cut.ts';
+import { PENDING_MERGES_MAX, mergeStored, type MergeRequest } from './block-merge.ts';
+import { hasErasures, writeCut, type FlushCut } from './flush-cut.ts';
 import { SHARD_PART } from './shard-meta.ts';
-import { Slices } from './slices.ts';
+import { TimeSlicer } from './slices.ts';
 
 /** The flusher's interface to a shard. */
-export interface FlushedShard {
+export interface FlushableShard {
   /** Takes the changes applied since the last cut. Returns undefined if there are none or the shard has stopped. */
   cut(): FlushCut | undefined;
   /** Reports that the cut is durable, so its state may be evicted and the log may drop its entries. */
-  flushed(cut: FlushCut): void;
+  onFlushed(cut: FlushCut): void;
 }
 
 interface FlusherOptions {
   readonly state: StateStore;
-  readonly shards: readonly FlushedShard[];
+  readonly shards: readonly FlushableShard[];
   readonly hotTail: HotTail;
   readonly cache: BlockCache;
   readonly clock: Clock;
@@ -40,7 +40,7 @@ interface FlusherOptions {
   /** Called with the index up to which each shard's state is durable. */
   readonly trimWal: (flushed: ReadonlyMap<number, number>) => void;
   /** Called when a flush erases bodies that older files still contain. Returns the marker to store with the flush. */
-  readonly erasing: (shard: number) => Uint8Array;
+  readonly onErase: (shard: number) => Uint8Array;
   /**
    * Runs other work between flushes. It must be short, because the next flush waits for it. It must not write while a
    * shard is held.
@@ -50,13 +50,13 @@ interface FlusherOptions {
 
 /** The number of merges performed between two flushes. */
 const MERGES_AT_ONCE = 16;
-const STOP_LOOK_MS = 5;
+const STOP_POLL_MS = 5;
 /** The minimum interval between scheduled flushes, regardless of the number of shards. */
 const TURN_MS_MIN = 10;
 
 export class Flusher {
   readonly #options: FlusherOptions;
-  readonly #slices: Slices;
+  readonly #slices: TimeSlicer;
   #mergeRequests: MergeRequest[] = [];
   #timer: Timer | undefined;
   #isRunning = false;
@@ -76,7 +76,7 @@ export class Flusher {
     const { clock, timers, hotTail, bytesMax, shards } = options;
     const behind = (): number =>
       Math.max(0, hotTail.unflushedBytes - bytesMax) / (bytesMax / shards.length);
-    this.#slices = new Slices(clock, timers, behind);
+    this.#slices = new TimeSlicer(clock, timers, behind);
   }
 
   /** The longest time that building a batch has blocked the event loop. */
@@ -94,12 +94,12 @@ export class Flusher {
   }
 
   /** Called by the store loop after it applies entries. */
-  applied(): void {
+  onApplied(): void {
     if (this.#options.hotTail.unflushedBytes >= this.#options.bytesMax) this.#begin();
   }
 
   requestMerge(request: MergeRequest): void {
-    if (this.#mergeRequests.length < MERGES_WAITING_MAX) this.#mergeRequests.push(request);
+    if (this.#mergeRequests.length < PENDING_MERGES_MAX) this.#mergeRequests.push(request);
   }
 
   /**
@@ -110,7 +110,7 @@ export class Flusher {
     this.#timer?.cancel();
     this.#isStopped = true;
     const { shards, clock } = this.#options;
-    while (this.#isRunning && clock.monotonicMs() < untilMs) await this.#pause();
+    while (this.#isRunning && clock.monotonicMs() < untilMs) await this.#sleep();
     if (this.#isRunning) return;
     for (const shard of shards) if (clock.monotonicMs() < untilMs) await this.#flush(shard);
   }
@@ -120,7 +120,7 @@ export class Flusher {
    * hold, nothing is written for this shard, and only new rows are written for other shards.
    */
   async hold(shard: number): Promise<void> {
-    while (this.#isRunning) await this.#pause();
+    while (this.#isRunning) await this.#sleep();
     this.#isRunning = true;
     this.#held.add(shard);
     try {
@@ -133,7 +133,7 @@ export class Flusher {
 
   /** Flushes the shard ahead of schedule, unless it is held. */
   async flushNow(shard: number): Promise<void> {
-    while (this.#isRunning) await this.#pause();
+    while (this.#isRunning) await this.#sleep();
     const flushed = this.#options.shards[shard];
     if (flushed === undefined || this.#held.has(shard) || this.#isStopped) return;
     this.#isRunning = true;
@@ -149,34 +149,34 @@ export class Flusher {
   }
 
   /** Reports that the shard no longer has state on this node and no longer needs the log. */
-  dropped(shard: number): void {
+  dropShard(shard: number): void {
     this.#flushed.set(shard, Infinity);
     this.#options.trimWal(this.#flushed);
   }
 
-  #pause(): Promise<void> {
-    return new Promise((done) => void this.#options.timers.after(STOP_LOOK_MS, done));
+  #sleep(): Promise<void> {
+    return new Promise((done) => void this.#options.timers.after(STOP_POLL_MS, done));
   }
 
   /** The caller must ensure that no other flush is in progress. */
-  async #flush(shard: FlushedShard): Promise<void> {
+  async #flush(shard: FlushableShard): Promise<void> {
     const { state, hotTail, cache, clock } = this.#options;
     this.#slices.begin();
     const startedMs = clock.monotonicMs();
     const cut = shard.cut();
     if (cut === undefined) return;
-    if (this.#slices.isOver) await this.#slices.rest();
+    if (this.#slices.isOver) await this.#slices.yieldToLoop();
     const batch = state.newBatch();
     await writeCut(cut, batch, state, this.#slices);
     const { erasures } = cut;
-    if (erases(cut))
-      batch.put(shardKey(cut.shard, SHARD_PART.erased), this.#options.erasing(cut.shard));
+    if (hasErasures(cut))
+      batch.put(shardKey(cut.shard, SHARD_PART.erased), this.#options.onErase(cut.shard));
     await batch.write({ sync: true });
     this.bytes += batch.bytes;
-    for (const { conversation } of erasures) cache.forget(conversation);
-    this.#keepOverlays(cut);
+    for (const { conversation } of erasures) cache.invalidate(conversation);
+    this.#updateCachedOverlays(cut);
     hotTail.flushed(cut.rows);
-    shard.flushed(cut);
+    shard.onFlushed(cut);
     this.#flushed.set(cut.shard, cut.applied.at.index);
     this.#options.trimWal(this.#flushed);
     this.flushes++;
@@ -184,12 +184,12 @@ export class Flusher {
   }
 
   /** Updates the cached overlays to match the stored ones. */
-  #keepOverlays(cut: FlushCut): void {
+  #updateCachedOverlays(cut: FlushCut): void {
     const { cache } = this.#options;
     if (cut.overlays.length === 0) return;
     cache.generation++;
     for (const overlay of cut.overlays)
-      cache.overlaid(overlay.conversation, overlay.target, overlay);
+      cache.updateOverlay(overlay.conversation, overlay.target, overlay);
   }
 
   #begin(): void {
@@ -222,7 +222,7 @@ export class Flusher {
       if (request === undefined) return;
       this.merges += await mergeStored(this.#options.state, request);
       this.#slices.begin();
-      await this.#slices.rest();
+      await this.#slices.yieldToLoop();
     }
   }
 }

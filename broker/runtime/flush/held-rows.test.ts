@@ -3,17 +3,17 @@ import { describe, it } from 'mocha';
 import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
 import { encodeCommand } from '../../../core/command-codec.ts';
 import { RowView } from '../../../core/row.ts';
-import { settingsKey } from '../../placement/shard-settings.ts';
-import { ANA, DIRECT, hello } from '../testing/talk.ts';
+import { getSettingsKey } from '../../placement/shard-settings.ts';
+import { ANA, DIRECT, buildMessage } from '../testing/talk.ts';
 import { TestNode } from '../testing/test-node.ts';
 
 const SECRET = 'the-held-one';
 /** Long enough for the scan for released rows, which runs one minute after startup. */
-const LOOKED_MS = 75_000;
+const FIRST_SCAN_WAIT_MS = 75_000;
 
 /** Returns true if the state store contains the bytes anywhere. */
 function isStored(node: TestNode, text: string): boolean {
-  return [...node.medium.contents().values()].some((value) => Buffer.from(value).includes(text));
+  return [...node.medium.getContents().values()].some((value) => Buffer.from(value).includes(text));
 }
 
 async function pass(node: TestNode, ms: number): Promise<void> {
@@ -24,9 +24,9 @@ async function pass(node: TestNode, ms: number): Promise<void> {
 }
 
 async function hold(node: TestNode, held: Uint8Array): Promise<void> {
-  const key = settingsKey(node.store.map.shardOf(DIRECT));
+  const key = getSettingsKey(node.store.map.getShard(DIRECT));
   const kind = COMMAND_KIND.holds;
-  node.gateway().command(encodeCommand({ kind, timeMs: 0, key, caller: NO_ID, held }));
+  node.connectGateway().command(encodeCommand({ kind, timeMs: 0, key, caller: NO_ID, held }));
   await node.time.settle();
 }
 
@@ -37,32 +37,32 @@ function trim(sequence: number): Uint8Array {
 }
 
 async function heldTexts(node: TestNode): Promise<readonly string[]> {
-  const rows = await node.until(node.store.reads.held(DIRECT, { above: 0, limit: 100 }));
+  const rows = await node.until(node.store.reads.readHeldRows(DIRECT, { above: 0, limit: 100 }));
   return rows.map((row) => Buffer.from(new RowView(row).body).toString());
 }
 
 describe('rows deleted during a hold', () => {
   it('are preserved in full, from memory and from stored blocks, and survive a restart', async () => {
-    const node = await TestNode.started({ limits: { hotTailBytesMax: 1 } });
+    const node = await TestNode.create({ limits: { hotTailBytesMax: 1 } });
     await hold(node, ANA);
-    const gateway = node.gateway();
-    gateway.command(hello(1, { text: `${SECRET} 1` }));
-    await node.flushed();
+    const gateway = node.connectGateway();
+    gateway.command(buildMessage(1, { text: `${SECRET} 1` }));
+    await node.waitForFlush();
     await node.restart();
-    const again = node.gateway();
-    again.command(hello(2, { text: `${SECRET} 2` }));
+    const again = node.connectGateway();
+    again.command(buildMessage(2, { text: `${SECRET} 2` }));
     await node.time.settle();
     for (const sequence of [1, 2]) again.command(trim(sequence));
     await node.time.settle();
     const texts = [`${SECRET} 1`, `${SECRET} 2`];
     assert.deepEqual(await heldTexts(node), texts, 'before a flush');
-    await node.flushed();
+    await node.waitForFlush();
     assert.deepEqual(await heldTexts(node), texts);
     await node.restart();
     assert.deepEqual(await heldTexts(node), texts);
     const { reads } = node.store;
     const rows = await node.until(
-      reads.rows(DIRECT, { from: 1, through: 2, limit: 2, newest: false }),
+      reads.readRows(DIRECT, { from: 1, through: 2, limit: 2, newest: false }),
     );
     assert.ok(
       rows.every(({ row }) => new RowView(row).body.length === 0),
@@ -71,17 +71,17 @@ describe('rows deleted during a hold', () => {
   });
 
   it('are removed when the hold ends', async () => {
-    const node = await TestNode.started();
+    const node = await TestNode.create();
     await hold(node, DIRECT);
-    const gateway = node.gateway();
-    gateway.command(hello(1, { text: SECRET }));
+    const gateway = node.connectGateway();
+    gateway.command(buildMessage(1, { text: SECRET }));
     gateway.command(trim(1));
-    await node.flushed();
-    await pass(node, LOOKED_MS);
+    await node.waitForFlush();
+    await pass(node, FIRST_SCAN_WAIT_MS);
     assert.ok(isStored(node, SECRET), 'as long as it is held');
     await hold(node, new Uint8Array(0));
     await node.restart();
-    await pass(node, LOOKED_MS);
+    await pass(node, FIRST_SCAN_WAIT_MS);
     assert.equal(isStored(node, SECRET), false);
     assert.deepEqual(await heldTexts(node), []);
   });

@@ -15,7 +15,7 @@ import {
 } from '../../../storage-engine/keys.ts';
 import type { ConversationMachine } from '../../conversation/contract.ts';
 import type { Residency } from '../commands/residency.ts';
-import { slotsOf } from '../peers/shard-content.ts';
+import { scanSlots } from '../peers/shard-content.ts';
 import type { ErasedShards } from './compaction.ts';
 import { SHARD_PART } from './shard-meta.ts';
 
@@ -27,84 +27,86 @@ export interface HeldRow {
 
 /** Preserved rows that have not been written to the state store yet. */
 export class HeldRows {
-  #fresh: HeldRow[] = [];
+  #queued: HeldRow[] = [];
   #flushing: HeldRow[] = [];
 
   /** Copies the row. */
   add({ conversation, sequence, row }: HeldRow): void {
-    if (!isEmptied(row)) this.#fresh.push({ conversation, sequence, row: row.slice() });
+    if (!isRedacted(row)) this.#queued.push({ conversation, sequence, row: row.slice() });
   }
 
-  pending(): readonly HeldRow[] {
-    return [...this.#flushing, ...this.#fresh];
+  listPending(): readonly HeldRow[] {
+    return [...this.#flushing, ...this.#queued];
   }
 
   /** Takes the rows for the next flush. */
   cut(): readonly HeldRow[] {
-    this.#flushing = this.#fresh;
-    this.#fresh = [];
+    this.#flushing = this.#queued;
+    this.#queued = [];
     return this.#flushing;
   }
 
-  flushed(): void {
+  onFlushed(): void {
     this.#flushing = [];
   }
 }
 
 /** Skips a row whose body was already erased, because it has nothing to preserve and must not overwrite a preserved copy. */
 export function putHeld({ conversation, sequence, row }: HeldRow, batch: StateBatch): void {
-  if (!isEmptied(row)) batch.put(erasedKey(conversation, sequence), row);
+  if (!isRedacted(row)) batch.put(erasedKey(conversation, sequence), row);
 }
 
-function isEmptied(row: Uint8Array): boolean {
+function isRedacted(row: Uint8Array): boolean {
   return new RowView(row).has(ROW_FLAG.redacted);
 }
 
-interface HeldReleaseParts {
+interface HeldRowPurgerDependencies {
   readonly state: StateStore;
   readonly clock: Clock;
   readonly machines: readonly ConversationMachine[];
-  readonly residency: Pick<Residency, 'conversation'>;
+  readonly residency: Pick<Residency, 'loadConversation'>;
   readonly erased: ErasedShards;
 }
 
-const LOOK_MS = 60 * 60 * 1000;
+const SCAN_INTERVAL_MS = 60 * 60 * 1000;
 /** Delay the first scan, because the store has other work at startup. */
-const LOOK_AFTER_START_MS = 60_000;
+const FIRST_SCAN_DELAY_MS = 60_000;
 const ROWS_AT_ONCE = 256;
 
 /** Deletes the preserved rows of conversations that are no longer on hold. */
-export class HeldRelease {
-  readonly #parts: HeldReleaseParts;
-  #lookedMs: number;
+export class HeldRowPurger {
+  readonly #deps: HeldRowPurgerDependencies;
+  #lastScanMs: number;
   /** The shard being scanned, or undefined if none. */
   #shard: number | undefined;
 
-  constructor(parts: HeldReleaseParts) {
-    this.#parts = parts;
-    this.#lookedMs = parts.clock.monotonicMs() - LOOK_MS + LOOK_AFTER_START_MS;
+  constructor(deps: HeldRowPurgerDependencies) {
+    this.#deps = deps;
+    this.#lastScanMs = deps.clock.monotonicMs() - SCAN_INTERVAL_MS + FIRST_SCAN_DELAY_MS;
   }
 
   /** Performs one bounded step of pending work. No other writer runs concurrently. */
   async step(): Promise<void> {
-    const { clock, machines } = this.#parts;
+    const { clock, machines } = this.#deps;
     const nowMs = clock.monotonicMs();
-    if (this.#shard === undefined && nowMs - this.#lookedMs >= LOOK_MS) {
-      this.#lookedMs = nowMs;
+    if (this.#shard === undefined && nowMs - this.#lastScanMs >= SCAN_INTERVAL_MS) {
+      this.#lastScanMs = nowMs;
       this.#shard = 0;
     }
     if (this.#shard === undefined) return;
-    const isOver = await this.#release(this.#shard);
+    const isOver = await this.#purge(this.#shard);
     if (isOver) this.#shard = this.#shard + 1 < machines.length ? this.#shard + 1 : undefined;
   }
 
   /** Returns false if the shard has more rows to delete. */
-  async #release(shard: number): Promise<boolean> {
-    const { state, machines, erased } = this.#parts;
+  async #purge(shard: number): Promise<boolean> {
+    const { state, machines, erased } = this.#deps;
     const machine = machines[shard];
     if (machine === undefined) return true;
     const place = { shard, shards: machines.length };
-    for await (const { gte, lt } of slotsOf(state, place, (slot) => slotRange(PREFIX.erased, slot)))
+    for await (const { gte, lt } of scanSlots(state, place, (slot) =>
+      slotRange(PREFIX.erased, slot),
+    ))
       for (let from = gte; ; ) {
         const [first] = await state.range({ gte: from, lt, limit: 1 });
         if (first === undefined) break;
@@ -125,14 +127,14 @@ export class HeldRelease {
   async #isHeld(machine: ConversationMachine, conversation: Uint8Array): Promise<boolean> {
     while (!machine.isResident(conversation))
       await new Promise<void>((done) =>
-        this.#parts.residency.conversation(machine, conversation, done),
+        this.#deps.residency.loadConversation(machine, conversation, done),
       );
     return machine.isHeld(conversation);
   }
 }
 
 /** Returns the stored rows after the given sequence, oldest first. */
-export async function storedHeld(
+export async function readStoredHeldRows(
   state: StateStore,
   conversation: Uint8Array,
   { above, limit }: { readonly above: number; readonly limit: number },

@@ -5,7 +5,7 @@
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { decodeKeeper, encodeKeeper } from '../../consensus/keeper.ts';
+import { decodeBackend, encodeBackend } from '../../consensus/keeper.ts';
 import type { Configuration, SnapshotDescriptor } from '../../consensus/message.ts';
 import type { ShardSettings } from '../../placement/shard-settings.ts';
 
@@ -37,13 +37,13 @@ export function encodeApplied({ at, stampMs }: AppliedMeta): Uint8Array {
     out.u16(ids.length);
     for (const id of ids) out.u53(id);
   }
-  if (at.keeper !== undefined) out.raw(encodeKeeper(at.keeper));
+  if (at.keeper !== undefined) out.raw(encodeBackend(at.keeper));
   return out.finish();
 }
 
 export function decodeApplied(bytes: Uint8Array): AppliedMeta {
   const hasMoved = bytes[0] === MOVED_VERSION;
-  const input = hasMoved ? new ByteReader(bytes, 1) : read(bytes);
+  const input = hasMoved ? new ByteReader(bytes, 1) : openReader(bytes);
   const index = input.u53() as Index;
   const term = input.u53() as Term;
   const stampMs = input.u53();
@@ -51,7 +51,7 @@ export function decodeApplied(bytes: Uint8Array): AppliedMeta {
     Array.from({ length: input.u16() }, () => input.u53() as ReplicaId);
   const configuration: Configuration = { voters: ids(), outgoing: ids(), learners: ids() };
   const at = { index, term, configuration };
-  return { at: hasMoved ? { ...at, keeper: decodeKeeper(input.rest()) } : at, stampMs };
+  return { at: hasMoved ? { ...at, keeper: decodeBackend(input.rest()) } : at, stampMs };
 }
 
 /** One cursor per destination shard. Membership changes at or below that source index have been delivered. */
@@ -62,7 +62,7 @@ export function encodeCouriers(cursors: Float64Array): Uint8Array {
 }
 
 export function decodeCouriers(bytes: Uint8Array): Float64Array {
-  const input = read(bytes);
+  const input = openReader(bytes);
   return Float64Array.from({ length: input.u16() }, () => input.u53());
 }
 
@@ -72,7 +72,7 @@ export function encodeEpochStart(index: Index): Uint8Array {
 }
 
 export function decodeEpochStart(bytes: Uint8Array): number {
-  return read(bytes).u53();
+  return openReader(bytes).u53();
 }
 
 /** The configuration that shards have adopted from this node. It is only compared, never decoded. */
@@ -99,13 +99,13 @@ export function encodeReplaced({ index, members }: ReplacedMeta): Uint8Array {
 }
 
 export function decodeReplaced(bytes: Uint8Array): ReplacedMeta {
-  const input = read(bytes);
+  const input = openReader(bytes);
   const index = input.u53();
   const members = Array.from({ length: input.u16() }, () => input.u53() as ReplicaId);
   return { index, members };
 }
 
-function read(bytes: Uint8Array): ByteReader {
+function openReader(bytes: Uint8Array): ByteReader {
   const input = new ByteReader(bytes);
   const version = input.u8();
   invariant(version === VERSION, 'shard-meta.version-known', { version });

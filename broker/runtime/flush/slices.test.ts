@@ -1,14 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SLICE_MS, SLICE_MS_MAX, Slices } from './slices.ts';
+import { SLICE_MS, SLICE_MS_MAX, TimeSlicer } from './slices.ts';
 
 describe('time-sliced work', () => {
   it('ends a slice after 2 ms, or later if there is a backlog, but never exceeds its limit', () => {
     let nowMs = 0;
     let behind = 0;
     const clock = { monotonicMs: () => nowMs, nowMs: () => nowMs };
-    const timers = { soon: () => undefined } as unknown as ConstructorParameters<typeof Slices>[1];
-    const slices = new Slices(clock, timers, () => behind);
+    const timers = { soon: () => undefined } as unknown as ConstructorParameters<
+      typeof TimeSlicer
+    >[1];
+    const slices = new TimeSlicer(clock, timers, () => behind);
     const endsAt = (): number => {
       slices.begin();
       const begun = nowMs;

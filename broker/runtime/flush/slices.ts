@@ -9,10 +9,10 @@ export const SLICE_MS = 2;
 /** Keeps slices well below the election timeout, regardless of the backlog. */
 export const SLICE_MS_MAX = 20;
 
-export class Slices {
+export class TimeSlicer {
   readonly #clock: Clock;
   readonly #timers: Timers;
-  readonly #behind: () => number;
+  readonly #getBacklog: () => number;
   #startedMs = 0;
   /** The longest slice so far, in ms. */
   longestMs = 0;
@@ -21,22 +21,22 @@ export class Slices {
   constructor(clock: Clock, timers: Timers, behind: () => number = () => 0) {
     this.#clock = clock;
     this.#timers = timers;
-    this.#behind = behind;
+    this.#getBacklog = behind;
   }
 
   begin(): void {
     this.#startedMs = this.#clock.monotonicMs();
   }
 
-  /** Whether the slice has ended. If so, the caller must await `rest`. */
+  /** Whether the slice has ended. If so, the caller must await `yieldToLoop`. */
   get isOver(): boolean {
     const spentMs = this.#clock.monotonicMs() - this.#startedMs;
     return (
-      spentMs >= SLICE_MS && spentMs >= Math.min(SLICE_MS_MAX, SLICE_MS * (1 + this.#behind()))
+      spentMs >= SLICE_MS && spentMs >= Math.min(SLICE_MS_MAX, SLICE_MS * (1 + this.#getBacklog()))
     );
   }
 
-  async rest(): Promise<void> {
+  async yieldToLoop(): Promise<void> {
     this.longestMs = Math.max(this.longestMs, this.#clock.monotonicMs() - this.#startedMs);
     await new Promise<void>((resolve) => this.#timers.soon(resolve));
     this.begin();

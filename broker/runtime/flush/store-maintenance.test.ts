@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SILENT } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { Tasks } from '../../../core/tasks.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { journalKey, journalRange } from '../../../storage-engine/keys.ts';
 import { MemoryStateStore, StateMedium } from '../../../storage-engine/memory-state-store.ts';
-import { idOf } from '../../conversation/test-kit.ts';
+import { testId } from '../../conversation/test-kit.ts';
 import { JournalBuilder } from '../journal/journal-builder.ts';
 import { StampClock } from '../log/stamp-clock.ts';
 import { Compaction, ErasedShards } from './compaction.ts';
@@ -25,7 +25,7 @@ async function write(
   const batch = state.newBatch();
   for (let index = at.first; index < at.first + at.count; index++) {
     const journal = new JournalBuilder();
-    journal.changed(index, idOf(1), { head: 1, ordinal: 1, timeMs });
+    journal.addChange(index, testId(1), { head: 1, ordinal: 1, timeMs });
     const cut = journal.cut(timeMs);
     assert.ok(cut !== undefined);
     batch.put(journalKey(at.shard, cut.firstIndex), cut.value);
@@ -43,17 +43,17 @@ async function bench(): Promise<{
   const time = new VirtualTime();
   const state = new MemoryStateStore({ medium: new StateMedium() });
   await state.open();
-  const tasks = new Tasks({ max: 1, log: SILENT });
+  const tasks = new Tasks({ max: 1, log: NOOP_LOGGER });
   const compaction = new Compaction({ state, clock: time, tasks, erased: new ErasedShards() });
   const stamps = new StampClock(time, () => undefined);
   const floors = Array.from({ length: SHARDS }, () => 1e9);
-  const courierFloors = (): number[] => floors;
+  const getCourierFloors = (): number[] => floors;
   const maintenance = new StoreMaintenance({
     state,
     clock: time,
     stamps,
     compaction,
-    courierFloors,
+    getCourierFloors,
   });
   const left = async (): Promise<number[]> => {
     const counts: number[] = [];

@@ -1,7 +1,7 @@
 /** Infrequent store maintenance between flushes: journal trimming and compaction. */
 import type { Clock } from '../../../core/clock.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
-import { JOURNAL_KEPT_MS, trimJournal } from '../journal/journal-walk.ts';
+import { JOURNAL_RETENTION_MS, trimJournal } from '../journal/journal-walk.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
 import type { Compaction } from './compaction.ts';
 
@@ -9,36 +9,36 @@ const JOURNAL_TRIM_MS = 60 * 60 * 1000;
 /** Journal values with timestamps further in the future than this were written with an incorrect clock. */
 const AHEAD_MS_MAX: number = 24 * 60 * 60 * 1000;
 
-interface StoreMaintenanceParts {
+interface StoreMaintenanceDependencies {
   readonly state: StateStore;
   readonly clock: Clock;
   readonly stamps: StampClock;
   readonly compaction: Compaction;
   /** Returns, for each shard, the index up to which the courier no longer needs the journal. */
-  readonly courierFloors: () => readonly number[];
+  readonly getCourierFloors: () => readonly number[];
 }
 
 export class StoreMaintenance {
-  readonly #parts: StoreMaintenanceParts;
+  readonly #deps: StoreMaintenanceDependencies;
   /** The start time of the last pass over all shards. */
-  #trimmedMs: number;
+  #lastTrimMs: number;
   /** The shard whose journal is being trimmed, or undefined if no pass is in progress. */
-  #trimming: number | undefined;
+  #trimShard: number | undefined;
 
-  constructor(parts: StoreMaintenanceParts) {
-    this.#parts = parts;
-    this.#trimmedMs = parts.clock.monotonicMs();
+  constructor(deps: StoreMaintenanceDependencies) {
+    this.#deps = deps;
+    this.#lastTrimMs = deps.clock.monotonicMs();
   }
 
   /** Performs one bounded step of pending work. No other writer runs concurrently. */
   async step(): Promise<void> {
-    const nowMs = this.#parts.clock.monotonicMs();
-    if (this.#trimming === undefined && nowMs - this.#trimmedMs >= JOURNAL_TRIM_MS) {
-      this.#trimmedMs = nowMs;
-      this.#trimming = 0;
+    const nowMs = this.#deps.clock.monotonicMs();
+    if (this.#trimShard === undefined && nowMs - this.#lastTrimMs >= JOURNAL_TRIM_MS) {
+      this.#lastTrimMs = nowMs;
+      this.#trimShard = 0;
     }
-    if (this.#trimming !== undefined) this.#trimming = await this.#trim(this.#trimming);
-    await this.#parts.compaction.step();
+    if (this.#trimShard !== undefined) this.#trimShard = await this.#trim(this.#trimShard);
+    await this.#deps.compaction.step();
   }
 
   /**
@@ -47,12 +47,16 @@ export class StoreMaintenance {
    * pauses while the clock is unreliable.
    */
   async #trim(shard: number): Promise<number | undefined> {
-    const { state, stamps, courierFloors } = this.#parts;
-    const aboveIndex = courierFloors()[shard];
+    const { state, stamps, getCourierFloors } = this.#deps;
+    const aboveIndex = getCourierFloors()[shard];
     if (aboveIndex === undefined) return undefined;
     const nowMs = stamps.now();
     if (!stamps.isConfirmed) return shard;
-    const keep = { sinceMs: nowMs - JOURNAL_KEPT_MS, untilMs: nowMs + AHEAD_MS_MAX, aboveIndex };
+    const keep = {
+      sinceMs: nowMs - JOURNAL_RETENTION_MS,
+      untilMs: nowMs + AHEAD_MS_MAX,
+      aboveIndex,
+    };
     const dropped = await trimJournal(state, shard, keep);
     return dropped > 0 ? shard : shard + 1;
   }

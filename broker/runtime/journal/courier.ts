@@ -11,8 +11,8 @@ import type { Timer, Timers } from '../../../core/clock.ts';
 import { encodeCommand } from '../../../core/command-codec.ts';
 import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { PassingMap } from '../../../core/passing-map.ts';
-import type { PlainAnswerer } from '../commands/answers.ts';
+import { TransientMap } from '../../../core/passing-map.ts';
+import type { SimpleResponder } from '../commands/answers.ts';
 import type { JournalMembership } from './journal.ts';
 
 /** The courier's name as a journal consumer. */
@@ -44,34 +44,34 @@ interface Route {
 
 interface CourierOptions {
   readonly shards: number;
-  readonly shardOf: (user: Uint8Array) => number;
+  readonly getShard: (user: Uint8Array) => number;
   readonly timers: Timers;
   /** Proposes a command in the destination shard. The response goes to `answerer`, possibly synchronously. */
   readonly submit: (
     destination: number,
     command: Uint8Array,
-    answerer: PlainAnswerer,
+    answerer: SimpleResponder,
     request: number,
   ) => void;
   /** Writes the cursors to the shard's log, if other replicas need them. */
   readonly publish: () => void;
 }
 
-export class Courier implements PlainAnswerer {
+export class Courier implements SimpleResponder {
   readonly #options: CourierOptions;
   readonly #routes: readonly Route[];
   readonly #cursors: Float64Array;
-  readonly #asked = new PassingMap<
+  readonly #inFlight = new TransientMap<
     number,
     { readonly route: Route; readonly delivery: Delivery }
   >();
-  #request = 0;
+  #requestId = 0;
   #epochStart = 0;
   #isActive = false;
   /** True once the journal has been scanned and all undelivered changes are queued. */
   #isComplete = false;
-  #whenComplete: (() => void)[] = [];
-  #publishing: Timer | undefined;
+  #scanWaiters: (() => void)[] = [];
+  #publishTimer: Timer | undefined;
   /** True once a cursors entry has appeared in the log, which proves that all replicas can read this entry type. */
   isPublished = false;
 
@@ -116,7 +116,7 @@ export class Courier implements PlainAnswerer {
   }
 
   /** Adds the changes from one journal value. After startup, the journal is scanned from the floor. */
-  found(changes: readonly JournalMembership[]): void {
+  addScanned(changes: readonly JournalMembership[]): void {
     // Copy the change, because it is a view that would keep the entire journal value in memory.
     for (const change of changes)
       this.#add({
@@ -127,14 +127,14 @@ export class Courier implements PlainAnswerer {
   }
 
   /** Called when the journal scan has finished. */
-  complete(): void {
+  finishScan(): void {
     this.#isComplete = true;
     for (const route of this.#routes) this.#send(route);
-    for (const go of this.#whenComplete.splice(0)) go();
+    for (const go of this.#scanWaiters.splice(0)) go();
   }
 
   /** Called when a membership row is applied. */
-  changed(change: JournalMembership): void {
+  onChange(change: JournalMembership): void {
     const route = this.#add(change);
     if (route !== undefined) this.#send(route);
   }
@@ -144,15 +144,15 @@ export class Courier implements PlainAnswerer {
     this.#isActive = true;
     for (const route of this.#routes) this.#send(route);
     // The previous leader may have stopped before publishing its progress.
-    this.publishLater();
+    this.schedulePublish();
   }
 
   /** Called when leadership is lost. The next leader delivers the remaining changes. */
   stop(): void {
     this.#isActive = false;
-    this.#publishing?.cancel();
-    this.#publishing = undefined;
-    this.#asked.clear();
+    this.#publishTimer?.cancel();
+    this.#publishTimer = undefined;
+    this.#inFlight.clear();
     for (const route of this.#routes) {
       route.next = 0;
       route.underWay = 0;
@@ -166,8 +166,8 @@ export class Courier implements PlainAnswerer {
   }
 
   /** Whether there may be an undelivered change for this user. */
-  owes(user: Uint8Array): boolean {
-    return !this.#isComplete || this.#newestFor(user) !== undefined;
+  hasPending(user: Uint8Array): boolean {
+    return !this.#isComplete || this.#findNewest(user) !== undefined;
   }
 
   /**
@@ -177,10 +177,10 @@ export class Courier implements PlainAnswerer {
   whenDelivered(user: Uint8Array, done: (isDelivered: boolean) => void): void {
     if (!this.#isActive) return done(false);
     if (!this.#isComplete) {
-      this.#whenComplete.push(() => this.whenDelivered(user, done));
+      this.#scanWaiters.push(() => this.whenDelivered(user, done));
       return;
     }
-    const last = this.#newestFor(user);
+    const last = this.#findNewest(user);
     if (last === undefined) return done(true);
     // Retried deliveries may complete out of order, so check again.
     (last.waiting ??= []).push((isDelivered) =>
@@ -189,23 +189,23 @@ export class Courier implements PlainAnswerer {
   }
 
   /** Returns the cursors, assuming that this replica has seen every change up to `applied`. */
-  cursors(applied: number): Float64Array {
+  getCursors(applied: number): Float64Array {
     if (!this.#isComplete) return this.#cursors.slice();
     for (const { destination, deliveries } of this.#routes) {
       const first = deliveries[0];
       const reached = first === undefined ? applied : Math.min(applied, first.change.index - 1);
-      this.#raise(destination, reached);
+      this.#advanceCursor(destination, reached);
     }
     return this.#cursors.slice();
   }
 
   /** Applies the log entry at `index`, which records the progress of the leader's courier. */
-  published(cursors: readonly number[], index: number): void {
+  applyCursors(cursors: readonly number[], index: number): void {
     this.isPublished = true;
     if (index <= this.#epochStart) return;
     for (const route of this.#routes) {
       const cursor = cursors[route.destination] ?? 0;
-      this.#raise(route.destination, cursor);
+      this.#advanceCursor(route.destination, cursor);
       const { deliveries } = route;
       let covered = 0;
       while ((deliveries[covered]?.change.index ?? Infinity) <= cursor) covered++;
@@ -213,34 +213,34 @@ export class Courier implements PlainAnswerer {
     }
   }
 
-  publishLater(): void {
-    this.#publishing ??= this.#options.timers.after(PUBLISH_MS, () => {
-      this.#publishing = undefined;
+  schedulePublish(): void {
+    this.#publishTimer ??= this.#options.timers.after(PUBLISH_MS, () => {
+      this.#publishTimer = undefined;
       if (this.#isActive) this.#options.publish();
     });
   }
 
-  committed(request: number): void {
-    const asked = this.#asked.get(request);
-    if (asked === undefined) return;
-    this.#asked.delete(request);
-    const { route, delivery } = asked;
+  onCommit(request: number): void {
+    const pending = this.#inFlight.get(request);
+    if (pending === undefined) return;
+    this.#inFlight.delete(request);
+    const { route, delivery } = pending;
     route.underWay--;
     delivery.isDone = true;
     let done = 0;
     while (route.deliveries[done]?.isDone === true) done++;
     this.#drop(route, done);
     settle(delivery, true);
-    this.publishLater();
+    this.schedulePublish();
     this.#send(route);
   }
 
   /** Retries later. All shard rejections are transient, and duplicate deliveries are harmless. */
   refused(request: number): void {
-    const asked = this.#asked.get(request);
-    if (asked === undefined) return;
-    this.#asked.delete(request);
-    const { route, delivery } = asked;
+    const pending = this.#inFlight.get(request);
+    if (pending === undefined) return;
+    this.#inFlight.delete(request);
+    const { route, delivery } = pending;
     route.underWay--;
     delivery.isSent = false;
     route.next = 0;
@@ -252,14 +252,14 @@ export class Courier implements PlainAnswerer {
 
   // ---- internals
 
-  #newestFor(user: Uint8Array): Delivery | undefined {
-    const route = this.#routes[this.#options.shardOf(user)];
+  #findNewest(user: Uint8Array): Delivery | undefined {
+    const route = this.#routes[this.#options.getShard(user)];
     return route?.deliveries.findLast(
       ({ change, isDone }) => !isDone && sameBytes(change.user, user),
     );
   }
 
-  #raise(destination: number, cursor: number): void {
+  #advanceCursor(destination: number, cursor: number): void {
     if (cursor > (this.#cursors[destination] ?? 0)) this.#cursors[destination] = cursor;
   }
 
@@ -268,12 +268,12 @@ export class Courier implements PlainAnswerer {
     if (count === 0) return;
     const dropped = route.deliveries.splice(0, count);
     route.next = Math.max(0, route.next - count);
-    this.#raise(route.destination, dropped.at(-1)?.change.index ?? 0);
+    this.#advanceCursor(route.destination, dropped.at(-1)?.change.index ?? 0);
     for (const delivery of dropped) settle(delivery, true);
   }
 
   #add(change: JournalMembership): Route | undefined {
-    const destination = this.#options.shardOf(change.user);
+    const destination = this.#options.getShard(change.user);
     const route = this.#routes[destination];
     invariant(route !== undefined, 'courier.destination-known', { destination });
     if (change.index <= (this.#cursors[destination] ?? 0)) return undefined;
@@ -294,9 +294,14 @@ export class Courier implements PlainAnswerer {
       if (delivery === undefined || delivery.isSent) continue;
       delivery.isSent = true;
       route.underWay++;
-      const request = ++this.#request;
-      this.#asked.set(request, { route, delivery });
-      this.#options.submit(route.destination, commandOf(delivery.change), this, request);
+      const request = ++this.#requestId;
+      this.#inFlight.set(request, { route, delivery });
+      this.#options.submit(
+        route.destination,
+        encodeMembershipCommand(delivery.change),
+        this,
+        request,
+      );
     }
   }
 }
@@ -307,7 +312,12 @@ function settle(delivery: Delivery, isDelivered: boolean): void {
   for (const done of waiting) done(isDelivered);
 }
 
-function commandOf({ user, conversation, joined, sequence }: JournalMembership): Uint8Array {
+function encodeMembershipCommand({
+  user,
+  conversation,
+  joined,
+  sequence,
+}: JournalMembership): Uint8Array {
   return encodeCommand({
     kind: COMMAND_KIND.accountMembership,
     timeMs: 0,

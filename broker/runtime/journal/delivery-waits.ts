@@ -12,16 +12,16 @@ import type { Courier } from './courier.ts';
 interface DeliveringShard {
   readonly shard: Shard;
   readonly log: Pick<RaftShardLog, 'leader' | 'isAlone'>;
-  readonly courier: Pick<Courier, 'owes' | 'whenDelivered'>;
+  readonly courier: Pick<Courier, 'hasPending' | 'whenDelivered'>;
 }
 
-interface DeliveryWaitsParts {
+interface DeliveryBarrierOptions {
   readonly replica: ReplicaId;
   readonly shards: readonly DeliveringShard[];
   readonly clock: Clock;
   readonly timers: Timers;
   /** Asks the store that leads these shards to wait for their couriers. */
-  readonly ask: (
+  readonly request: (
     replica: ReplicaId,
     question: { readonly user: Uint8Array; readonly shards: readonly number[] },
     answered: (isDelivered: boolean) => void,
@@ -34,16 +34,16 @@ const WAIT_MS_MAX = 3000;
 const AGAIN_MS = 50;
 const LATE = 'recently joined conversations are not in the list yet: retry';
 
-export class DeliveryWaits {
-  readonly #parts: DeliveryWaitsParts;
+export class DeliveryBarrier {
+  readonly #options: DeliveryBarrierOptions;
 
-  constructor(parts: DeliveryWaitsParts) {
-    this.#parts = parts;
+  constructor(options: DeliveryBarrierOptions) {
+    this.#options = options;
   }
 
   /** Resolves once everything committed before the call is delivered. Rejects on timeout. */
-  async delivered(user: Uint8Array): Promise<void> {
-    const { shards, clock, timers } = this.#parts;
+  async wait(user: Uint8Array): Promise<void> {
+    const { shards, clock, timers } = this.#options;
     // Fast path for the common single-node case: with a sole replica and no pending deliveries, there is nothing to
     // wait for.
     const open = [...shards.keys()].filter((shard) => !this.#isSettled(shard, user));
@@ -54,39 +54,43 @@ export class DeliveryWaits {
       timer = timers.after(WAIT_MS_MAX, () => reject(new ParleyError('SHARD_UNAVAILABLE', LATE)));
     });
     try {
-      await Promise.race([this.#all(user, open, untilMs), late]);
+      await Promise.race([this.#waitForShards(user, open, untilMs), late]);
     } finally {
       timer?.cancel();
     }
   }
 
-  /** Like `delivered`, but for shards that this node leads. Returns false if it does not lead one of them. */
-  async ownDelivered(user: Uint8Array, shards: readonly number[]): Promise<boolean> {
-    const all = await Promise.all(shards.map((shard) => this.#own(user, shard)));
+  /** Like `wait`, but for shards that this node leads. Returns false if it does not lead one of them. */
+  async waitLocal(user: Uint8Array, shards: readonly number[]): Promise<boolean> {
+    const all = await Promise.all(shards.map((shard) => this.#waitForLocalShard(user, shard)));
     return all.every(Boolean);
   }
 
   #isSettled(shard: number, user: Uint8Array): boolean {
-    const one = this.#parts.shards[shard];
-    return one === undefined || (one.log.isAlone && !one.courier.owes(user));
+    const one = this.#options.shards[shard];
+    return one === undefined || (one.log.isAlone && !one.courier.hasPending(user));
   }
 
-  async #all(user: Uint8Array, shards: readonly number[], untilMs: number): Promise<void> {
-    const { clock, timers } = this.#parts;
+  async #waitForShards(
+    user: Uint8Array,
+    shards: readonly number[],
+    untilMs: number,
+  ): Promise<void> {
+    const { clock, timers } = this.#options;
     let open = shards;
     while (open.length > 0 && clock.monotonicMs() < untilMs) {
-      const asked = [...this.#byLeader(open)].map(async ([leader, led]) =>
-        (await this.#ask(leader, user, led)) ? [] : led,
+      const requests = [...this.#groupByLeader(open)].map(async ([leader, led]) =>
+        (await this.#waitOnLeader(leader, user, led)) ? [] : led,
       );
-      open = (await Promise.all(asked)).flat();
+      open = (await Promise.all(requests)).flat();
       if (open.length > 0) await new Promise<void>((done) => timers.after(AGAIN_MS, done));
     }
   }
 
-  #byLeader(shards: readonly number[]): Map<ReplicaId, number[]> {
+  #groupByLeader(shards: readonly number[]): Map<ReplicaId, number[]> {
     const byLeader = new Map<ReplicaId, number[]>();
     for (const shard of shards) {
-      const leader = this.#parts.shards[shard]?.log.leader ?? this.#parts.replica;
+      const leader = this.#options.shards[shard]?.log.leader ?? this.#options.replica;
       const led = byLeader.get(leader);
       if (led === undefined) byLeader.set(leader, [shard]);
       else led.push(shard);
@@ -94,18 +98,18 @@ export class DeliveryWaits {
     return byLeader;
   }
 
-  #ask(leader: ReplicaId, user: Uint8Array, shards: readonly number[]): Promise<boolean> {
+  #waitOnLeader(leader: ReplicaId, user: Uint8Array, shards: readonly number[]): Promise<boolean> {
     if (leader === 0) return Promise.resolve(false);
-    if (leader === this.#parts.replica) return this.ownDelivered(user, shards);
-    return new Promise((answered) => this.#parts.ask(leader, { user, shards }, answered));
+    if (leader === this.#options.replica) return this.waitLocal(user, shards);
+    return new Promise((answered) => this.#options.request(leader, { user, shards }, answered));
   }
 
-  async #own(user: Uint8Array, number: number): Promise<boolean> {
-    const one = this.#parts.shards[number];
+  async #waitForLocalShard(user: Uint8Array, number: number): Promise<boolean> {
+    const one = this.#options.shards[number];
     if (one === undefined) return false;
     const { shard, log, courier } = one;
     // A stopped shard no longer accepts changes, and it must not block its users' access to their other conversations.
-    if (shard.isStopped && !shard.isLeading) return log.leader === this.#parts.replica;
+    if (shard.isStopped && !shard.isLeading) return log.leader === this.#options.replica;
     if (!log.isAlone && !shard.isStopped) {
       // A deposed leader does not know what the next leader has committed.
       const isLeading = await shard.readIndex().then(

@@ -20,38 +20,46 @@ export interface Head {
 
 export class Heads {
   readonly #conversations: RecentTable;
-  readonly #own: RecentTable;
+  readonly #userChanges: RecentTable;
   readonly #mixed: Uint8Array = new Uint8Array(ID_BYTES);
 
   /** `floor` is the applied index at startup. It decreases as the journal is read back. */
   constructor(floor: number, cap: number = HEADS_MAX) {
     this.#conversations = new RecentTable(floor, cap);
-    this.#own = new RecentTable(floor, cap);
+    this.#userChanges = new RecentTable(floor, cap);
   }
 
   get floor(): number {
-    return Math.max(this.#conversations.floor, this.#own.floor);
+    return Math.max(this.#conversations.floor, this.#userChanges.floor);
   }
   get size(): number {
-    return this.#conversations.size + this.#own.size;
+    return this.#conversations.size + this.#userChanges.size;
   }
 
-  changed(conversation: Uint8Array, head: Head): void {
+  recordChange(conversation: Uint8Array, head: Head): void {
     this.#conversations.put(conversation, head);
   }
 
-  ownChanged(conversation: Uint8Array, user: Uint8Array, index: number): void {
-    this.#own.put(this.#mix(conversation, user), { index, head: 0, ordinal: 0, timeMs: 0 });
+  recordUserChange(conversation: Uint8Array, user: Uint8Array, index: number): void {
+    this.#userChanges.put(this.#combineKey(conversation, user), {
+      index,
+      head: 0,
+      ordinal: 0,
+      timeMs: 0,
+    });
   }
 
-  head(conversation: Uint8Array): Head | undefined {
+  getHead(conversation: Uint8Array): Head | undefined {
     return this.#conversations.get(conversation);
   }
 
   /** Returns the index of the last change visible to this user, or 0 if there is none above the floor. */
-  lastChange(conversation: Uint8Array, user: Uint8Array): number {
+  getLastChange(conversation: Uint8Array, user: Uint8Array): number {
     const shared = this.#conversations.get(conversation)?.index ?? 0;
-    return Math.max(shared, this.#own.get(this.#mix(conversation, user))?.index ?? 0);
+    return Math.max(
+      shared,
+      this.#userChanges.get(this.#combineKey(conversation, user))?.index ?? 0,
+    );
   }
 
   /** Adds an older change during the backward scan of the journal. Returns false if the table is full. */
@@ -59,20 +67,20 @@ export class Heads {
     return this.#conversations.putOldest(conversation, head);
   }
 
-  refillOwn(conversation: Uint8Array, user: Uint8Array, index: number): boolean {
+  refillUser(conversation: Uint8Array, user: Uint8Array, index: number): boolean {
     const head = { index, head: 0, ordinal: 0, timeMs: 0 };
-    return this.#own.putOldest(this.#mix(conversation, user), head);
+    return this.#userChanges.putOldest(this.#combineKey(conversation, user), head);
   }
 
   /** Records that everything at or above the index has been refilled. */
   lowerFloor(index: number): void {
     this.#conversations.lowerFloor(index);
-    this.#own.lowerFloor(index);
+    this.#userChanges.lowerFloor(index);
   }
 
   // A collision between two pairs is as unlikely as a collision between two IDs, and would only cause a spurious change
   // to be reported.
-  #mix(conversation: Uint8Array, user: Uint8Array): Uint8Array {
+  #combineKey(conversation: Uint8Array, user: Uint8Array): Uint8Array {
     for (let i = 0; i < ID_BYTES; i++)
       this.#mixed[i] = (conversation[i] ?? 0) ^ (user[(i + 5) & 15] ?? 0);
     return this.#mixed;
@@ -130,7 +138,7 @@ class RecentTable {
     let slot = this.#slots.get(key);
     if (slot === undefined) {
       if (this.#slots.size >= this.#cap) this.#dropOldest();
-      slot = this.#take(key);
+      slot = this.#allocateSlot(key);
     }
     this.#write(slot, head);
     while (this.#ringSize >= this.#cap * 2) this.#popOldest();
@@ -143,7 +151,7 @@ class RecentTable {
   putOldest(key: Uint8Array, head: Head): boolean {
     if (this.#slots.has(key)) return true;
     if (this.#slots.size >= this.#cap || this.#ringSize >= this.#cap * 2) return false;
-    const slot = this.#take(key);
+    const slot = this.#allocateSlot(key);
     this.#write(slot, head);
     this.#growRing();
     this.#ringAt = (this.#ringAt + this.#ringSlots.length - 1) % this.#ringSlots.length;
@@ -157,11 +165,11 @@ class RecentTable {
     this.#floor = Math.max(Math.min(index, this.#floor), this.#dropped);
   }
 
-  #take(key: Uint8Array): number {
+  #allocateSlot(key: Uint8Array): number {
     const slot = this.#free.pop() ?? this.#next++;
     if ((slot + 1) * ID_BYTES > this.#keys.length) {
-      this.#keys = grown(this.#keys, new Uint8Array(this.#keys.length * 2));
-      this.#values = grown(this.#values, new Float64Array(this.#values.length * 2));
+      this.#keys = copyInto(this.#keys, new Uint8Array(this.#keys.length * 2));
+      this.#values = copyInto(this.#values, new Float64Array(this.#values.length * 2));
     }
     this.#keys.set(key, slot * ID_BYTES);
     this.#slots.set(key, slot);
@@ -211,7 +219,7 @@ class RecentTable {
   }
 }
 
-function grown<T extends Uint8Array | Float64Array>(from: T, into: T): T {
+function copyInto<T extends Uint8Array | Float64Array>(from: T, into: T): T {
   into.set(from);
   return into;
 }

@@ -14,7 +14,7 @@ import {
   encodeSpan,
   type JournalMembership,
 } from './journal.ts';
-import type { LoggedPart, RegisterSeen } from './logged-page.ts';
+import type { JournalPart, RegisterEntry } from './logged-page.ts';
 import { RowOrder } from './row-order.ts';
 
 /** A changed conversation and the first row that the change may have added, or 0 if it added none. */
@@ -41,9 +41,9 @@ const ENTRIES_AT_FIRST = 64;
 const SPAN_BYTES = 64;
 const NONE = -1;
 
-export class JournalBuilder implements LoggedPart {
+export class JournalBuilder implements JournalPart {
   readonly order: RowOrder = new RowOrder();
-  #places = new IdMap<number>();
+  #positions = new IdMap<number>();
   readonly #conversations = new PackedIds();
   #fields = new Float64Array(ENTRIES_AT_FIRST * FIELDS);
   /** For each conversation: its first register, last register and register count. */
@@ -59,8 +59,8 @@ export class JournalBuilder implements LoggedPart {
     return this.#firstIndex === 0 ? 0 : this.#lastIndex;
   }
 
-  row(index: number, conversation: Uint8Array, row: RowView): void {
-    const place = this.#at(index, conversation);
+  addRow(index: number, conversation: Uint8Array, row: RowView): void {
+    const place = this.#getPosition(index, conversation);
     const at = place * FIELDS;
     const fields = this.#fields;
     const { sequence, timeMs } = row;
@@ -78,12 +78,12 @@ export class JournalBuilder implements LoggedPart {
    * Records a change that is visible to all members but has no row, such as a peer's markers in a direct conversation
    * or a block.
    */
-  changed(
+  addChange(
     index: number,
     conversation: Uint8Array,
     now: { readonly head: number; readonly ordinal: number; readonly timeMs: number },
   ): void {
-    const at = this.#at(index, conversation) * FIELDS;
+    const at = this.#getPosition(index, conversation) * FIELDS;
     this.#fields[at + INDEX] = index;
     this.#fields[at + STAMP] = now.timeMs;
     this.#fields[at + HEAD] = now.head;
@@ -91,20 +91,20 @@ export class JournalBuilder implements LoggedPart {
   }
 
   /** Records a change to a member's own markers or settings, made when `head` was the latest row. */
-  register(index: number, conversation: Uint8Array, user: Uint8Array, head: number): void {
-    const place = this.#at(index, conversation);
+  addRegister(index: number, conversation: Uint8Array, user: Uint8Array, head: number): void {
+    const place = this.#getPosition(index, conversation);
     this.#fields[place * FIELDS + HEAD] = head;
     const chain = place * 3;
     const chains = this.#chains;
     for (let at = chains[chain] ?? NONE; at !== NONE; at = this.#nextRegisters[at] ?? NONE) {
-      if (!this.#users.is(at, user)) continue;
+      if (!this.#users.equalsAt(at, user)) continue;
       this.#registerIndexes[at] = index;
       return;
     }
     const at = this.#users.add(user);
     if (at >= this.#registerIndexes.length) {
-      this.#registerIndexes = twice(this.#registerIndexes, Float64Array);
-      this.#nextRegisters = twice(this.#nextRegisters, Int32Array);
+      this.#registerIndexes = doubleCapacity(this.#registerIndexes, Float64Array);
+      this.#nextRegisters = doubleCapacity(this.#nextRegisters, Int32Array);
     }
     this.#registerIndexes[at] = index;
     this.#nextRegisters[at] = NONE;
@@ -115,18 +115,18 @@ export class JournalBuilder implements LoggedPart {
     chains[chain + 2] = (chains[chain + 2] ?? 0) + 1;
   }
 
-  membership(change: JournalMembership): void {
+  addMembership(change: JournalMembership): void {
     this.#memberships.push(change);
   }
 
   /** Records that an entry was applied, whether or not it had any effect. */
-  entry(index: number): void {
+  recordEntry(index: number): void {
     if (this.#firstIndex === 0) this.#firstIndex = index;
     this.#lastIndex = index;
   }
 
   /** Returns copies of the conversations that changed after the index. */
-  changedAfter(after: number): ChangedConversation[] {
+  listChangedAfter(after: number): ChangedConversation[] {
     const found: ChangedConversation[] = [];
     for (let change = 0; change < this.#conversations.size; change++) {
       let last = this.#fields[change * FIELDS + INDEX] ?? 0;
@@ -143,15 +143,15 @@ export class JournalBuilder implements LoggedPart {
     return found;
   }
 
-  conversation(place: number): Uint8Array {
+  getConversation(place: number): Uint8Array {
     return this.#conversations.at(place).slice();
   }
 
-  kinds(place: number): number {
+  getKinds(place: number): number {
     return this.#fields[place * FIELDS + KINDS] ?? 0;
   }
 
-  eachRegister(each: (register: RegisterSeen) => void): void {
+  forEachRegister(each: (register: RegisterEntry) => void): void {
     for (let place = 0; place < this.#conversations.size; place++) {
       const head = this.#fields[place * FIELDS + HEAD] ?? 0;
       for (
@@ -168,7 +168,7 @@ export class JournalBuilder implements LoggedPart {
     if (this.#firstIndex === 0) return undefined;
     const firstIndex = this.#firstIndex;
     const value = this.#encode(timeMs);
-    this.#places = new IdMap();
+    this.#positions = new IdMap();
     this.#conversations.clear();
     this.#users.clear();
     this.#memberships = [];
@@ -211,15 +211,15 @@ export class JournalBuilder implements LoggedPart {
   }
 
   /** Returns the position of the conversation's change. */
-  #at(index: number, conversation: Uint8Array): number {
-    this.entry(index);
-    const known = this.#places.get(conversation);
+  #getPosition(index: number, conversation: Uint8Array): number {
+    this.recordEntry(index);
+    const known = this.#positions.get(conversation);
     if (known !== undefined) return known;
     const place = this.#conversations.add(conversation);
-    this.#places.set(conversation, place);
+    this.#positions.set(conversation, place);
     if ((place + 1) * FIELDS > this.#fields.length) {
-      this.#fields = twice(this.#fields, Float64Array);
-      this.#chains = twice(this.#chains, Int32Array);
+      this.#fields = doubleCapacity(this.#fields, Float64Array);
+      this.#chains = doubleCapacity(this.#chains, Int32Array);
     }
     this.#fields.fill(0, place * FIELDS, (place + 1) * FIELDS);
     this.#chains.fill(NONE, place * 3, place * 3 + 2);
@@ -228,7 +228,10 @@ export class JournalBuilder implements LoggedPart {
   }
 }
 
-function twice<T extends Float64Array | Int32Array>(from: T, make: new (length: number) => T): T {
+function doubleCapacity<T extends Float64Array | Int32Array>(
+  from: T,
+  make: new (length: number) => T,
+): T {
   const into = new make(from.length * 2);
   into.set(from);
   return into;

@@ -6,7 +6,7 @@
  */
 import { compareBytes, sameBytes } from '../../../core/bytes.ts';
 import { IdMap } from '../../../core/id-map.ts';
-import { ID_BYTES, slotOf } from '../../../core/ids.ts';
+import { ID_BYTES, getSlot } from '../../../core/ids.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import {
   headerUnitsRange,
@@ -15,11 +15,11 @@ import {
   slotRange,
   type KeyRange,
 } from '../../../storage-engine/keys.ts';
-import { settingsKey } from '../../placement/shard-settings.ts';
-import { slotsOf, type ShardPlace } from '../peers/shard-content.ts';
+import { getSettingsKey } from '../../placement/shard-settings.ts';
+import { scanSlots, type ShardPartition } from '../peers/shard-content.ts';
 import type { ChangedConversation } from './journal-builder.ts';
 import { decodeJournal, type JournalValue } from './journal.ts';
-import { valueHolding } from './journal-walk.ts';
+import { findValueStart } from './journal-walk.ts';
 
 const VALUES_AT_ONCE = 16;
 const UNITS_AT_ONCE = 64;
@@ -44,7 +44,7 @@ export interface UnflushedChanges {
   readonly conversations: readonly ChangedConversation[];
 }
 
-export async function changesAfter(
+export async function readChanges(
   state: StateStore,
   shard: number,
   after: number,
@@ -53,19 +53,19 @@ export async function changesAfter(
   const { applied, flushedIndex } = unflushed;
   if (after >= flushedIndex)
     return {
-      conversations: eachOnce(unflushed.conversations),
+      conversations: dedupeChanges(unflushed.conversations),
       through: applied,
       isTrimmed: false,
       hasMore: false,
     };
-  const first = await valueHolding(state, shard, after + 1);
+  const first = await findValueStart(state, shard, after + 1);
   if (first === 0) return { conversations: [], through: after, isTrimmed: true, hasMore: true };
   const range = { ...journalRange(shard, first), limit: VALUES_AT_ONCE };
   const values = (await state.range(range)).map(({ value }) => decodeJournal(value));
-  const found = values.flatMap((value) => changedIn(value, after));
+  const found = values.flatMap((value) => filterChanged(value, after));
   const isWhole = values.length < VALUES_AT_ONCE;
   return {
-    conversations: eachOnce(isWhole ? [...found, ...unflushed.conversations] : found),
+    conversations: dedupeChanges(isWhole ? [...found, ...unflushed.conversations] : found),
     through: isWhole ? applied : (values.at(-1)?.lastIndex ?? after),
     isTrimmed: false,
     hasMore: !isWhole,
@@ -73,7 +73,7 @@ export async function changesAfter(
 }
 
 /** Returns the conversations that changed after the index. */
-export function changedIn({ changes }: JournalValue, after: number): ChangedConversation[] {
+export function filterChanged({ changes }: JournalValue, after: number): ChangedConversation[] {
   return changes
     .filter((change) => change.index > after || change.registers.some((own) => own.index > after))
     .map(({ conversation, firstSequence: firstRow }) => ({
@@ -83,7 +83,7 @@ export function changedIn({ changes }: JournalValue, after: number): ChangedConv
 }
 
 /** Removes duplicates. If a conversation appears twice, the lower first-row sequence is kept. */
-function eachOnce(changes: readonly ChangedConversation[]): readonly ChangedConversation[] {
+function dedupeChanges(changes: readonly ChangedConversation[]): readonly ChangedConversation[] {
   const found = new IdMap<ChangedConversation>();
   for (const change of changes) {
     const before = found.get(change.conversation);
@@ -95,21 +95,21 @@ function eachOnce(changes: readonly ChangedConversation[]): readonly ChangedConv
 /**
  * Returns the shard's stored conversations after `after` (empty to start from the beginning), ordered by slot and ID.
  * An empty result means that there are no more. Conversations created since the last flush are returned by
- * `changesAfter`.
+ * `readChanges`.
  */
-export async function storedAfter(
+export async function listStored(
   state: StateStore,
-  place: ShardPlace,
+  partition: ShardPartition,
   after: Uint8Array,
 ): Promise<readonly Uint8Array[]> {
   const found: Uint8Array[] = [];
-  const settings = settingsKey(place.shard);
+  const settings = getSettingsKey(partition.shard);
   const isFirst = after.length !== ID_BYTES;
   // Start after all units of the last conversation returned.
   let behind = isFirst ? undefined : headerUnitsRange(after).lt;
   const rangeOf = (slot: number): KeyRange => slotRange(PREFIX.header, slot);
-  const firstSlot = isFirst ? place.shard : slotOf(after);
-  for await (const { gte, lt } of slotsOf(state, place, rangeOf, firstSlot)) {
+  const firstSlot = isFirst ? partition.shard : getSlot(after);
+  for await (const { gte, lt } of scanSlots(state, partition, rangeOf, firstSlot)) {
     let from = behind !== undefined && compareBytes(behind, gte) > 0 ? behind : gte;
     behind = undefined;
     for (let isMore = true; isMore && found.length < CONVERSATIONS_AT_ONCE; ) {

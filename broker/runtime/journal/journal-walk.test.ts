@@ -4,16 +4,16 @@ import { EMPTY } from '../../../core/bytes.ts';
 import { RowView, encodeRow } from '../../../core/row.ts';
 import { journalKey } from '../../../storage-engine/keys.ts';
 import { MemoryStateStore, StateMedium } from '../../../storage-engine/memory-state-store.ts';
-import { idOf } from '../../conversation/test-kit.ts';
+import { testId } from '../../conversation/test-kit.ts';
 import { JournalBuilder } from './journal-builder.ts';
 import { resumeCourier, trimJournal } from './journal-walk.ts';
 import type { JournalMembership } from './journal.ts';
 
 const SHARD = 2;
-const CONVERSATION = idOf(1, 4);
+const CONVERSATION = testId(1, 4);
 
 function rowOf(timeMs: number): Uint8Array {
-  const nobody = idOf(0);
+  const nobody = testId(0);
   return encodeRow({
     bodyKind: 1,
     flags: 0,
@@ -43,10 +43,10 @@ async function journal(values: number): Promise<MemoryStateStore> {
     const builder = new JournalBuilder();
     const row = rowOf(value);
     for (let index = firstIndex; index < firstIndex + 5; index++) {
-      builder.row(index, CONVERSATION, new RowView(row));
-      builder.membership({
+      builder.addRow(index, CONVERSATION, new RowView(row));
+      builder.addMembership({
         conversation: CONVERSATION,
-        user: idOf(index),
+        user: testId(index),
         joined: true,
         sequence: 1,
         index,
@@ -66,9 +66,9 @@ describe('journal scans', () => {
       let isComplete = false;
       const courier = {
         floor,
-        found: (changes: readonly JournalMembership[]) =>
+        addScanned: (changes: readonly JournalMembership[]) =>
           void found.push(...changes.map(({ index }) => index)),
-        complete: () => {
+        finishScan: () => {
           isComplete = true;
         },
       };

@@ -6,34 +6,34 @@ import type { StateStore } from '../../../storage-engine/contract.ts';
 import { journalKey, journalRange } from '../../../storage-engine/keys.ts';
 import type { Courier } from './courier.ts';
 import type { Heads } from './heads.ts';
-import { decodeJournal, journalSpan } from './journal.ts';
+import { decodeJournal, decodeSpan } from './journal.ts';
 
 /** The retention period for journal values. They are kept longer if a courier still needs them. */
-export const JOURNAL_KEPT_MS: number = 7 * 24 * 3600 * 1000;
+export const JOURNAL_RETENTION_MS: number = 7 * 24 * 3600 * 1000;
 const VALUES_AT_ONCE = 16;
 
 /** Passes all membership changes after the courier's cursors to the courier, up to the stored index `applied`. */
 export async function resumeCourier(
   state: StateStore,
   { shard, applied }: { readonly shard: number; readonly applied: number },
-  courier: Pick<Courier, 'floor' | 'found' | 'complete'>,
+  courier: Pick<Courier, 'floor' | 'addScanned' | 'finishScan'>,
 ): Promise<void> {
-  if (courier.floor >= applied) return courier.complete();
+  if (courier.floor >= applied) return courier.finishScan();
   // Values are keyed by their first index, so the value containing the first undelivered change may start below that
   // change.
-  let from = await valueHolding(state, shard, courier.floor + 1);
+  let from = await findValueStart(state, shard, courier.floor + 1);
   for (;;) {
     // The courier has already been notified of entries applied since startup, even if they have been flushed by now.
     const range = journalRange(shard, from, applied + 1);
     const entries = await state.range({ ...range, limit: VALUES_AT_ONCE });
     for (const { value } of entries) {
       const journal = decodeJournal(value);
-      courier.found(journal.memberships);
+      courier.addScanned(journal.memberships);
       from = journal.firstIndex + 1;
     }
     if (entries.length < VALUES_AT_ONCE) break;
   }
-  courier.complete();
+  courier.finishScan();
 }
 
 /** Fills the heads with changes from below the current floor, newest first, until there is no more room. */
@@ -49,7 +49,7 @@ export async function refillHeads(state: StateStore, shard: number, heads: Heads
         if (index > 0)
           isRoom = heads.refill(conversation, { index, head, ordinal, timeMs }) && isRoom;
         for (const own of registers)
-          isRoom = heads.refillOwn(conversation, own.user, own.index) && isRoom;
+          isRoom = heads.refillUser(conversation, own.user, own.index) && isRoom;
       }
       if (!isRoom) return;
       heads.lowerFloor(journal.firstIndex - 1);
@@ -73,7 +73,7 @@ export async function trimJournal(
   const batch = state.newBatch();
   let dropped = 0;
   for (const { value } of entries) {
-    const { timeMs, lastIndex, firstIndex } = journalSpan(value);
+    const { timeMs, lastIndex, firstIndex } = decodeSpan(value);
     const isOfUse = timeMs >= keep.sinceMs && timeMs <= keep.untilMs;
     if (isOfUse || lastIndex > keep.aboveIndex) break;
     batch.del(journalKey(shard, firstIndex));
@@ -84,12 +84,12 @@ export async function trimJournal(
 }
 
 /** Returns the first index of the value that contains this index, or 0 if the journal starts later or is empty. */
-export async function valueHolding(
+export async function findValueStart(
   state: StateStore,
   shard: number,
   index: number,
 ): Promise<number> {
   const range = journalRange(shard, 0, index + 1);
   const [entry] = await state.range({ ...range, reverse: true, limit: 1 });
-  return entry === undefined ? 0 : journalSpan(entry.value).firstIndex;
+  return entry === undefined ? 0 : decodeSpan(entry.value).firstIndex;
 }

@@ -79,7 +79,7 @@ export function encodeMemberships(
 }
 
 /** Decodes only the span, which is cheap. */
-export function journalSpan(bytes: Uint8Array): JournalSpan {
+export function decodeSpan(bytes: Uint8Array): JournalSpan {
   return readSpan(new ByteReader(bytes));
 }
 

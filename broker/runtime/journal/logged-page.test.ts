@@ -2,18 +2,18 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { EMPTY, sameBytes } from '../../../core/bytes.ts';
 import { encodeRow, RowView } from '../../../core/row.ts';
-import { idOf } from '../../conversation/test-kit.ts';
+import { testId } from '../../conversation/test-kit.ts';
 import { JournalBuilder } from './journal-builder.ts';
 import { decodeJournal } from './journal.ts';
-import { LoggedPage, StoredPart, type LoggedPart } from './logged-page.ts';
+import { LogPage, StoredPart, type JournalPart } from './logged-page.ts';
 
 const WISH = { kinds: 2, marks: false };
-const NOBODY = idOf(0);
+const ANY_ID = testId(0);
 
 function rowOf(sequence: number): RowView {
-  const ids = { sender: NOBODY, device: NOBODY, outbox: NOBODY, clientMessageId: NOBODY };
+  const ids = { sender: ANY_ID, device: ANY_ID, outbox: ANY_ID, clientMessageId: ANY_ID };
   const numbers = { timeMs: 1, ordinal: 1, mentionAllOrdinal: 0, clientSeq: 0, target: 0 };
-  const rest = { payloadHash: NOBODY, mentions: EMPTY, body: EMPTY };
+  const rest = { payloadHash: ANY_ID, mentions: EMPTY, body: EMPTY };
   return new RowView(encodeRow({ bodyKind: 1, flags: 0, sequence, ...numbers, ...ids, ...rest }));
 }
 
@@ -24,22 +24,22 @@ function built(): { builder: JournalBuilder; rows: { index: number; name: string
   const sequences = [4, 0, 70];
   for (let index = 10; index < 60; index++) {
     if (index % 4 === 3) {
-      builder.entry(index);
+      builder.recordEntry(index);
       continue;
     }
     const which = (index * 7) % 3;
     const sequence = (sequences[which] = (sequences[which] ?? 0) + 1);
-    builder.row(index, idOf(which + 1), rowOf(sequence));
+    builder.addRow(index, testId(which + 1), rowOf(sequence));
     rows.push({ index, name: `${which + 1}/${sequence}` });
   }
   return { builder, rows };
 }
 
-function read(part: LoggedPart, after: number): readonly string[] {
-  const page = new LoggedPage(after, WISH);
-  page.take(part);
+function read(part: JournalPart, after: number): readonly string[] {
+  const page = new LogPage(after, WISH);
+  page.addPart(part);
   return page.rows.map(({ conversation, sequence }) => {
-    const which = [1, 2, 3].find((n) => sameBytes(idOf(n), conversation));
+    const which = [1, 2, 3].find((n) => sameBytes(testId(n), conversation));
     return `${which}/${sequence}`;
   });
 }
@@ -78,15 +78,15 @@ describe('pages of a shard’s log', () => {
 
   it('do not report a marker beyond the rows that precede it', () => {
     const builder = new JournalBuilder();
-    for (let index = 1; index <= 1500; index++) builder.row(index, idOf(1), rowOf(index));
-    builder.register(1501, idOf(1), idOf(8), 1500);
-    builder.register(20, idOf(1), idOf(9), 1500);
-    const page = new LoggedPage(0, { kinds: 2, marks: true });
-    page.take(builder);
+    for (let index = 1; index <= 1500; index++) builder.addRow(index, testId(1), rowOf(index));
+    builder.addRegister(1501, testId(1), testId(8), 1500);
+    builder.addRegister(20, testId(1), testId(9), 1500);
+    const page = new LogPage(0, { kinds: 2, marks: true });
+    page.addPart(builder);
     assert.ok(page.isFull && page.through < 1500);
     assert.deepEqual(
       page.marks.map(({ user, head }) => [user, head]),
-      [[idOf(9), page.rows.length]],
+      [[testId(9), page.rows.length]],
     );
   });
 });

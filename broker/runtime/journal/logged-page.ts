@@ -6,7 +6,7 @@ import type { JournalValue } from './journal.ts';
 import { RowOrder } from './row-order.ts';
 
 /** A member whose own markers or settings last changed at this index. `head` is the latest row at that time, or 0 if unknown. */
-export interface RegisterSeen {
+export interface RegisterEntry {
   readonly place: number;
   readonly user: Uint8Array;
   readonly index: number;
@@ -14,30 +14,30 @@ export interface RegisterSeen {
 }
 
 /** One journal value, either stored or still being built. */
-export interface LoggedPart {
+export interface JournalPart {
   /** 0 if the part is empty. */
   readonly lastIndex: number;
   readonly order: RowOrder;
-  conversation(place: number): Uint8Array;
+  getConversation(place: number): Uint8Array;
   /** Bit n is set if the conversation received rows of body kind n. */
-  kinds(place: number): number;
-  eachRegister(each: (register: RegisterSeen) => void): void;
+  getKinds(place: number): number;
+  forEachRegister(each: (register: RegisterEntry) => void): void;
 }
 
-export interface LoggedWish {
+export interface LogFilter {
   /** Bit n requests rows of body kind n. A page may also contain other kinds. */
   readonly kinds: number;
   readonly marks: boolean;
 }
 
-export interface LoggedRow {
+export interface RowRef {
   readonly index: number;
   readonly conversation: Uint8Array;
   readonly sequence: number;
 }
 
 /** A member whose markers may have moved, but not past `head`. Any move past `head` appears later in the log. */
-export interface LoggedMark {
+export interface MarkerRef {
   readonly index: number;
   readonly conversation: Uint8Array;
   readonly user: Uint8Array;
@@ -47,38 +47,38 @@ export interface LoggedMark {
 const ROWS_MAX = 1024;
 const MARKS_MAX = 1024;
 
-export class LoggedPage {
-  readonly #wish: LoggedWish;
-  rows: LoggedRow[] = [];
-  readonly marks: LoggedMark[] = [];
+export class LogPage {
+  readonly #filter: LogFilter;
+  rows: RowRef[] = [];
+  readonly marks: MarkerRef[] = [];
   /** The page contains everything requested up to and including this index. */
   through: number;
   isFull = false;
 
-  constructor(after: number, wish: LoggedWish) {
+  constructor(after: number, wish: LogFilter) {
     this.through = after;
-    this.#wish = wish;
+    this.#filter = wish;
   }
 
   /** Adds the part's items after `through` until the page is full. */
-  take(part: LoggedPart): void {
+  addPart(part: JournalPart): void {
     if (this.isFull || part.lastIndex <= this.through) return;
     const after = this.through;
     this.through = part.lastIndex;
     const before = this.rows.length;
-    this.#takeRows(part, after);
-    if (!this.#wish.marks) return;
-    this.#takeMarks(part, after);
+    this.#addRows(part, after);
+    if (!this.#filter.marks) return;
+    this.#addMarkers(part, after);
     while (this.rows.length > before && (this.rows.at(-1)?.index ?? 0) > this.through)
       this.rows.pop();
   }
 
-  #takeRows(part: LoggedPart, after: number): void {
+  #addRows(part: JournalPart, after: number): void {
     const { order } = part;
     const conversations = new Map<number, Uint8Array>();
-    for (let row = order.firstAbove(after); row < order.size; row++) {
-      const place = order.placeAt(row);
-      if ((part.kinds(place) & this.#wish.kinds) === 0) continue;
+    for (let row = order.findFirstAfter(after); row < order.size; row++) {
+      const place = order.positionAt(row);
+      if ((part.getKinds(place) & this.#filter.kinds) === 0) continue;
       const index = order.indexAt(row);
       // Keep rows with the same index together, because values written by older versions do not distinguish them.
       if (this.rows.length >= ROWS_MAX && index !== this.rows.at(-1)?.index) {
@@ -88,16 +88,16 @@ export class LoggedPage {
       }
       let conversation = conversations.get(place);
       if (conversation === undefined) {
-        conversation = part.conversation(place);
+        conversation = part.getConversation(place);
         conversations.set(place, conversation);
       }
       this.rows.push({ index, conversation, sequence: order.sequenceAt(row) });
     }
   }
 
-  #takeMarks(part: LoggedPart, after: number): void {
-    const found: RegisterSeen[] = [];
-    part.eachRegister((one) => {
+  #addMarkers(part: JournalPart, after: number): void {
+    const found: RegisterEntry[] = [];
+    part.forEachRegister((one) => {
       if (one.index > after && one.index <= this.through)
         found.push({ ...one, user: one.user.slice() });
     });
@@ -108,21 +108,21 @@ export class LoggedPage {
       this.through = last;
       this.isFull = true;
     }
-    const untold = this.#firstUntold(part);
+    const nextRows = this.#findNextRows(part);
     for (const { place, user, index, head } of found) {
       if (index > this.through) break;
-      const next = untold.get(place) ?? Infinity;
+      const next = nextRows.get(place) ?? Infinity;
       const known = Math.min(head === 0 ? Infinity : head, next - 1);
-      this.marks.push({ conversation: part.conversation(place), user, index, head: known });
+      this.marks.push({ conversation: part.getConversation(place), user, index, head: known });
     }
     if (this.marks.length >= MARKS_MAX) this.isFull = true;
   }
 
   /** Maps each conversation position to its first row after this page. */
-  #firstUntold({ order }: LoggedPart): ReadonlyMap<number, number> {
+  #findNextRows({ order }: JournalPart): ReadonlyMap<number, number> {
     const first = new Map<number, number>();
-    for (let row = order.firstAbove(this.through); row < order.size; row++) {
-      const place = order.placeAt(row);
+    for (let row = order.findFirstAfter(this.through); row < order.size; row++) {
+      const place = order.positionAt(row);
       if (!first.has(place)) first.set(place, order.sequenceAt(row));
     }
     return first;
@@ -130,7 +130,7 @@ export class LoggedPage {
 }
 
 /** A journal value read from storage. */
-export class StoredPart implements LoggedPart {
+export class StoredPart implements JournalPart {
   readonly #value: JournalValue;
   readonly order: RowOrder;
 
@@ -139,22 +139,24 @@ export class StoredPart implements LoggedPart {
     this.#value = value;
     const firstSequences = changes.map(({ firstSequence }) => firstSequence);
     this.order =
-      order.length === 0 ? latestOrder(value) : RowOrder.decode(order, firstIndex, firstSequences);
+      order.length === 0
+        ? buildLegacyOrder(value)
+        : RowOrder.decode(order, firstIndex, firstSequences);
   }
 
   get lastIndex(): number {
     return this.#value.lastIndex;
   }
 
-  conversation(place: number): Uint8Array {
+  getConversation(place: number): Uint8Array {
     return this.#value.changes[place]?.conversation.slice() ?? new Uint8Array(0);
   }
 
-  kinds(place: number): number {
+  getKinds(place: number): number {
     return this.#value.changes[place]?.kinds ?? 0;
   }
 
-  eachRegister(each: (register: RegisterSeen) => void): void {
+  forEachRegister(each: (register: RegisterEntry) => void): void {
     for (const [place, { registers, head }] of this.#value.changes.entries())
       for (const { user, index } of registers) each({ place, user, index, head });
   }
@@ -164,7 +166,7 @@ export class StoredPart implements LoggedPart {
  * Builds a row order for values written by older versions, which did not store one. Each row is assigned the latest
  * index it could have had, so a reader may see some rows twice but never misses a row.
  */
-function latestOrder({ changes }: JournalValue): RowOrder {
+function buildLegacyOrder({ changes }: JournalValue): RowOrder {
   const rows = changes.flatMap(({ index, rows: count, firstSequence }, place) =>
     Array.from({ length: count }, (_, row) => ({
       index: index - count + 1 + row,

@@ -6,7 +6,7 @@
  *   u32 rows, each: varint index delta from the previous row, or from the value's first entry ·
  *     varint position of its conversation among the value's conversations
  */
-import { u32At, viewOf } from '../../../core/bytes.ts';
+import { u32At, toDataView } from '../../../core/bytes.ts';
 import { invariant } from '../../../core/invariant.ts';
 
 const ROWS_AT_FIRST = 64;
@@ -16,7 +16,7 @@ const VARINT_BYTES_MAX = 5;
 
 export class RowOrder {
   #indexes = new Float64Array(ROWS_AT_FIRST);
-  #places = new Int32Array(ROWS_AT_FIRST);
+  #positions = new Int32Array(ROWS_AT_FIRST);
   #sequences = new Float64Array(ROWS_AT_FIRST);
   #size = 0;
 
@@ -26,29 +26,29 @@ export class RowOrder {
 
   add(index: number, place: number, sequence: number): void {
     const at = this.#size++;
-    if (at === this.#places.length) this.#hold(at * 2);
+    if (at === this.#positions.length) this.#resize(at * 2);
     this.#indexes[at] = index;
-    this.#places[at] = place;
+    this.#positions[at] = place;
     this.#sequences[at] = sequence;
   }
 
   clear(): void {
     this.#size = 0;
-    if (this.#places.length > ROWS_KEPT) this.#hold(ROWS_AT_FIRST);
+    if (this.#positions.length > ROWS_KEPT) this.#resize(ROWS_AT_FIRST);
   }
 
   indexAt(row: number): number {
     return this.#indexes[row] ?? 0;
   }
-  placeAt(row: number): number {
-    return this.#places[row] ?? 0;
+  positionAt(row: number): number {
+    return this.#positions[row] ?? 0;
   }
   sequenceAt(row: number): number {
     return this.#sequences[row] ?? 0;
   }
 
   /** Returns the first row after the index, or `size` if there is none. */
-  firstAbove(index: number): number {
+  findFirstAfter(index: number): number {
     let [low, high] = [0, this.#size];
     while (low < high) {
       const middle = (low + high) >>> 1;
@@ -60,13 +60,13 @@ export class RowOrder {
 
   encode(firstIndex: number): Uint8Array {
     const bytes = new Uint8Array(4 + this.#size * 2 * VARINT_BYTES_MAX);
-    viewOf(bytes).setUint32(0, this.#size, true);
+    toDataView(bytes).setUint32(0, this.#size, true);
     let at = 4;
     let before = firstIndex;
     for (let row = 0; row < this.#size; row++) {
       const index = this.indexAt(row);
       at = writeVarint(bytes, at, index - before);
-      at = writeVarint(bytes, at, this.placeAt(row));
+      at = writeVarint(bytes, at, this.positionAt(row));
       before = index;
     }
     return bytes.subarray(0, at);
@@ -102,14 +102,14 @@ export class RowOrder {
     return order;
   }
 
-  #hold(rows: number): void {
+  #resize(rows: number): void {
     const kept = Math.min(rows, this.#size);
-    const [indexes, places, sequences] = [this.#indexes, this.#places, this.#sequences];
+    const [indexes, places, sequences] = [this.#indexes, this.#positions, this.#sequences];
     this.#indexes = new Float64Array(rows);
-    this.#places = new Int32Array(rows);
+    this.#positions = new Int32Array(rows);
     this.#sequences = new Float64Array(rows);
     this.#indexes.set(indexes.subarray(0, kept));
-    this.#places.set(places.subarray(0, kept));
+    this.#positions.set(places.subarray(0, kept));
     this.#sequences.set(sequences.subarray(0, kept));
   }
 }

@@ -3,27 +3,27 @@
  * new round. Commands that it sent before learning of the rejection are also rejected, even if this store now leads the
  * shard, and are resent in their original order.
  */
-import { PASSING } from '../../../core/errors.ts';
-import type { Refusal } from '../../../core/link-payload.ts';
-import type { Answerer, CommitAnswer } from '../commands/answers.ts';
+import { TRANSIENT_REASONS } from '../../../core/errors.ts';
+import type { ErrorFields } from '../../../core/link-payload.ts';
+import type { Responder, CommitResponse } from '../commands/answers.ts';
 
-export class CommandRound implements Answerer {
+export class CommandRound implements Responder {
   readonly number: number;
-  readonly #gateway: Answerer;
+  readonly #gateway: Responder;
   /** True once a command in this round has been rejected with a transient error. */
   isOver = false;
 
-  constructor(number: number, gateway: Answerer) {
+  constructor(number: number, gateway: Responder) {
     this.number = number;
     this.#gateway = gateway;
   }
 
-  committed(request: number, answer: CommitAnswer): void {
-    this.#gateway.committed(request, answer);
+  onCommit(request: number, answer: CommitResponse): void {
+    this.#gateway.onCommit(request, answer);
   }
 
-  refused(request: number, refusal: Refusal): void {
-    this.isOver ||= PASSING.has(refusal.reason);
-    this.#gateway.refused(request, refusal);
+  refused(request: number, rejection: ErrorFields): void {
+    this.isOver ||= TRANSIENT_REASONS.has(rejection.reason);
+    this.#gateway.refused(request, rejection);
   }
 }

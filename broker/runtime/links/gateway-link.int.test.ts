@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { LINK_QUEUE_BYTES_MAX, type Link, type LinkEvents } from '../../../core/link.ts';
-import { SILENT } from '../../../core/observe.ts';
-import { RECORD, SlabWriter, eachRecord, kindAt, type Slab } from '../../../core/record.ts';
+import { NOOP_LOGGER } from '../../../core/observe.ts';
+import { RECORD, SlabWriter, forEachRecord, kindAt, type Slab } from '../../../core/record.ts';
 import { Routes } from '../../fanout/routes.ts';
 import type { QueryReply } from '../contract.ts';
 import { GatewayLink } from './gateway-link.ts';
@@ -21,9 +21,9 @@ class StalledLink implements Link {
   send(slab: Slab): void {
     this.bytesUnderWay += slab.used;
     this.largest = Math.max(this.largest, this.bytesUnderWay);
-    eachRecord(slab, (at) => this.kinds.push(kindAt(slab, at)));
+    forEachRecord(slab, (at) => this.kinds.push(kindAt(slab, at)));
   }
-  giveBack(): void {}
+  recycle(): void {}
   close(): void {}
 }
 
@@ -36,17 +36,17 @@ describe('a gateway link on the store side', () => {
       shards: 1,
       routes: new Routes(),
       queries: { query: (_question, reply) => void replies.push(reply) },
-      log: SILENT,
+      log: NOOP_LOGGER,
       schedule: () => undefined,
-      command: () => undefined,
-      typing: () => undefined,
-      leads: () => 0,
-      closed: () => undefined,
-      countRefusal: () => undefined,
+      onCommand: () => undefined,
+      onTyping: () => undefined,
+      getLeaderTerm: () => 0,
+      onClose: () => undefined,
+      countRejection: () => undefined,
     });
     gateway.listen();
     const asking = new SlabWriter(
-      (slab) => link.events.slab(slab),
+      (slab) => link.events.onSlab(slab),
       () => undefined,
     );
     for (let request = 1; request <= 40; request++)

@@ -4,7 +4,7 @@
  */
 import { writeU53 } from '../../../core/bytes.ts';
 import type { ParleyError } from '../../../core/errors.ts';
-import { encodeError, type Refusal } from '../../../core/link-payload.ts';
+import { encodeError, type ErrorFields } from '../../../core/link-payload.ts';
 import { LINK_QUEUE_BYTES_MAX, type Link } from '../../../core/link.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { QUERY, QUERY_HEADER_BYTES } from '../../../core/query.ts';
@@ -18,7 +18,7 @@ import {
 import {
   RECORD,
   SlabWriter,
-  eachRecord,
+  forEachRecord,
   extraAt,
   flagsAt,
   idAt,
@@ -30,8 +30,8 @@ import {
 } from '../../../core/record.ts';
 import { Feed } from '../../fanout/feed.ts';
 import type { Outlet, Routes } from '../../fanout/routes.ts';
-import type { Answerer, CommitAnswer } from '../commands/answers.ts';
-import { REFUSED, type RefusalKind } from '../commands/refusals.ts';
+import type { Responder, CommitResponse } from '../commands/answers.ts';
+import { REJECTIONS, type RejectionKind } from '../commands/refusals.ts';
 import type { QueryHandler, QueryReply } from '../contract.ts';
 import { CommandRound } from './command-round.ts';
 
@@ -45,7 +45,7 @@ const RESULT_BYTES_MAX: number = LINK_QUEUE_BYTES_MAX / 2;
 
 const COMMIT_BYTES = 24;
 
-interface GatewayLinkParts {
+interface GatewayLinkOptions {
   readonly link: Link;
   readonly shards: number;
   readonly routes: Routes;
@@ -53,73 +53,73 @@ interface GatewayLinkParts {
   readonly log: Logger;
   /** Schedules `flush` to run at the end of the current event loop iteration. */
   readonly schedule: (flush: () => void) => void;
-  readonly command: (bytes: Uint8Array, from: Answerer, request: number) => void;
-  readonly typing: (conversation: Uint8Array, user: Uint8Array, state: number) => void;
-  readonly closed: (link: GatewayLink) => void;
+  readonly onCommand: (bytes: Uint8Array, from: Responder, request: number) => void;
+  readonly onTyping: (conversation: Uint8Array, user: Uint8Array, state: number) => void;
+  readonly onClose: (link: GatewayLink) => void;
   /** Returns the term in which the store leads the shard, or 0 if it is not the leader. */
-  readonly leads: (shard: number) => number;
-  readonly countRefusal: (kind: RefusalKind) => void;
+  readonly getLeaderTerm: (shard: number) => number;
+  readonly countRejection: (kind: RejectionKind) => void;
 }
 
-export class GatewayLink implements Outlet, Answerer {
+export class GatewayLink implements Outlet, Responder {
   readonly out: SlabWriter;
   readonly planned: number[] = [];
   takesArrivals = false;
   readonly feed: Feed;
-  readonly #parts: GatewayLinkParts;
+  readonly #options: GatewayLinkOptions;
   #isClosed = false;
   #queries = 0;
   /** Indexed by shard. */
   readonly #rounds: CommandRound[] = [];
-  readonly #each = (at: number, slab: Slab): void => this.#record(at, slab);
+  readonly #onRecord = (at: number, slab: Slab): void => this.#handleRecord(at, slab);
 
-  constructor(parts: GatewayLinkParts) {
-    this.#parts = parts;
-    const { link } = parts;
+  constructor(options: GatewayLinkOptions) {
+    this.#options = options;
+    const { link } = options;
     this.out = new SlabWriter((slab) => {
       if (!this.#isClosed) link.send(slab);
-    }, parts.schedule);
-    this.feed = new Feed(this.out, parts.shards, (shard) => parts.leads(shard) > 0);
+    }, options.schedule);
+    this.feed = new Feed(this.out, options.shards, (shard) => options.getLeaderTerm(shard) > 0);
   }
 
   /** Notifies the gateway whether the store leads a shard, both initially and whenever leadership changes. */
-  tellLeadership(shard: number): void {
-    const position = this.#parts.leads(shard);
+  notifyLeadership(shard: number): void {
+    const position = this.#options.getLeaderTerm(shard);
     const flags = position > 0 ? LEADS_FLAG.now : 0;
     this.out.begin({ kind: RECORD.leads, shard, flags, position }, 0);
   }
 
-  tellEngineAway(shard: number): void {
+  notifyEngineUnavailable(shard: number): void {
     this.out.begin({ kind: RECORD.leads, shard, flags: LEADS_FLAG.engineAway }, 0);
   }
 
   listen(): void {
-    for (let shard = 0; shard < this.#parts.shards; shard++)
-      if (this.#parts.leads(shard) > 0) this.tellLeadership(shard);
-    this.#parts.link.listen({
-      slab: (slab) => this.#arrived(slab),
-      writable: () => this.feed.announce(this.isWritable),
-      closed: (reason) => this.#ended(reason),
+    for (let shard = 0; shard < this.#options.shards; shard++)
+      if (this.#options.getLeaderTerm(shard) > 0) this.notifyLeadership(shard);
+    this.#options.link.listen({
+      onSlab: (slab) => this.#onSlab(slab),
+      onWritable: () => this.feed.sendResyncs(this.isWritable),
+      closed: (reason) => this.#onEnd(reason),
     });
   }
 
   get isWritable(): boolean {
-    return !this.#isClosed && this.#parts.link.isWritable;
+    return !this.#isClosed && this.#options.link.isWritable;
   }
 
-  missed(shard: number): void {
-    this.feed.missed(shard);
+  markMissed(shard: number): void {
+    this.feed.markMissed(shard);
   }
 
   close(reason?: ParleyError): void {
     this.out.flush();
-    this.#parts.link.close(reason);
-    this.#ended(reason);
+    this.#options.link.close(reason);
+    this.#onEnd(reason);
   }
 
   // ---- Answerer
 
-  committed(request: number, answer: CommitAnswer): void {
+  onCommit(request: number, answer: CommitResponse): void {
     if (request === 0) return;
     const header = {
       kind: RECORD.commit,
@@ -137,43 +137,43 @@ export class GatewayLink implements Outlet, Answerer {
     writeU53(view, at + 16, answer.head);
   }
 
-  refused(request: number, refusal: Refusal): void {
+  refused(request: number, rejection: ErrorFields): void {
     if (request === 0) return;
-    this.out.write({ kind: RECORD.error, request }, encodeError(refusal));
+    this.out.write({ kind: RECORD.error, request }, encodeError(rejection));
   }
 
   // ---- incoming records
 
-  #arrived(slab: Slab): void {
+  #onSlab(slab: Slab): void {
     if (this.#isClosed) return;
-    eachRecord(slab, this.#each);
-    if (!this.out.recycle(slab)) this.#parts.link.giveBack(slab);
+    forEachRecord(slab, this.#onRecord);
+    if (!this.out.recycle(slab)) this.#options.link.recycle(slab);
   }
 
-  #record(at: number, slab: Slab): void {
-    const { typing, log } = this.#parts;
+  #handleRecord(at: number, slab: Slab): void {
+    const { onTyping, log } = this.#options;
     const kind = kindAt(slab, at);
     switch (kind) {
       case RECORD.command:
-        this.#command(at, slab);
+        this.#handleCommand(at, slab);
         return;
       case RECORD.query:
-        this.#query(at, slab);
+        this.#handleQuery(at, slab);
         return;
       case RECORD.typing: {
         const payload = payloadAt(slab, at);
-        typing(idAt(slab, at), payload.subarray(0, 16), payload[16] ?? 0);
+        onTyping(idAt(slab, at), payload.subarray(0, 16), payload[16] ?? 0);
         return;
       }
       case RECORD.routes:
-        this.#routes(payloadAt(slab, at), flagsAt(slab, at) === ROUTES_FLAG.all);
+        this.#addRoutes(payloadAt(slab, at), flagsAt(slab, at) === ROUTES_FLAG.all);
         return;
       case RECORD.unroutes:
-        this.#unroutes(payloadAt(slab, at));
+        this.#removeRoutes(payloadAt(slab, at));
         return;
       case RECORD.subscribe:
       case RECORD.unsubscribe:
-        this.#follow(payloadAt(slab, at), kind === RECORD.subscribe);
+        this.#setFollowing(payloadAt(slab, at), kind === RECORD.subscribe);
         return;
       default:
         // A newer gateway may send kinds that this store does not know yet.
@@ -181,39 +181,39 @@ export class GatewayLink implements Outlet, Answerer {
     }
   }
 
-  #command(at: number, slab: Slab): void {
+  #handleCommand(at: number, slab: Slab): void {
     const request = requestAt(slab, at);
     const number = extraAt(slab, at);
     const shard = shardAt(slab, at);
     // Marker updates do not use rounds, and neither do commands from older gateways.
-    if (number === 0) return this.#parts.command(payloadAt(slab, at), this, request);
+    if (number === 0) return this.#options.onCommand(payloadAt(slab, at), this, request);
     let round = this.#rounds[shard];
     if (round?.number !== number) this.#rounds[shard] = round = new CommandRound(number, this);
-    if (!round.isOver) return this.#parts.command(payloadAt(slab, at), round, request);
-    this.#parts.countRefusal('notLeader');
-    this.refused(request, REFUSED.notLeader);
+    if (!round.isOver) return this.#options.onCommand(payloadAt(slab, at), round, request);
+    this.#options.countRejection('notLeader');
+    this.refused(request, REJECTIONS.notLeader);
   }
 
-  #routes(payload: Uint8Array, isAll: boolean): void {
-    const { routes } = this.#parts;
+  #addRoutes(payload: Uint8Array, isAll: boolean): void {
+    const { routes } = this.#options;
     if (isAll) {
       routes.drop(this);
-      this.feed.missedAll();
+      this.feed.markAllMissed();
     }
     const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
     for (let at = 0; at + ROUTE_BYTES <= payload.length; at += ROUTE_BYTES)
       routes.add(this, view.getUint32(at, true), payload.subarray(at + 4, at + ROUTE_BYTES));
-    if (isAll) this.feed.announce(this.isWritable);
+    if (isAll) this.feed.sendResyncs(this.isWritable);
   }
 
-  #unroutes(payload: Uint8Array): void {
+  #removeRoutes(payload: Uint8Array): void {
     const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
     for (let at = 0; at + 4 <= payload.length; at += 4)
-      this.#parts.routes.remove(this, view.getUint32(at, true));
+      this.#options.routes.remove(this, view.getUint32(at, true));
   }
 
-  #follow(conversations: Uint8Array, isOn: boolean): void {
-    const { routes } = this.#parts;
+  #setFollowing(conversations: Uint8Array, isOn: boolean): void {
+    const { routes } = this.#options;
     for (let at = 0; at + 16 <= conversations.length; at += 16) {
       const conversation = conversations.subarray(at, at + 16);
       if (isOn) routes.follow(this, conversation);
@@ -221,32 +221,32 @@ export class GatewayLink implements Outlet, Answerer {
     }
   }
 
-  #query(at: number, slab: Slab): void {
+  #handleQuery(at: number, slab: Slab): void {
     const request = requestAt(slab, at);
     if (this.#queries >= QUERIES_PER_LINK_MAX) {
-      this.#refuseQuery(request);
+      this.#rejectQuery(request);
       return;
     }
     this.#queries++;
     if (extraAt(slab, at) === QUERY['Link.Arrivals']) this.takesArrivals = true;
     const payload = payloadAt(slab, at).slice();
-    this.#parts.queries.query(
+    this.#options.queries.query(
       {
         method: extraAt(slab, at),
         caller: payload.subarray(0, 16),
         device: payload.subarray(16, QUERY_HEADER_BYTES),
         request: payload.subarray(QUERY_HEADER_BYTES),
       },
-      this.#reply(request),
+      this.#createReply(request),
     );
   }
 
-  #refuseQuery(request: number): void {
-    this.#parts.countRefusal('queries');
-    this.refused(request, REFUSED.queries);
+  #rejectQuery(request: number): void {
+    this.#options.countRejection('queries');
+    this.refused(request, REJECTIONS.queries);
   }
 
-  #reply(request: number): QueryReply {
+  #createReply(request: number): QueryReply {
     let isOpen = true;
     const once = (): boolean => {
       const was = isOpen;
@@ -257,9 +257,9 @@ export class GatewayLink implements Outlet, Answerer {
     return {
       result: (payload, position) => {
         if (!once()) return;
-        if (this.#parts.link.bytesUnderWay <= RESULT_BYTES_MAX)
+        if (this.#options.link.bytesUnderWay <= RESULT_BYTES_MAX)
           this.out.write({ kind: RECORD.result, request, position }, payload);
-        else this.#refuseQuery(request);
+        else this.#rejectQuery(request);
       },
       error: (error) => {
         if (once()) this.refused(request, error);
@@ -267,12 +267,12 @@ export class GatewayLink implements Outlet, Answerer {
     };
   }
 
-  #ended(reason: ParleyError | undefined): void {
+  #onEnd(reason: ParleyError | undefined): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#parts.routes.drop(this);
-    this.#parts.routes.unfollowAll(this);
-    this.#parts.log.info('a gateway link closed', { reason: reason?.reason });
-    this.#parts.closed(this);
+    this.#options.routes.drop(this);
+    this.#options.routes.unfollowAll(this);
+    this.#options.log.info('a gateway link closed', { reason: reason?.reason });
+    this.#options.onClose(this);
   }
 }

@@ -3,14 +3,14 @@ import { describe, it } from 'mocha';
 import type { ReceiptsPayload } from '../../../core/link-payload.ts';
 import { BODY_KIND } from '../../../core/row.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
-import { idOf, sequenceOf, Shard, type SendOptions } from '../../conversation/test-kit.ts';
+import { testId, getSequence, Shard, type SendOptions } from '../../conversation/test-kit.ts';
 import { Planner } from '../../fanout/planner.ts';
 import type { Routes } from '../../fanout/routes.ts';
 import type { BlockReads } from '../rows/block-reads.ts';
 import { GroupCounts } from './group-counts.ts';
 
 const GROUPS = 5;
-const [AUTHOR, READER] = [idOf(1), idOf(2)];
+const [AUTHOR, READER] = [testId(1), testId(2)];
 
 /** A clock that advances by more than a time slice on every read. */
 class SlowTime extends VirtualTime {
@@ -28,20 +28,20 @@ function countsOver(shard: Shard): {
   const told: ReceiptsPayload[] = [];
   const time = new SlowTime();
   const outlet = { planned: [], isWritable: true };
-  const routes = { of: () => [{ outlet, handle: 1 }] } as unknown as Routes;
+  const routes = { get: () => [{ outlet, handle: 1 }] } as unknown as Routes;
   const planner = new Planner({ routes, render: () => new Uint8Array(0), headsMembersMin: 100 });
-  planner.receipts = (_place, _id, { payload }) => void told.push(payload);
+  planner.sendReceipts = (_place, _id, { payload }) => void told.push(payload);
   const counts = new GroupCounts({
     machines: [shard.machine],
     planner,
     routes,
-    epochOf: () => 1,
+    getEpoch: () => 1,
     clock: time,
     timers: time,
   });
-  const newestNow = ({ conversation }: { conversation: Uint8Array }): Uint8Array[] =>
+  const peekLatest = ({ conversation }: { conversation: Uint8Array }): Uint8Array[] =>
     shard.rows.get(conversation.join()) ?? [];
-  counts.use({ newestNow } as unknown as BlockReads);
+  counts.setReads({ peekLatest } as unknown as BlockReads);
   return { counts, told, time };
 }
 
@@ -50,12 +50,12 @@ describe('receipt counts of many busy groups', () => {
     const shard = new Shard();
     const groups = Array.from({ length: GROUPS }, (_, i) => {
       const { id } = shard.createGroup(AUTHOR, [READER], {}, i + 1);
-      const said = { to: id, from: AUTHOR, outbox: idOf(i, 7), clientSeq: 1 };
-      shard.mark(id, READER, { read: sequenceOf(shard.send(said)) });
+      const said = { to: id, from: AUTHOR, outbox: testId(i, 7), clientSeq: 1 };
+      shard.mark(id, READER, { read: getSequence(shard.send(said)) });
       return id;
     });
     const { counts, told, time } = countsOver(shard);
-    for (const id of groups) counts.marked(0, id);
+    for (const id of groups) counts.onMarker(0, id);
     const swept = counts.sweep();
     assert.equal(told.length, 1);
     await counts.sweep();
@@ -73,20 +73,20 @@ describe('receipt counts of many busy groups', () => {
 describe('unread counts after messages are deleted', () => {
   it('are sent once to each group member, however many messages were deleted, yielding to the event loop in between', async () => {
     const shard = new Shard();
-    const readers = Array.from({ length: 20 }, (_, i) => idOf(i + 2));
+    const readers = Array.from({ length: 20 }, (_, i) => testId(i + 2));
     const { id } = shard.createGroup(AUTHOR, readers);
     const { counts, told, time } = countsOver(shard);
     const say = (clientSeq: number, more: Partial<SendOptions> = {}): number => {
       const after = clientSeq - 1;
-      return sequenceOf(
-        shard.send({ to: id, from: AUTHOR, outbox: idOf(1, 7), clientSeq, after, ...more }),
+      return getSequence(
+        shard.send({ to: id, from: AUTHOR, outbox: testId(1, 7), clientSeq, after, ...more }),
       );
     };
     const said = [1, 2, 3].map((clientSeq) => say(clientSeq));
     shard.mark(id, READER, { read: said.at(-1) ?? 0 });
     for (const [i, target] of said.slice(1).entries()) {
       say(4 + i, { bodyKind: BODY_KIND.delete, target });
-      counts.deleted(0, id, target);
+      counts.onDelete(0, id, target);
     }
     const swept = counts.sweep();
     assert.ok(told.length <= 1);

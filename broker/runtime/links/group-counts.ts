@@ -10,14 +10,14 @@ import { ROW_FLAG, RowView } from '../../../core/row.ts';
 import type { ConversationMachine } from '../../conversation/contract.ts';
 import type { Planner } from '../../fanout/planner.ts';
 import type { Routes } from '../../fanout/routes.ts';
-import { Slices } from '../flush/slices.ts';
-import { extentOf, type BlockReads } from '../rows/block-reads.ts';
+import { TimeSlicer } from '../flush/slices.ts';
+import { toExtent, type BlockReads } from '../rows/block-reads.ts';
 
 const ROWS_COUNTED = 100;
 /** Stop watching a conversation after this many sweeps without a marker update. */
 const QUIET_SWEEPS_MAX = 60;
 
-interface Watched {
+interface WatchedGroup {
   readonly conversation: Uint8Array;
   readonly shard: number;
   isMarked: boolean;
@@ -32,33 +32,33 @@ interface GroupCountsOptions {
   readonly machines: readonly ConversationMachine[];
   readonly planner: Planner;
   readonly routes: Routes;
-  readonly epochOf: (shard: number) => number;
+  readonly getEpoch: (shard: number) => number;
   readonly clock: Clock;
   readonly timers: Timers;
 }
 
 export class GroupCounts {
   readonly #options: GroupCountsOptions;
-  readonly #watched = new IdMap<Watched>();
-  readonly #slices: Slices;
+  readonly #watched = new IdMap<WatchedGroup>();
+  readonly #slices: TimeSlicer;
   #reads: BlockReads | undefined;
   #isSweeping = false;
 
   constructor(options: GroupCountsOptions) {
     this.#options = options;
-    this.#slices = new Slices(options.clock, options.timers);
+    this.#slices = new TimeSlicer(options.clock, options.timers);
   }
 
   /** Set once the store is assembled. */
-  use(reads: BlockReads): void {
+  setReads(reads: BlockReads): void {
     this.#reads = reads;
   }
 
-  marked(shard: number, conversation: Uint8Array): void {
+  onMarker(shard: number, conversation: Uint8Array): void {
     this.#watch(shard, conversation).isMarked = true;
   }
 
-  deleted(shard: number, conversation: Uint8Array, sequence: number): void {
+  onDelete(shard: number, conversation: Uint8Array, sequence: number): void {
     const watched = this.#watch(shard, conversation);
     watched.deletedThrough = Math.max(watched.deletedThrough, sequence);
   }
@@ -74,19 +74,19 @@ export class GroupCounts {
       if (watched.isMarked) {
         watched.isMarked = false;
         watched.quietSweeps = 0;
-        this.#tell(watched);
+        this.#sendReceipts(watched);
       } else if (++watched.quietSweeps > QUIET_SWEEPS_MAX) {
         this.#watched.delete(watched.conversation);
       }
-      if (slices.isOver) await slices.rest();
+      if (slices.isOver) await slices.yieldToLoop();
     }
     this.#isSweeping = false;
   }
 
-  #watch(shard: number, conversation: Uint8Array): Watched {
+  #watch(shard: number, conversation: Uint8Array): WatchedGroup {
     const known = this.#watched.get(conversation);
     if (known !== undefined) return known;
-    const watched: Watched = {
+    const watched: WatchedGroup = {
       conversation: conversation.slice(),
       shard,
       isMarked: false,
@@ -98,52 +98,52 @@ export class GroupCounts {
     return watched;
   }
 
-  async #recount(watched: Watched): Promise<void> {
-    const { machines, planner, routes, epochOf } = this.#options;
+  async #recount(watched: WatchedGroup): Promise<void> {
+    const { machines, planner, routes, getEpoch } = this.#options;
     const { shard, conversation, deletedThrough } = watched;
     watched.deletedThrough = 0;
     const connected: Uint8Array[] = [];
-    machines[shard]?.view(conversation)?.eachMember((user) => {
-      if (routes.of(user) !== undefined) connected.push(user.slice());
+    machines[shard]?.view(conversation)?.forEachMember((user) => {
+      if (routes.get(user) !== undefined) connected.push(user.slice());
       return true;
     });
     for (const user of connected) {
       // A view is valid only during the current event loop iteration.
       const view = machines[shard]?.view(conversation);
       if (view === undefined) return;
-      planner.own({ shard, epoch: epochOf(shard) }, view, user, deletedThrough);
-      if (this.#slices.isOver) await this.#slices.rest();
+      planner.sendOwnMarkers({ shard, epoch: getEpoch(shard) }, view, user, deletedThrough);
+      if (this.#slices.isOver) await this.#slices.yieldToLoop();
     }
   }
 
-  #tell(watched: Watched): void {
-    const { machines, planner, routes, epochOf } = this.#options;
+  #sendReceipts(watched: WatchedGroup): void {
+    const { machines, planner, routes, getEpoch } = this.#options;
     const view = machines[watched.shard]?.view(watched.conversation);
     if (view === undefined || this.#reads === undefined) return;
     const from = Math.max(1, view.head - ROWS_COUNTED + 1);
     // LIMIT: rows that are no longer in memory are not counted here. Clients request the counts for those rows when
     // displaying them.
-    const rows = this.#reads.newestNow(extentOf(view), from, view.head);
-    const isReachable = (user: Uint8Array): boolean => routes.of(user) !== undefined;
-    const receipts = view.receipts({ from, through: view.head, isReachable });
+    const rows = this.#reads.peekLatest(toExtent(view), from, view.head);
+    const isReachable = (user: Uint8Array): boolean => routes.get(user) !== undefined;
+    const receipts = view.computeReceipts({ from, through: view.head, isReachable });
     const authors = new IdMap<{ user: Uint8Array; items: ReceiptCounts[] }>();
-    const told = new Map<number, string>();
+    const reported = new Map<number, string>();
     for (const bytes of rows) {
       const row = new RowView(bytes);
-      if (!row.has(ROW_FLAG.countable) || routes.of(row.sender) === undefined) continue;
+      if (!row.has(ROW_FLAG.countable) || routes.get(row.sender) === undefined) continue;
       const { sequence, sender } = row;
       const counts = { sequence, ...receipts.counts(sequence, sender, sender) };
       const key = `${counts.of},${counts.queued},${counts.delivered},${counts.read}`;
-      told.set(sequence, key);
+      reported.set(sequence, key);
       if (watched.told.get(sequence) === key) continue;
       const known = authors.get(sender);
       if (known === undefined) authors.set(sender, { user: sender, items: [counts] });
       else known.items.push(counts);
     }
-    watched.told = told;
-    const place = { shard: watched.shard, epoch: epochOf(watched.shard) };
+    watched.told = reported;
+    const place = { shard: watched.shard, epoch: getEpoch(watched.shard) };
     for (const { user, items } of authors.values())
-      planner.receipts(place, watched.conversation, {
+      planner.sendReceipts(place, watched.conversation, {
         users: [user],
         payload: { is: 'counts', items },
       });

@@ -10,30 +10,30 @@ import type {
   Feed,
   LogBounds,
   LogEngine,
-  RecordSeal,
+  RecordCipher,
   ShardRecord,
   StoredRecord,
 } from '../../../storage-engine/log-engines/contract.ts';
 
-export interface LineReader {
+export interface RecordListener {
   /** `open` returns the record's bytes, or undefined if decryption fails. */
-  readonly record: (position: number, open: () => Uint8Array | undefined) => void;
+  readonly onRecord: (position: number, open: () => Uint8Array | undefined) => void;
   /** Called when the feed has no more records for now. */
-  readonly shown: () => void;
-  readonly trimmed: () => void;
+  readonly onBatchEnd: () => void;
+  readonly onTrimmed: () => void;
 }
 
-export interface EngineLineParts {
+export interface EngineConnectionOptions {
   readonly connect: () => LogEngine | Promise<LogEngine>;
   readonly logs: Parameters<LogEngine['open']>[0];
-  readonly seal: RecordSeal;
+  readonly seal: RecordCipher;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
   /** Shared by all of a store's engine connections. */
   readonly counts: EngineCounts;
   /** Called when a read or write violates an invariant. */
-  readonly fatal: (error: unknown) => void;
+  readonly onFatal: (error: unknown) => void;
 }
 
 export interface EngineCounts {
@@ -44,7 +44,7 @@ export interface EngineCounts {
 }
 
 /** The result is undefined if the call failed. */
-type Answered<T> = (answer: T | undefined) => void;
+type ResultCallback<T> = (answer: T | undefined) => void;
 
 /**
  * With two concurrent calls, a record does not have to wait for the first call to finish. Higher concurrency would only
@@ -52,33 +52,34 @@ type Answered<T> = (answer: T | undefined) => void;
  */
 const APPENDS_AT_ONCE = 2;
 /** How quickly an idle store detects that the engine has become unavailable or has recovered. */
-const LOOK_MS = 1000;
+const PROBE_MS = 1000;
 /** How long a failed append is reported as a problem. Without an expiry, a store that has stopped writing would never clear the problem. */
-const APPEND_TROUBLE_MS = 3000;
+const APPEND_ERROR_TTL_MS = 3000;
 
-export class EngineLine {
-  readonly #parts: EngineLineParts;
-  readonly #readers = new Map<number, LineReader>();
+export class EngineConnection {
+  readonly #options: EngineConnectionOptions;
+  readonly #readers = new Map<number, RecordListener>();
   #engine: LogEngine | undefined;
   #feed: Feed | undefined;
   #opening: Promise<void> | undefined;
-  #looking: Timer | undefined;
+  #probeTimer: Timer | undefined;
   #isClosed = false;
   /** Holds at most one record from each shard's owner and one from each replica that is making a claim. */
-  #waiting: { readonly record: ShardRecord; readonly answered: Answered<number> }[] = [];
-  #appending = 0;
-  #questions: Answered<readonly LogBounds[]>[] = [];
-  #isAsking = false;
-  #isArmed = false;
-  #askTrouble: string | undefined;
-  #feedTrouble: string | undefined;
-  #appendTrouble: { readonly cause: string; readonly atMs: number } | undefined;
-  #told: string | undefined;
-  #isAnnounced = false;
+  #pendingAppends: { readonly record: ShardRecord; readonly onResult: ResultCallback<number> }[] =
+    [];
+  #appendsInFlight = 0;
+  #boundsQueries: ResultCallback<readonly LogBounds[]>[] = [];
+  #isQuerying = false;
+  #isScheduled = false;
+  #queryError: string | undefined;
+  #feedError: string | undefined;
+  #appendError: { readonly cause: string; readonly atMs: number } | undefined;
+  #reportedError: string | undefined;
+  #isDurabilityLogged = false;
   durability: Durability | undefined;
 
-  constructor(parts: EngineLineParts) {
-    this.#parts = parts;
+  constructor(options: EngineConnectionOptions) {
+    this.#options = options;
   }
 
   get isOpen(): boolean {
@@ -87,19 +88,19 @@ export class EngineLine {
 
   /** The reason the engine is unusable, or undefined if it is usable. */
   get trouble(): string | undefined {
-    const append = this.#appendTrouble;
-    const isFresh = append !== undefined && this.#nowMs - append.atMs < APPEND_TROUBLE_MS;
-    return this.#askTrouble ?? this.#feedTrouble ?? (isFresh ? append.cause : undefined);
+    const append = this.#appendError;
+    const isFresh = append !== undefined && this.#nowMs - append.atMs < APPEND_ERROR_TTL_MS;
+    return this.#queryError ?? this.#feedError ?? (isFresh ? append.cause : undefined);
   }
 
   start(): void {
-    this.#looking ??= this.#parts.timers.every(LOOK_MS, () => this.#look());
-    this.#announce();
-    this.#look();
+    this.#probeTimer ??= this.#options.timers.every(PROBE_MS, () => this.#probe());
+    this.#logDurability();
+    this.#probe();
   }
 
   /** For callers that can wait for the connection to open. Rejects with the engine's own error. */
-  async opened(): Promise<LogEngine> {
+  async waitUntilOpen(): Promise<LogEngine> {
     if (this.#feed === undefined)
       await (this.#opening ??= this.#open().finally(() => (this.#opening = undefined)));
     if (this.#engine === undefined || this.#isClosed)
@@ -109,7 +110,7 @@ export class EngineLine {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#looking?.cancel();
+    this.#probeTimer?.cancel();
     this.#readers.clear();
     await this.#feed?.close();
     await this.#engine?.close();
@@ -117,151 +118,158 @@ export class EngineLine {
 
   // ---- used by shards while the connection is open
 
-  follow(shard: number, after: number, reader: LineReader): void {
+  follow(shard: number, after: number, reader: RecordListener): void {
     this.#readers.set(shard, reader);
     this.#feed?.follow(shard, after);
   }
 
-  leave(shard: number): void {
-    if (this.#readers.delete(shard)) this.#feed?.leave(shard);
+  unfollow(shard: number): void {
+    if (this.#readers.delete(shard)) this.#feed?.unfollow(shard);
   }
 
-  append(shard: number, bytes: Uint8Array, answered: Answered<number>): void {
-    this.#waiting.push({ record: { shard, bytes: this.#parts.seal.seal(shard, bytes) }, answered });
-    this.#arm();
+  append(shard: number, bytes: Uint8Array, onResult: ResultCallback<number>): void {
+    this.#pendingAppends.push({
+      record: { shard, bytes: this.#options.seal.seal(shard, bytes) },
+      onResult,
+    });
+    this.#schedule();
   }
 
   /** The query always reaches the engine after this call. An earlier query is never reused. */
-  bounds(answered: Answered<readonly LogBounds[]>): void {
-    this.#questions.push(answered);
-    this.#arm();
+  queryBounds(answered: ResultCallback<readonly LogBounds[]>): void {
+    this.#boundsQueries.push(answered);
+    this.#schedule();
   }
 
   // ---- internals
 
   async #open(): Promise<void> {
-    const { connect, logs } = this.#parts;
+    const { connect, logs } = this.#options;
     const engine = (this.#engine ??= await connect());
     if (this.#isClosed) return engine.close();
     const durability = await engine.open(logs);
     if (this.#isClosed) return;
     this.durability = durability;
-    this.#askTrouble = undefined;
-    this.#announce();
-    this.#feed = engine.feed({
-      records: (records) => this.#guarded(() => this.#show(records)),
-      trimmed: (shard) => this.#guarded(() => this.#readers.get(shard)?.trimmed()),
-      troubled: (cause) => {
-        this.#feedTrouble = cause === undefined ? undefined : this.#failed(cause);
+    this.#queryError = undefined;
+    this.#logDurability();
+    this.#feed = engine.createFeed({
+      onRecords: (records) => this.#runGuarded(() => this.#dispatchRecords(records)),
+      trimmed: (shard) => this.#runGuarded(() => this.#readers.get(shard)?.onTrimmed()),
+      onError: (cause) => {
+        this.#feedError = cause === undefined ? undefined : this.#recordFailure(cause);
       },
     });
   }
 
   /** An engine's durability guarantee only matters once a shard uses the engine, not while the engine is just being checked or emptied. */
-  #announce(): void {
+  #logDurability(): void {
     const { durability } = this;
-    if (durability === undefined || this.#looking === undefined || this.#isAnnounced) return;
-    this.#isAnnounced = true;
-    const { log } = this.#parts;
+    if (durability === undefined || this.#probeTimer === undefined || this.#isDurabilityLogged)
+      return;
+    this.#isDurabilityLogged = true;
+    const { log } = this.#options;
     log.info('connected to the log engine', { acknowledges: durability.promise });
     for (const warning of durability.warnings)
       log.warn('the log engine can lose acknowledged writes', { cause: warning });
   }
 
-  #show(records: readonly StoredRecord[]): void {
-    const shown = new Set<LineReader>();
+  #dispatchRecords(records: readonly StoredRecord[]): void {
+    const shown = new Set<RecordListener>();
     for (const { shard, position, bytes } of records) {
       const reader = this.#readers.get(shard);
       if (reader === undefined) continue;
-      reader.record(position, () => this.#parts.seal.open(shard, bytes));
+      reader.onRecord(position, () => this.#options.seal.open(shard, bytes));
       shown.add(reader);
     }
-    for (const reader of shown) reader.shown();
+    for (const reader of shown) reader.onBatchEnd();
   }
 
-  #look(): void {
+  #probe(): void {
     if (this.isOpen) {
-      if (!this.#isAsking && this.#questions.length === 0) this.bounds(() => undefined);
+      if (!this.#isQuerying && this.#boundsQueries.length === 0) this.queryBounds(() => undefined);
     } else if (this.#opening === undefined)
-      this.opened().catch((error: unknown) => (this.#askTrouble = this.#failed(error)));
-    const { trouble } = this;
-    const { log } = this.#parts;
-    if (trouble !== undefined && this.#told === undefined)
+      this.waitUntilOpen().catch(
+        (error: unknown) => (this.#queryError = this.#recordFailure(error)),
+      );
+    const { trouble: problem } = this;
+    const { log } = this.#options;
+    if (problem !== undefined && this.#reportedError === undefined)
       log.error('the log engine is unavailable: sends are rejected until it recovers', {
-        cause: trouble,
+        cause: problem,
       });
-    if (trouble === undefined && this.#told !== undefined)
+    if (problem === undefined && this.#reportedError !== undefined)
       log.info('the log engine is available again');
-    this.#told = trouble;
+    this.#reportedError = problem;
   }
 
-  #arm(): void {
-    if (this.#isArmed) return;
-    this.#isArmed = true;
-    this.#parts.timers.soon(() => {
-      this.#isArmed = false;
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#options.timers.soon(() => {
+      this.#isScheduled = false;
       const engine = this.#engine;
       if (engine === undefined || this.#isClosed) return;
-      if (this.#waiting.length > 0 && this.#appending < APPENDS_AT_ONCE) void this.#append(engine);
-      if (this.#questions.length > 0 && !this.#isAsking) void this.#ask(engine);
+      if (this.#pendingAppends.length > 0 && this.#appendsInFlight < APPENDS_AT_ONCE)
+        void this.#append(engine);
+      if (this.#boundsQueries.length > 0 && !this.#isQuerying) void this.#fetchBounds(engine);
     });
   }
 
   async #append(engine: LogEngine): Promise<void> {
-    const { counts } = this.#parts;
-    const waiting = this.#waiting.splice(0);
+    const { counts } = this.#options;
+    const waiting = this.#pendingAppends.splice(0);
     const startedMs = this.#nowMs;
     let positions: readonly number[] = [];
-    this.#appending++;
+    this.#appendsInFlight++;
     try {
       positions = await engine.append(waiting.map(({ record }) => record));
-      this.#appendTrouble = undefined;
+      this.#appendError = undefined;
       counts.appends++;
       counts.appendMs += this.#nowMs - startedMs;
       for (const { record } of waiting) counts.bytes += record.bytes.length;
     } catch (error) {
-      this.#appendTrouble = { cause: this.#failed(error), atMs: this.#nowMs };
+      this.#appendError = { cause: this.#recordFailure(error), atMs: this.#nowMs };
     }
-    this.#appending--;
-    this.#guarded(() => {
-      for (const [i, { answered }] of waiting.entries()) answered(positions[i]);
+    this.#appendsInFlight--;
+    this.#runGuarded(() => {
+      for (const [i, { onResult }] of waiting.entries()) onResult(positions[i]);
     });
-    if (this.#waiting.length > 0) this.#arm();
+    if (this.#pendingAppends.length > 0) this.#schedule();
   }
 
-  async #ask(engine: LogEngine): Promise<void> {
-    const questions = this.#questions.splice(0);
+  async #fetchBounds(engine: LogEngine): Promise<void> {
+    const questions = this.#boundsQueries.splice(0);
     let bounds: readonly LogBounds[] | undefined;
-    this.#isAsking = true;
+    this.#isQuerying = true;
     try {
-      bounds = await engine.bounds();
-      this.#askTrouble = undefined;
+      bounds = await engine.getBounds();
+      this.#queryError = undefined;
     } catch (error) {
-      this.#askTrouble = this.#failed(error);
+      this.#queryError = this.#recordFailure(error);
     }
-    this.#isAsking = false;
-    this.#guarded(() => {
+    this.#isQuerying = false;
+    this.#runGuarded(() => {
       for (const answered of questions) answered(bounds);
     });
-    if (this.#questions.length > 0) this.#arm();
+    if (this.#boundsQueries.length > 0) this.#schedule();
   }
 
-  #failed(cause: unknown): string {
-    this.#parts.counts.failures++;
+  #recordFailure(cause: unknown): string {
+    this.#options.counts.failures++;
     return messageOf(cause);
   }
 
   /** An exception must not reach the engine's driver, which would treat it as a connection failure. */
-  #guarded(work: () => void): void {
+  #runGuarded(work: () => void): void {
     if (this.#isClosed) return;
     try {
       work();
     } catch (error) {
-      this.#parts.fatal(error);
+      this.#options.onFatal(error);
     }
   }
 
   get #nowMs(): number {
-    return this.#parts.clock.monotonicMs();
+    return this.#options.clock.monotonicMs();
   }
 }

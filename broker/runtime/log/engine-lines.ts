@@ -9,11 +9,11 @@ import type { Logger } from '../../../core/observe.ts';
 import type {
   Durability,
   LogEngine,
-  RecordSeal,
+  RecordCipher,
 } from '../../../storage-engine/log-engines/contract.ts';
 import type { SnapshotOptions } from '../snapshots/contract.ts';
 import type { ChainFault } from './chain-reader.ts';
-import { EngineLine, type EngineCounts } from './engine-line.ts';
+import { EngineConnection, type EngineCounts } from './engine-line.ts';
 import type { EngineAccess, EngineShardLog } from './engine-shard-log.ts';
 
 export interface EngineOptions {
@@ -25,7 +25,7 @@ export interface EngineOptions {
    */
   readonly cluster?: string;
   readonly open: (url: string) => LogEngine | Promise<LogEngine>;
-  readonly seal: RecordSeal;
+  readonly seal: RecordCipher;
   /** If absent, the engine is never trimmed. */
   readonly snapshots?: SnapshotOptions | undefined;
 }
@@ -38,7 +38,7 @@ export interface EngineReport {
   readonly trouble: string | undefined;
 }
 
-interface EngineLinesParts {
+interface EngineManagerOptions {
   readonly options: {
     readonly engines?: EngineOptions | undefined;
     readonly limits: { readonly shards: number };
@@ -47,11 +47,11 @@ interface EngineLinesParts {
     readonly timers: Timers;
     readonly log: Logger;
   };
-  readonly logs: () => readonly EngineShardLog[];
+  readonly getLogs: () => readonly EngineShardLog[];
   readonly hearsMost: () => boolean;
   readonly isBehind: () => boolean;
-  readonly arm: () => void;
-  readonly fatal: (error: unknown) => void;
+  readonly schedule: () => void;
+  readonly onFatal: (error: unknown) => void;
 }
 
 /** How long an unused connection stays open. It is not closed immediately because shards move one at a time. */
@@ -63,77 +63,80 @@ const FAULTS: Readonly<Record<ChainFault, string>> = {
   lost: 'the log engine has lost or corrupted acknowledged records: the shard is halted until they are restored, or until parley recover --force moves the logs off the engine',
 };
 
-export class EngineLines implements EngineAccess {
+export class EngineManager implements EngineAccess {
   readonly counts: EngineCounts = { appends: 0, appendMs: 0, bytes: 0, failures: 0 };
   readonly hearsMost: () => boolean;
   readonly isBehind: () => boolean;
-  readonly arm: () => void;
-  readonly #parts: EngineLinesParts;
-  readonly #lines = new Map<string, { readonly line: EngineLine; users: number; turn: number }>();
+  readonly schedule: () => void;
+  readonly #options: EngineManagerOptions;
+  readonly #connections = new Map<
+    string,
+    { readonly line: EngineConnection; users: number; turn: number }
+  >();
 
-  constructor(parts: EngineLinesParts) {
-    this.#parts = parts;
-    this.hearsMost = parts.hearsMost;
-    this.isBehind = parts.isBehind;
-    this.arm = parts.arm;
+  constructor(options: EngineManagerOptions) {
+    this.#options = options;
+    this.hearsMost = options.hearsMost;
+    this.isBehind = options.isBehind;
+    this.schedule = options.schedule;
   }
 
-  readonly urlFor = (named: string): string => this.#parts.options.engines?.url ?? named;
+  readonly resolveUrl = (named: string): string => this.#options.options.engines?.url ?? named;
 
-  readonly take = (url: string): EngineLine => {
-    const { line } = this.#use(url);
+  readonly acquire = (url: string): EngineConnection => {
+    const { line } = this.#acquire(url);
     line.start();
     return line;
   };
 
-  readonly giveBack = (url: string): void => {
-    const used = this.#lines.get(url);
+  readonly release = (url: string): void => {
+    const used = this.#connections.get(url);
     if (used === undefined || --used.users > 0) return;
     const turn = ++used.turn;
-    this.#parts.options.timers.after(UNUSED_MS, () => {
-      if (used.users > 0 || used.turn !== turn || !this.#lines.delete(url)) return;
+    this.#options.options.timers.after(UNUSED_MS, () => {
+      if (used.users > 0 || used.turn !== turn || !this.#connections.delete(url)) return;
       void this.#close(used.line);
     });
   };
 
-  readonly failed = (shard: number, fault: ChainFault): void =>
-    this.#parts.options.log[fault === 'lost' ? 'error' : 'warn'](FAULTS[fault], { shard });
+  readonly onFault = (shard: number, fault: ChainFault): void =>
+    this.#options.options.log[fault === 'lost' ? 'error' : 'warn'](FAULTS[fault], { shard });
 
   /** Returns undefined if no local shard is on an engine. */
-  report(): EngineReport | undefined {
-    const keeper = this.#parts.logs().find((log) => log.engineState !== 'own')?.keeper;
-    if (keeper === undefined) return undefined;
-    const url = this.urlFor(keeper.url);
-    const line = this.#lines.get(url)?.line;
+  getReport(): EngineReport | undefined {
+    const backend = this.#options.getLogs().find((log) => log.engineState !== 'own')?.keeper;
+    if (backend === undefined) return undefined;
+    const url = this.resolveUrl(backend.url);
+    const line = this.#connections.get(url)?.line;
     return { url, durability: line?.durability, trouble: line?.trouble };
   }
 
   /** Runs `work` with the engine. Rejects if this node cannot open it. */
-  async using<T>(
+  async withEngine<T>(
     url: string,
-    work: (engine: LogEngine, line: EngineLine) => Promise<T>,
+    work: (engine: LogEngine, line: EngineConnection) => Promise<T>,
   ): Promise<T> {
-    const { line } = this.#use(url);
+    const { line } = this.#acquire(url);
     try {
-      return await work(await line.opened(), line);
+      return await work(await line.waitUntilOpen(), line);
     } finally {
-      this.giveBack(url);
+      this.release(url);
     }
   }
 
   /** Checks that this store could follow a move to the given engine, and rejects if not. Does not change any log. */
   async prepare(url: string): Promise<void> {
-    if (this.urlFor(url) === url && (this.report()?.url ?? url) !== url)
+    if (this.resolveUrl(url) === url && (this.getReport()?.url ?? url) !== url)
       throw new ParleyError(
         'BAD_FIELD',
         'the logs are on an engine at a different address: move them back first (--to own)',
       );
-    if (this.urlFor(url) !== url)
+    if (this.resolveUrl(url) !== url)
       throw new ParleyError(
         'BAD_FIELD',
         'PARLEY_LOG_URL names a different engine on this node: use the same address, or start the node without that setting',
       );
-    await this.using(url, (engine) => engine.bounds());
+    await this.withEngine(url, (engine) => engine.getBounds());
   }
 
   /**
@@ -142,28 +145,33 @@ export class EngineLines implements EngineAccess {
    */
   async move(url: string | undefined): Promise<void> {
     if (url !== undefined) await this.prepare(url);
-    const bounds = url === undefined ? [] : await this.using(url, (engine) => engine.bounds());
-    for (const log of this.#parts.logs())
+    const bounds =
+      url === undefined ? [] : await this.withEngine(url, (engine) => engine.getBounds());
+    for (const log of this.#options.getLogs())
       log.move(url === undefined ? undefined : { url, position: bounds[log.shard]?.last ?? 0 });
-    this.arm();
+    this.schedule();
   }
 
   async stop(): Promise<void> {
-    for (const log of this.#parts.logs()) log.close();
-    const lines = [...this.#lines.values()];
-    this.#lines.clear();
+    for (const log of this.#options.getLogs()) log.close();
+    const lines = [...this.#connections.values()];
+    this.#connections.clear();
     await Promise.all(lines.map(({ line }) => this.#close(line)));
   }
 
-  #use(url: string): { readonly line: EngineLine } {
-    const used = this.#lines.get(url) ?? { line: this.#newLine(url), users: 0, turn: 0 };
-    this.#lines.set(url, used);
+  #acquire(url: string): { readonly line: EngineConnection } {
+    const used = this.#connections.get(url) ?? {
+      line: this.#createConnection(url),
+      users: 0,
+      turn: 0,
+    };
+    this.#connections.set(url, used);
     used.users++;
     return used;
   }
 
-  #newLine(url: string): EngineLine {
-    const { options, fatal } = this.#parts;
+  #createConnection(url: string): EngineConnection {
+    const { options, onFatal } = this.#options;
     const { engines, limits, settings } = options;
     const refuse = (): never => {
       throw new ParleyError(
@@ -171,21 +179,21 @@ export class EngineLines implements EngineAccess {
         'these logs are stored in a log engine: set PARLEY_LOG_URL to its address',
       );
     };
-    return new EngineLine({
+    return new EngineConnection({
       ...options,
       connect: () => (engines === undefined || url === '' ? refuse() : engines.open(url)),
       logs: { cluster: engines?.cluster ?? hex(settings.clusterId), shards: limits.shards },
       seal: engines?.seal ?? { seal: refuse, open: refuse },
       counts: this.counts,
-      fatal,
+      onFatal,
     });
   }
 
-  async #close(line: EngineLine): Promise<void> {
+  async #close(line: EngineConnection): Promise<void> {
     try {
       await line.close();
     } catch (error) {
-      this.#parts.options.log.warn('failed to close the log engine', { cause: String(error) });
+      this.#options.options.log.warn('failed to close the log engine', { cause: String(error) });
     }
   }
 }

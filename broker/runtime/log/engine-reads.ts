@@ -5,7 +5,7 @@
  * clock.
  */
 import { RAFT_LIMITS } from '../../consensus/contract.ts';
-import type { EngineLine } from './engine-line.ts';
+import type { EngineConnection } from './engine-line.ts';
 
 interface Read {
   readonly context: number;
@@ -21,34 +21,34 @@ interface Round {
 
 export class EngineReads {
   readonly #shard: number;
-  readonly #line: EngineLine;
-  readonly #advanced: () => void;
+  readonly #line: EngineConnection;
+  readonly #onAdvance: () => void;
   /** The engine has not been queried for these reads yet, so more reads can still join them. */
-  #open: number[] = [];
+  #queued: number[] = [];
   #rounds: Round[] = [];
   #count = 0;
   #settled: Read[] = [];
 
-  constructor(shard: number, line: EngineLine, advanced: () => void) {
+  constructor(shard: number, line: EngineConnection, advanced: () => void) {
     this.#shard = shard;
     this.#line = line;
-    this.#advanced = advanced;
+    this.#onAdvance = advanced;
   }
 
   get hasWork(): boolean {
-    return this.#open.length > 0 || this.#settled.length > 0;
+    return this.#queued.length > 0 || this.#settled.length > 0;
   }
 
   add(context: number): boolean {
     if (this.#count >= RAFT_LIMITS.pendingReadsMax) return false;
     this.#count++;
-    this.#open.push(context);
+    this.#queued.push(context);
     return true;
   }
 
   /** Queries the engine for the reads added in this event loop iteration, and returns the reads that are ready for a response. */
   take(commit: number): readonly Read[] {
-    if (this.#open.length > 0) this.#ask(commit);
+    if (this.#queued.length > 0) this.#startRound(commit);
     this.#count -= this.#settled.length;
     return this.#settled.splice(0);
   }
@@ -59,23 +59,23 @@ export class EngineReads {
       this.#settled.push(...(this.#rounds.shift()?.reads ?? []));
   }
 
-  refuseAll(): void {
-    const asked = this.#rounds.splice(0).flatMap(({ reads }) => reads);
-    for (const context of [...this.#open.splice(0), ...asked.map((read) => read.context)])
+  rejectAll(): void {
+    const inFlight = this.#rounds.splice(0).flatMap(({ reads }) => reads);
+    for (const context of [...this.#queued.splice(0), ...inFlight.map((read) => read.context)])
       this.#settled.push({ context, index: undefined });
   }
 
-  #ask(index: number): void {
+  #startRound(index: number): void {
     const round = {
-      reads: this.#open.splice(0).map((context) => ({ context, index })),
+      reads: this.#queued.splice(0).map((context) => ({ context, index })),
       last: Infinity,
     };
     this.#rounds.push(round);
-    this.#line.bounds((bounds) => {
+    this.#line.queryBounds((bounds) => {
       const last = bounds?.[this.#shard]?.last;
       if (last !== undefined) round.last = last;
-      else if (this.#rounds.includes(round)) this.refuseAll();
-      this.#advanced();
+      else if (this.#rounds.includes(round)) this.rejectAll();
+      this.#onAdvance();
     });
   }
 }

@@ -9,17 +9,17 @@ import type { FrameWriter } from '../../../storage-engine/wal/frame.ts';
 import { isJoint } from '../../consensus/configuration.ts';
 import type { ConfigurationTarget } from '../../consensus/contract.ts';
 import {
-  encodeKeeper,
-  eraOf,
-  firstTermOf,
+  encodeBackend,
+  getEra,
+  getFirstTerm,
   isEngineEra,
   isEngineTerm,
 } from '../../consensus/keeper.ts';
-import type { Keeper, Message, SnapshotDescriptor } from '../../consensus/message.ts';
+import type { LogBackend, Message, SnapshotDescriptor } from '../../consensus/message.ts';
 import { isQuorum } from '../../consensus/quorum.ts';
 import type { ChainFault } from './chain-reader.ts';
-import type { EngineLine } from './engine-line.ts';
-import { EngineStay, type EngineStayParts } from './engine-stay.ts';
+import type { EngineConnection } from './engine-line.ts';
+import { EngineReplica, type EngineReplicaOptions } from './engine-stay.ts';
 import { RaftShardLog, type RaftShardLogOptions } from './raft-shard-log.ts';
 import type { AppendResult, ShardLogEvents } from './shard-log.ts';
 
@@ -27,13 +27,14 @@ import type { AppendResult, ShardLogEvents } from './shard-log.ts';
 export type EngineState = 'own' | 'well' | 'away' | ChainFault;
 
 /** Shared by all shards of a store. */
-export interface EngineAccess extends Pick<EngineStayParts, 'hearsMost' | 'isBehind' | 'arm'> {
+export interface EngineAccess
+  extends Pick<EngineReplicaOptions, 'hearsMost' | 'isBehind' | 'schedule'> {
   /** Maps the address recorded in the log to the address that this node should use. */
-  readonly urlFor: (named: string) => string;
-  /** Each `take` must be paired with one `giveBack`. */
-  readonly take: (url: string) => EngineLine;
-  readonly giveBack: (url: string) => void;
-  readonly failed: (shard: number, fault: ChainFault) => void;
+  readonly resolveUrl: (named: string) => string;
+  /** Each `take` must be paired with one `release`. */
+  readonly acquire: (url: string) => EngineConnection;
+  readonly release: (url: string) => void;
+  readonly onFault: (shard: number, fault: ChainFault) => void;
 }
 
 export interface EngineShardLogOptions extends RaftShardLogOptions {
@@ -42,31 +43,31 @@ export interface EngineShardLogOptions extends RaftShardLogOptions {
 
 export class EngineShardLog extends RaftShardLog {
   readonly #options: EngineShardLogOptions;
-  #stay: EngineStay | undefined;
-  /** An EngineStay that has ended but whose pending reads have not been rejected yet. */
-  #ended: EngineStay | undefined;
+  #engineReplica: EngineReplica | undefined;
+  /** An EngineReplica that has ended but whose pending reads have not been rejected yet. */
+  #endedReplica: EngineReplica | undefined;
   #isSilent: boolean;
   /**
    * The handover message for the successor. It is held back until the engine has stored all entries, because the
    * successor's claim would cut off any remaining entries.
    */
-  #handOver: Message | undefined;
-  #readBefore = 0;
+  #transferMessage: Message | undefined;
+  #previousReadBytes = 0;
 
   constructor(options: EngineShardLogOptions) {
-    super({ ...options, events: termByTerm(options.events) });
+    super({ ...options, events: withStepDownEvents(options.events) });
     this.#options = options;
     this.#isSilent = options.restored.isSuspect;
   }
 
   /** The keeper as of the last committed entry. */
-  get keeper(): Keeper {
+  get keeper(): LogBackend {
     const { keepers, commit } = this.raft.log;
     return keepers.at(commit);
   }
 
   get engineState(): EngineState {
-    const stay = this.#stay;
+    const stay = this.#engineReplica;
     if (stay === undefined || !isEngineEra(this.keeper.era)) return 'own';
     return stay.line.trouble === undefined ? (stay.fault ?? 'well') : 'away';
   }
@@ -78,33 +79,33 @@ export class EngineShardLog extends RaftShardLog {
 
   /** The total size of the records that this process has written to or read from engines. Never decreases. */
   get readBytes(): number {
-    return this.#readBefore + (this.#stay?.readBytes ?? 0);
+    return this.#previousReadBytes + (this.#engineReplica?.readBytes ?? 0);
   }
 
   /** Trims the records that are covered by a snapshot stored elsewhere. The argument is that snapshot's `keeper`. */
-  async trimEngine({ era, position }: Keeper): Promise<void> {
-    const stay = this.#stay;
+  async trimEngine({ era, position }: LogBackend): Promise<void> {
+    const stay = this.#engineReplica;
     if (stay?.era !== era || position === 0) return;
-    await (await stay.line.opened()).trim(this.shard, position);
+    await (await stay.line.waitUntilOpen()).trim(this.shard, position);
   }
 
   /**
    * Ends the era if this replica is its leader. The log moves to the engine, starting after the given position, or back
    * to its replicas if `to` is undefined. Returns false if the move is not possible right now.
    */
-  move(to: Omit<Keeper, 'era'> | undefined): boolean {
+  move(to: Omit<LogBackend, 'era'> | undefined): boolean {
     const { log, term, leadership } = this.raft;
     const isSettled = !isJoint(log.configuration) && log.configurationIndex <= log.commit;
     if (!this.isReady || this.#isMoving || !isSettled || leadership?.transferee !== 0) return false;
-    if (isEngineTerm(term) === (to !== undefined) || !this.#hasWellMajority) return false;
-    leadership.nameKeeper(encodeKeeper({ url: '', position: 0, ...to, era: eraOf(term) + 1 }));
+    if (isEngineTerm(term) === (to !== undefined) || !this.#hasHealthyMajority) return false;
+    leadership.recordBackend(encodeBackend({ url: '', position: 0, ...to, era: getEra(term) + 1 }));
     return true;
   }
 
   override snapshotAt(index: number, term: number): SnapshotDescriptor {
-    const keeper = this.raft.log.keepers.at(index);
+    const backend = this.raft.log.keepers.at(index);
     const at = super.snapshotAt(index, term);
-    return keeper.era === 0 ? at : { ...at, keeper };
+    return backend.era === 0 ? at : { ...at, keeper: backend };
   }
 
   override append(payloads: readonly Uint8Array[]): AppendResult {
@@ -118,7 +119,7 @@ export class EngineShardLog extends RaftShardLog {
   override readIndex(context: number): boolean {
     if (this.#isMoving) return false;
     if (!isEngineTerm(this.raft.term)) return super.readIndex(context);
-    return this.isReady && this.#stay?.reads.add(context) === true;
+    return this.isReady && this.#engineReplica?.reads.add(context) === true;
   }
 
   override reconfigure(target: ConfigurationTarget): void {
@@ -133,17 +134,17 @@ export class EngineShardLog extends RaftShardLog {
   /** Stops all reads from and writes to engines. */
   close(): void {
     this.#isSilent = true;
-    this.#endStay();
+    this.#endEngineReplica();
   }
 
   override tick(): void {
-    this.#stay?.tick();
-    this.#review();
+    this.#engineReplica?.tick();
+    this.#syncBackend();
     super.tick();
   }
 
   override campaign(): void {
-    this.#review();
+    this.#syncBackend();
     super.campaign();
   }
 
@@ -151,107 +152,113 @@ export class EngineShardLog extends RaftShardLog {
     if (isEngineTerm(message.term)) {
       // Only versions that lack engine support request votes during an engine term.
       if (message.kind === 'vote' || message.kind === 'pre-vote') return;
-      if (message.kind === 'timeout-now' && message.term === this.raft.term) this.#stay?.inherit();
+      if (message.kind === 'timeout-now' && message.term === this.raft.term)
+        this.#engineReplica?.becomeSuccessor();
     }
     super.step(message);
   }
 
   override hasEffects(): boolean {
     if (super.hasEffects()) return true;
-    return this.#stay?.reads.hasWork === true || (this.#ended !== undefined && !this.#isSilent);
+    return (
+      this.#engineReplica?.reads.hasWork === true ||
+      (this.#endedReplica !== undefined && !this.#isSilent)
+    );
   }
 
   override collect(frame: FrameWriter): boolean {
-    this.#review();
+    this.#syncBackend();
     const hasWritten = super.collect(frame);
-    if (this.#ended !== undefined) this.#answer(this.#ended);
-    this.#ended = undefined;
-    if (this.#stay !== undefined) this.#answer(this.#stay);
-    if (this.#handOver !== undefined) this.#handOverIfDue(this.#handOver);
+    if (this.#endedReplica !== undefined) this.#completeReads(this.#endedReplica);
+    this.#endedReplica = undefined;
+    if (this.#engineReplica !== undefined) this.#completeReads(this.#engineReplica);
+    if (this.#transferMessage !== undefined) this.#transferIfDue(this.#transferMessage);
     return hasWritten;
   }
 
   protected override send(messages: readonly Message[]): void {
-    if (this.#stay === undefined || !this.#stay.isOwner) return super.send(messages);
-    this.#handOver = messages.find(({ kind }) => kind === 'timeout-now') ?? this.#handOver;
+    if (this.#engineReplica === undefined || !this.#engineReplica.isOwner)
+      return super.send(messages);
+    this.#transferMessage =
+      messages.find(({ kind }) => kind === 'timeout-now') ?? this.#transferMessage;
     super.send(messages.filter(({ kind }) => kind !== 'timeout-now'));
   }
 
-  #handOverIfDue(message: Message): void {
+  #transferIfDue(message: Message): void {
     const { log, leadership } = this.raft;
     const isWanted = leadership?.transferee === message.to;
     if (isWanted && log.commit < log.last) return;
-    this.#handOver = undefined;
+    this.#transferMessage = undefined;
     if (isWanted) super.send([message]);
   }
 
-  #answer({ reads }: EngineStay): void {
+  #completeReads({ reads }: EngineReplica): void {
     if (!reads.hasWork) return;
     for (const { context, index } of reads.take(this.raft.log.commit))
-      this.#options.events.read(context, index);
+      this.#options.events.onRead(context, index);
   }
 
   /** Whether this replica leads an era whose final entry is already in its log. */
   get #isMoving(): boolean {
     const { log, term, role } = this.raft;
-    return role === 'leader' && log.keepers.endOf(term) !== Infinity;
+    return role === 'leader' && log.keepers.findEraEnd(term) !== Infinity;
   }
 
   /** Without a healthy majority, a log that moved back to its replicas could not elect a leader. */
-  get #hasWellMajority(): boolean {
+  get #hasHealthyMajority(): boolean {
     const { id, configuration, followers } = this.status;
     const well = followers.filter(({ isActive, state }) => isActive && state === 'replicate');
     return isQuorum(configuration, (voter) => voter === id || well.some((one) => one.id === voter));
   }
 
   /** Switches to the keeper recorded in the log. */
-  #review(): void {
+  #syncBackend(): void {
     const { current } = this.raft.log.keepers;
-    if ((current.era === 0 && this.#stay === undefined) || this.#isSilent) return;
-    const { keeper } = this;
+    if ((current.era === 0 && this.#engineReplica === undefined) || this.#isSilent) return;
+    const { keeper: backend } = this;
     // A move may already be committed without this replica knowing it. Reading from the engine would reveal that.
-    const engine = isEngineEra(keeper.era) || !isEngineEra(current.era) ? keeper : current;
+    const engine = isEngineEra(backend.era) || !isEngineEra(current.era) ? backend : current;
     const { engines } = this.#options;
-    const url = engines.urlFor(engine.url);
-    const stay = this.#stay;
+    const url = engines.resolveUrl(engine.url);
+    const stay = this.#engineReplica;
     if (stay !== undefined && (stay.era !== engine.era || (stay.url !== url && !stay.isOwner)))
-      this.#endStay();
+      this.#endEngineReplica();
     if (isEngineEra(engine.era))
-      this.#stay ??= new EngineStay({
+      this.#engineReplica ??= new EngineReplica({
         ...this.#options,
         ...engines,
         era: engine.era,
         url,
         raft: this.raft,
-        line: engines.take(url),
-        failed: (fault) => engines.failed(this.shard, fault),
+        line: engines.acquire(url),
+        onFault: (fault) => engines.onFault(this.shard, fault),
       });
-    if (!isEngineEra(keeper.era)) this.#comeBack(keeper.era);
-    this.#stay?.drive();
+    if (!isEngineEra(backend.era)) this.#returnToRaft(backend.era);
+    this.#engineReplica?.drive();
   }
 
   /** Called when the log has moved back to its replicas, which must now elect a leader. */
-  #comeBack(era: number): void {
+  #returnToRaft(era: number): void {
     const { raft } = this;
     const { log } = raft;
     const hasLed = raft.role === 'leader';
-    const isDue = eraOf(raft.term) < era;
+    const isDue = getEra(raft.term) < era;
     // The owner first responds to all the commands that it accepted.
     if (isDue && hasLed && log.appliedIndex < log.commit) return;
-    if (isDue) raft.decided(firstTermOf(era), 'follower');
+    if (isDue) raft.assumeRole(getFirstTerm(era), 'follower');
     const next = log.termAt((log.commit + 1) as Index);
-    if (next !== undefined && eraOf(next) < era) log.dropUncommitted();
+    if (next !== undefined && getEra(next) < era) log.dropUncommitted();
     if (isDue && hasLed) raft.campaign();
   }
 
-  #endStay(): void {
-    const stay = this.#stay;
+  #endEngineReplica(): void {
+    const stay = this.#engineReplica;
     if (stay === undefined) return;
     stay.end();
-    this.#readBefore += stay.readBytes;
-    this.#options.engines.giveBack(stay.url);
-    this.#ended = stay;
-    this.#stay = undefined;
+    this.#previousReadBytes += stay.readBytes;
+    this.#options.engines.release(stay.url);
+    this.#endedReplica = stay;
+    this.#engineReplica = undefined;
   }
 }
 
@@ -259,14 +266,14 @@ export class EngineShardLog extends RaftShardLog {
  * On an engine, a replica can go from leading one term to leading another within a single event loop iteration. The end
  * of the first term must still be reported.
  */
-function termByTerm(events: ShardLogEvents): ShardLogEvents {
+function withStepDownEvents(events: ShardLogEvents): ShardLogEvents {
   let led = 0;
   return {
-    read: (context, index) => events.read(context, index),
-    leadershipChanged: (leaderTerm) => {
-      if (led !== 0 && leaderTerm !== 0) events.leadershipChanged(0);
+    onRead: (context, index) => events.onRead(context, index),
+    onLeadershipChange: (leaderTerm) => {
+      if (led !== 0 && leaderTerm !== 0) events.onLeadershipChange(0);
       led = leaderTerm;
-      events.leadershipChanged(leaderTerm);
+      events.onLeadershipChange(leaderTerm);
     },
   };
 }

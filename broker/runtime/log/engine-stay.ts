@@ -6,34 +6,34 @@
 import type { Index, Term } from '../../../core/ids.ts';
 import { RECORD_BYTES_MAX } from '../../../storage-engine/log-engines/contract.ts';
 import {
-  ENTRY_HEAD_BYTES,
+  ENTRY_HEADER_BYTES,
   encodeRecord,
   isClaim,
   type ChainRecord,
 } from '../../consensus/chain.ts';
-import { votersOf } from '../../consensus/configuration.ts';
-import { encodeKeeper, eraOf, firstTermOf } from '../../consensus/keeper.ts';
+import { getVoters } from '../../consensus/configuration.ts';
+import { encodeBackend, getEra, getFirstTerm } from '../../consensus/keeper.ts';
 import type { Entry } from '../../consensus/message.ts';
 import type { Raft } from '../../consensus/raft.ts';
 import { ChainReader, type ChainFault } from './chain-reader.ts';
-import type { EngineLine } from './engine-line.ts';
+import type { EngineConnection } from './engine-line.ts';
 import { EngineReads } from './engine-reads.ts';
-import { claimPayload } from './wal-records.ts';
+import { encodeClaim } from './wal-records.ts';
 
-export interface EngineStayParts {
+export interface EngineReplicaOptions {
   readonly shard: number;
   readonly era: number;
   readonly url: string;
   readonly raft: Raft;
-  readonly line: EngineLine;
+  readonly line: EngineConnection;
   readonly random: () => number;
   readonly electionTicks: number;
   /** Whether this store is in contact with a majority of the cluster's nodes, including itself. */
   readonly hearsMost: () => boolean;
   /** Whether unflushed data has reached its memory limit. */
   readonly isBehind: () => boolean;
-  readonly failed: (fault: ChainFault) => void;
-  readonly arm: () => void;
+  readonly onFault: (fault: ChainFault) => void;
+  readonly schedule: () => void;
 }
 
 /** Measured in election timeouts. */
@@ -64,179 +64,182 @@ const UNAPPLIED_MAX = 8192;
 /** A replica that has more unapplied entries than this does not try to claim the shard. */
 const UNAPPLIED_TO_CLAIM_MAX = 1024;
 
-interface Written {
+interface PendingWrite {
   readonly record: ChainRecord;
   readonly sinceTick: number;
   /** 0 = not sent yet; Infinity = waiting for the engine's response. */
   position: number;
 }
 
-export class EngineStay {
+export class EngineReplica {
   readonly reads: EngineReads;
-  readonly #parts: EngineStayParts;
+  readonly #options: EngineReplicaOptions;
   readonly #reader: ChainReader;
   readonly #writer: number;
-  #written: Written | undefined;
+  #pendingWrite: PendingWrite | undefined;
   /** The end of the engine's log, and the local commit index at the time of the query. */
   #end: { last: number; readonly commit: number; isRead: boolean } | undefined;
-  #isOver = false;
-  #deposed = 0;
+  #isEnded = false;
+  #deposedCount = 0;
   #tick = 0;
-  #restsUntil = 0;
-  #heirUntil = 0;
-  #wellAt = 0;
-  #fewHeardAt = 0;
-  #ledAt: number;
-  #marked = { term: 0, tick: 0 };
+  #backoffUntil = 0;
+  #successorUntil = 0;
+  #lastHealthyTick = 0;
+  #lastIsolatedTick = 0;
+  #lastLeaderTick: number;
+  #lastMarker = { term: 0, tick: 0 };
   fault: ChainFault | undefined;
 
-  constructor(parts: EngineStayParts) {
-    this.#parts = parts;
-    this.#writer = Math.floor(parts.random() * Number.MAX_SAFE_INTEGER);
-    this.#ledAt = this.#ticks('leader');
-    this.reads = new EngineReads(parts.shard, parts.line, this.#advanced);
+  constructor(options: EngineReplicaOptions) {
+    this.#options = options;
+    this.#writer = Math.floor(options.random() * Number.MAX_SAFE_INTEGER);
+    this.#lastLeaderTick = this.#getWaitTicks('leader');
+    this.reads = new EngineReads(options.shard, options.line, this.#onAdvance);
     this.#reader = new ChainReader({
-      ...parts,
+      ...options,
       writer: this.#writer,
-      met: (record) => this.#met(record),
-      failed: (fault) => this.#failed(fault),
-      advanced: this.#advanced,
+      onOtherWriter: (record) => this.#onOtherWriter(record),
+      onFault: (fault) => this.#onFault(fault),
+      onAdvance: this.#onAdvance,
     });
   }
 
   get era(): number {
-    return this.#parts.era;
+    return this.#options.era;
   }
   get url(): string {
-    return this.#parts.url;
+    return this.#options.url;
   }
-  get line(): EngineLine {
-    return this.#parts.line;
+  get line(): EngineConnection {
+    return this.#options.line;
   }
   get readBytes(): number {
     return this.#reader.bytes;
   }
   get isOwner(): boolean {
-    const { raft, era } = this.#parts;
-    return raft.role === 'leader' && eraOf(raft.term) === era && this.#isKept;
+    const { raft, era } = this.#options;
+    return raft.role === 'leader' && getEra(raft.term) === era && this.#isEraActive;
   }
 
   /** Called when the owner hands the shard over to this replica. */
-  inherit(): void {
-    this.#heirUntil = this.#tick + this.#ticks('heir');
+  becomeSuccessor(): void {
+    this.#successorUntil = this.#tick + this.#getWaitTicks('heir');
   }
 
   end(): void {
-    this.#isOver = true;
-    this.#reader.leave();
-    this.reads.refuseAll();
+    this.#isEnded = true;
+    this.#reader.unfollow();
+    this.reads.rejectAll();
   }
 
   tick(): void {
-    const { raft, line } = this.#parts;
+    const { raft, line } = this.#options;
     this.#tick++;
-    if (line.trouble === undefined) this.#wellAt = this.#tick;
-    if (raft.leader === 0 && !this.#parts.hearsMost()) this.#fewHeardAt = this.#tick;
-    if (raft.role !== 'leader' || !this.#isKept) return;
+    if (line.trouble === undefined) this.#lastHealthyTick = this.#tick;
+    if (raft.leader === 0 && !this.#options.hearsMost()) this.#lastIsolatedTick = this.#tick;
+    if (raft.role !== 'leader' || !this.#isEraActive) return;
     const isUnheard =
-      this.#tick - (this.#written?.sinceTick ?? Infinity) > this.#ticks('unconfirmed');
-    if (!isUnheard && this.#tick - this.#wellAt <= this.#ticks('troubled')) return;
-    raft.decided(raft.term, 'follower');
-    this.#ledAt = this.#tick + this.#ticks('leader');
+      this.#tick - (this.#pendingWrite?.sinceTick ?? Infinity) > this.#getWaitTicks('unconfirmed');
+    if (!isUnheard && this.#tick - this.#lastHealthyTick <= this.#getWaitTicks('troubled')) return;
+    raft.assumeRole(raft.term, 'follower');
+    this.#lastLeaderTick = this.#tick + this.#getWaitTicks('leader');
   }
 
   /** Performs any work that is due. */
   drive(): void {
-    const { raft, line } = this.#parts;
-    if (this.#isOver) return;
-    if (this.isOwner) return this.#own();
-    this.reads.refuseAll();
-    if (this.#written !== undefined && !isClaim(this.#written.record)) this.#written = undefined;
+    const { raft, line } = this.#options;
+    if (this.#isEnded) return;
+    if (this.isOwner) return this.#driveAsOwner();
+    this.reads.rejectAll();
+    if (this.#pendingWrite !== undefined && !isClaim(this.#pendingWrite.record))
+      this.#pendingWrite = undefined;
     const isLed = raft.leader !== 0 && raft.leader !== raft.id;
-    if (isLed && !this.#isHeir) return this.#rest();
-    if (!line.isOpen || this.#tick < this.#restsUntil) return;
+    if (isLed && !this.#isSuccessor) return this.#standBy();
+    if (!line.isOpen || this.#tick < this.#backoffUntil) return;
     const { commit, appliedIndex } = raft.log;
-    if (commit - appliedIndex > UNAPPLIED_MAX || this.#parts.isBehind())
-      return this.#reader.leave();
+    if (commit - appliedIndex > UNAPPLIED_MAX || this.#options.isBehind())
+      return this.#reader.unfollow();
     this.#reader.follow();
     if (this.#hasReadAll()) this.#claim();
   }
 
-  readonly #advanced = (): void => {
+  readonly #onAdvance = (): void => {
     this.drive();
-    this.#parts.arm();
+    this.#options.schedule();
   };
 
   /** Whether the move to the engine has been committed and a move away from the engine has not. */
-  get #isKept(): boolean {
-    const { keepers, commit } = this.#parts.raft.log;
-    return keepers.at(commit).era === this.#parts.era;
+  get #isEraActive(): boolean {
+    const { keepers, commit } = this.#options.raft.log;
+    return keepers.at(commit).era === this.#options.era;
   }
 
-  get #isHeir(): boolean {
-    return this.#tick < this.#heirUntil;
+  get #isSuccessor(): boolean {
+    return this.#tick < this.#successorUntil;
   }
 
-  #rest(): void {
-    this.#reader.leave();
+  #standBy(): void {
+    this.#reader.unfollow();
     this.#end = undefined;
-    this.#written = undefined;
-    this.#ledAt = this.#tick;
-    this.#deposed = 0;
+    this.#pendingWrite = undefined;
+    this.#lastLeaderTick = this.#tick;
+    this.#deposedCount = 0;
     this.fault = undefined;
   }
 
-  #met(record: ChainRecord): void {
+  #onOtherWriter(record: ChainRecord): void {
     if (isClaim(record)) {
-      this.#ledAt = this.#tick + this.#ticks('leader');
-      if (this.#marked.term !== 0) this.#deposed++;
-      this.#marked.term = 0;
-    } else if (!this.#parts.hearsMost()) this.#ledAt = Math.max(this.#ledAt, this.#tick);
+      this.#lastLeaderTick = this.#tick + this.#getWaitTicks('leader');
+      if (this.#lastMarker.term !== 0) this.#deposedCount++;
+      this.#lastMarker.term = 0;
+    } else if (!this.#options.hearsMost())
+      this.#lastLeaderTick = Math.max(this.#lastLeaderTick, this.#tick);
   }
 
-  #failed(fault: ChainFault): void {
-    const { raft, failed } = this.#parts;
-    if (raft.role === 'leader' && this.#isKept) raft.decided(raft.term, 'follower');
-    if (this.fault !== fault) failed(fault);
+  #onFault(fault: ChainFault): void {
+    const { raft, onFault } = this.#options;
+    if (raft.role === 'leader' && this.#isEraActive) raft.assumeRole(raft.term, 'follower');
+    if (this.fault !== fault) onFault(fault);
     this.fault = fault;
     this.#end = undefined;
-    this.#written = undefined;
-    this.#restsUntil = this.#tick + this.#ticks('fault');
+    this.#pendingWrite = undefined;
+    this.#backoffUntil = this.#tick + this.#getWaitTicks('fault');
   }
 
   // ---- as the owner
 
-  #own(): void {
-    const { log, term } = this.#parts.raft;
+  #driveAsOwner(): void {
+    const { log, term } = this.#options.raft;
     this.#end = undefined;
-    this.#heirUntil = 0;
+    this.#successorUntil = 0;
     this.reads.confirm(this.#reader.seen);
-    this.#mark();
-    if (this.#written?.record.previous.index !== log.commit) this.#written = undefined;
-    const last = Math.min(log.last, log.keepers.endOf(term));
-    if (this.#written === undefined && last > log.commit) this.#write(term, this.#entriesTo(last));
+    this.#writeMarkerIfDue();
+    if (this.#pendingWrite?.record.previous.index !== log.commit) this.#pendingWrite = undefined;
+    const last = Math.min(log.last, log.keepers.findEraEnd(term));
+    if (this.#pendingWrite === undefined && last > log.commit)
+      this.#stageRecord(term, this.#collectEntries(last));
     this.#send();
   }
 
   /** Records the position of the oldest engine record that the other replicas and the stored state still need. */
-  #mark(): void {
-    const { raft, era, url } = this.#parts;
+  #writeMarkerIfDue(): void {
+    const { raft, era, url } = this.#options;
     const { log, term, leadership } = raft;
     const isDue =
-      this.#marked.term !== term ||
+      this.#lastMarker.term !== term ||
       (log.commit > log.keepers.currentIndex &&
-        this.#tick - this.#marked.tick >= this.#ticks('mark'));
+        this.#tick - this.#lastMarker.tick >= this.#getWaitTicks('mark'));
     if (!isDue || log.keepers.current.era !== era || leadership?.transferee !== 0) return;
-    this.#marked = { term, tick: this.#tick };
-    leadership.nameKeeper(encodeKeeper({ era, url, position: this.#reader.seen }));
+    this.#lastMarker = { term, tick: this.#tick };
+    leadership.recordBackend(encodeBackend({ era, url, position: this.#reader.seen }));
   }
 
-  #entriesTo(last: number): Entry[] {
-    const { log } = this.#parts.raft;
+  #collectEntries(last: number): Entry[] {
+    const { log } = this.#options.raft;
     const entries: Entry[] = [];
     for (let index = log.commit + 1, bytes = 0; index <= last; index++) {
       const entry = log.entry(index as Index);
-      bytes += ENTRY_HEAD_BYTES + entry.payload.length;
+      bytes += ENTRY_HEADER_BYTES + entry.payload.length;
       if (bytes > ENTRIES_BYTES_MAX) break;
       entries.push(entry);
     }
@@ -246,12 +249,12 @@ export class EngineStay {
   // ---- without a leader
 
   #hasReadAll(): boolean {
-    const { raft, era } = this.#parts;
+    const { raft, era } = this.#options;
     const end = this.#end;
-    if (end === undefined) this.#askForEnd();
+    if (end === undefined) this.#queryEnd();
     if (end === undefined || this.#reader.seen < end.last) return false;
     if (end.isRead) return true;
-    const isOfEngine = eraOf(raft.log.termAt(raft.log.commit) ?? 0) === era;
+    const isOfEngine = getEra(raft.log.termAt(raft.log.commit) ?? 0) === era;
     // If the engine has lost an entry, a claim that follows the lost entry could fork the chain at the entry before it.
     if (isOfEngine && this.#reader.reached < end.commit) this.#reader.fail('lost');
     else {
@@ -261,90 +264,90 @@ export class EngineStay {
     return end.isRead;
   }
 
-  #askForEnd(): void {
-    const { raft, line, shard } = this.#parts;
+  #queryEnd(): void {
+    const { raft, line, shard } = this.#options;
     const end = { last: Infinity, commit: raft.log.commit, isRead: false };
     const { seen } = this.#reader;
     this.#end = end;
-    line.bounds((bounds) => {
-      if (this.#end !== end || this.#isOver) return;
+    line.queryBounds((bounds) => {
+      if (this.#end !== end || this.#isEnded) return;
       const last = bounds?.[shard]?.last;
       if (last === undefined) {
         this.#end = undefined;
-        this.#restsUntil = this.#tick + SHORT_TICKS;
+        this.#backoffUntil = this.#tick + SHORT_TICKS;
       } else if (last < seen) this.#reader.fail('lost');
       else end.last = last;
-      this.#advanced();
+      this.#onAdvance();
     });
   }
 
   #claim(): void {
-    const { raft, era } = this.#parts;
+    const { raft, era } = this.#options;
     const { log } = raft;
-    const written = this.#written;
+    const written = this.#pendingWrite;
     if (written !== undefined && written.position > this.#reader.seen) return;
-    this.#written = undefined;
-    if (!this.#mayClaim) return;
-    const term = (Math.max(raft.term, firstTermOf(era)) + 1) as Term;
+    this.#pendingWrite = undefined;
+    if (!this.#canClaim) return;
+    const term = (Math.max(raft.term, getFirstTerm(era)) + 1) as Term;
     const index = (log.commit + 1) as Index;
-    this.#write(term, [{ term, index, kind: 'claim', payload: claimPayload(raft.id) }]);
+    this.#stageRecord(term, [{ term, index, kind: 'claim', payload: encodeClaim(raft.id) }]);
     this.#send();
   }
 
-  get #mayClaim(): boolean {
-    const { raft, era, hearsMost } = this.#parts;
+  get #canClaim(): boolean {
+    const { raft, era, hearsMost: reachesMajority } = this.#options;
     const { log } = raft;
     const unapplied = log.commit - log.appliedIndex;
-    if (!this.#isKept || eraOf(raft.term) > era || !log.mayBeLedBy(raft.id)) return false;
+    if (!this.#isEraActive || getEra(raft.term) > era || !log.mayBeLedBy(raft.id)) return false;
     // The leader that moved the log remains leader, but must first respond to all the commands that it accepted
     // earlier.
     if (raft.role === 'leader') return unapplied === 0;
     if (unapplied > UNAPPLIED_TO_CLAIM_MAX) return false;
-    const voters = votersOf(log.configuration);
+    const voters = getVoters(log.configuration);
     const isSole = voters.length === 1;
     // This replica would be unable to apply entries, and would block the replicas that can.
     if (raft.isDiskStalled && !isSole) return false;
-    if (this.#isHeir || (isSole && this.#deposed === 0)) return true;
+    if (this.#isSuccessor || (isSole && this.#deposedCount === 0)) return true;
     // Rank by placement order, so that a new cluster starts with its shards spread across nodes.
     const { length } = voters;
-    const rank = (voters.indexOf(raft.id) + length - (this.#parts.shard % length)) % length;
-    if (hearsMost() && this.#tick - this.#fewHeardAt < rank * SHORT_TICKS) return false;
+    const rank = (voters.indexOf(raft.id) + length - (this.#options.shard % length)) % length;
+    if (reachesMajority() && this.#tick - this.#lastIsolatedTick < rank * SHORT_TICKS) return false;
     // A sole voter can only be deposed by a copy of itself, and the two must not keep deposing each other in a tight
     // loop.
     const patience =
-      hearsMost() && !isSole
+      reachesMajority() && !isSole
         ? SHORT_TICKS
-        : this.#ticks('alone') * 2 ** Math.min(this.#deposed, DOUBLINGS_MAX);
-    return this.#tick - this.#ledAt >= patience + rank * SHORT_TICKS;
+        : this.#getWaitTicks('alone') * 2 ** Math.min(this.#deposedCount, DOUBLINGS_MAX);
+    return this.#tick - this.#lastLeaderTick >= patience + rank * SHORT_TICKS;
   }
 
   // ---- records
 
-  #write(term: Term, entries: readonly Entry[]): void {
-    const { log } = this.#parts.raft;
+  #stageRecord(term: Term, entries: readonly Entry[]): void {
+    const { log } = this.#options.raft;
     const previous = { index: log.commit, term: log.termAt(log.commit) as Term };
     const record = { previous, term, writer: this.#writer, entries };
-    this.#written = { record, sinceTick: this.#tick, position: 0 };
+    this.#pendingWrite = { record, sinceTick: this.#tick, position: 0 };
   }
 
   #send(): void {
-    const { shard, line } = this.#parts;
-    const written = this.#written;
-    if (written?.position !== 0 || this.#tick < this.#restsUntil) return;
+    const { shard, line } = this.#options;
+    const written = this.#pendingWrite;
+    if (written?.position !== 0 || this.#tick < this.#backoffUntil) return;
     const bytes = encodeRecord(written.record);
     const { seen } = this.#reader;
     written.position = Infinity;
     line.append(shard, bytes, (position) => {
-      if (this.#written !== written || this.#isOver) return;
+      if (this.#pendingWrite !== written || this.#isEnded) return;
       written.position = position ?? 0;
-      if (position === undefined) this.#restsUntil = this.#tick + SHORT_TICKS;
+      if (position === undefined) this.#backoffUntil = this.#tick + SHORT_TICKS;
       else if (position <= seen) this.#reader.fail('lost');
-      else this.#reader.written(position, written.record, bytes.length);
-      this.#advanced();
+      else this.#reader.onWritten(position, written.record, bytes.length);
+      this.#onAdvance();
     });
   }
 
-  #ticks(wait: keyof typeof WAITS): number {
-    return WAITS[wait] * this.#parts.electionTicks;
+  #getWaitTicks(wait: keyof typeof WAITS): number {
+    return WAITS[wait] * this.#options.electionTicks;
   }
 }

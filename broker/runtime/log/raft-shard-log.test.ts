@@ -4,7 +4,7 @@ import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
 import { FrameWriter } from '../../../storage-engine/wal/frame.ts';
 import { encodeConfiguration } from '../../consensus/configuration.ts';
 import type { Configuration, Entry } from '../../consensus/message.ts';
-import { KEPT_LOG_BYTES } from '../store-options.ts';
+import { RETAINED_LOG_BYTES } from '../store-options.ts';
 import { RaftShardLog } from './raft-shard-log.ts';
 
 const ENTRIES = 200;
@@ -31,7 +31,7 @@ function restored(
     electionTicks: 10,
     heartbeatTicks: 2,
     uncommittedBytesMax: 1e6,
-    keptBytes: KEPT_LOG_BYTES,
+    keptBytes: RETAINED_LOG_BYTES,
     restored: {
       hard: { term, vote: 1 as ReplicaId, commit: committed as Index },
       snapshot: { index: 0 as Index, term: 0 as Term, configuration },
@@ -39,10 +39,10 @@ function restored(
       applied: 0 as Index,
       isSuspect: false,
     },
-    events: { read: () => undefined, leadershipChanged: () => undefined },
+    events: { onRead: () => undefined, onLeadershipChange: () => undefined },
     send: () => undefined,
     sendState: () => undefined,
-    became: () => undefined,
+    onTransition: () => undefined,
   });
   log.collect(new FrameWriter());
   assert.equal(log.committed, committed);
@@ -52,12 +52,12 @@ function restored(
 describe('an in-memory shard log', () => {
   it('releases applied entries on a sole replica, whether or not they are flushed', () => {
     const log = restored([1]);
-    log.applied(10);
-    assert.equal(log.entry(1).index, 1);
-    log.applied(150);
+    log.reportApplied(10);
+    assert.equal(log.getEntry(1).index, 1);
+    log.reportApplied(150);
     assert.equal(log.status.first, 151);
-    assert.throws(() => log.entry(150), /log.entry-in-log/);
-    assert.deepEqual(log.entry(151).payload, Uint8Array.of(150));
+    assert.throws(() => log.getEntry(150), /log.entry-in-log/);
+    assert.deepEqual(log.getEntry(151).payload, Uint8Array.of(150));
     log.trim(100);
     log.trim(150);
     assert.equal(log.status.first, 151);
@@ -72,7 +72,7 @@ describe('an in-memory shard log', () => {
     assert.ok(one !== undefined && two !== undefined);
     const log = restored([1], { configuration: two, committed: ENTRIES - 1 });
     assert.deepEqual(log.status.configuration, two);
-    log.applied(ENTRIES - 1);
+    log.reportApplied(ENTRIES - 1);
     assert.deepEqual(log.snapshotAt(ENTRIES - 1, 1).configuration, one);
   });
 
@@ -80,13 +80,13 @@ describe('an in-memory shard log', () => {
     const configuration = { voters: [1 as ReplicaId], outgoing: [], learners: [] };
     const log = restored([1, 2], { configuration, committed: ENTRIES });
     assert.ok(log.hasMember(2 as ReplicaId));
-    log.applied(ENTRIES);
+    log.reportApplied(ENTRIES);
     assert.ok(!log.hasMember(2 as ReplicaId));
   });
 
   it('retains entries that other replicas may lack: all until they are flushed, then the newest 4 MiB', () => {
     const log = restored([1, 2, 3], undefined, 64 * 1024);
-    log.applied(150);
+    log.reportApplied(150);
     assert.equal(log.status.first, 1);
     log.trim(60);
     assert.equal(log.status.first, 1);

@@ -5,11 +5,11 @@
  */
 import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
 import type { FrameWriter } from '../../../storage-engine/wal/frame.ts';
-import { isJoint, membersOf } from '../../consensus/configuration.ts';
+import { isJoint, getMembers } from '../../consensus/configuration.ts';
 import type {
   ConfigurationTarget,
   Effects,
-  LogPlace,
+  EntryId,
   PersistToken,
   RestoredReplica,
   Status,
@@ -20,12 +20,12 @@ import type { Message, SnapshotDescriptor } from '../../consensus/message.ts';
 import { Raft } from '../../consensus/raft.ts';
 import type {
   AppendResult,
-  LoggedEntry,
-  LoggedKind,
+  ShardLogEntry,
+  LogEntryKind,
   ShardLog,
   ShardLogEvents,
 } from './shard-log.ts';
-import { claimPayload, packEffects } from './wal-records.ts';
+import { encodeClaim, packEffects } from './wal-records.ts';
 
 export interface RaftShardLogOptions {
   readonly shard: number;
@@ -40,10 +40,10 @@ export interface RaftShardLogOptions {
   readonly events: ShardLogEvents;
   /** Sends messages to the other replicas of this shard. */
   readonly send: (shard: number, messages: readonly Message[]) => void;
-  readonly became: (shard: number, transition: Transition) => void;
+  readonly onTransition: (shard: number, transition: Transition) => void;
   /**
    * Called when the given replica needs entries that are no longer available here. The outcome is reported through
-   * `stateSent`.
+   * `onStateSent`.
    */
   readonly sendState: (shard: number, to: ReplicaId) => void;
 }
@@ -57,7 +57,7 @@ const REFUSED = {
   transferring: 'handing_over',
 } as const;
 
-const KIND: Readonly<Record<'claim' | 'command' | 'config', LoggedKind>> = {
+const KIND: Readonly<Record<'claim' | 'command' | 'config', LogEntryKind>> = {
   claim: 'claim',
   command: 'command',
   config: 'other',
@@ -68,13 +68,13 @@ export class RaftShardLog implements ShardLog {
   readonly #raft: Raft;
   readonly #events: ShardLogEvents;
   readonly #send: (shard: number, messages: readonly Message[]) => void;
-  readonly #became: (shard: number, transition: Transition) => void;
+  readonly #onTransition: (shard: number, transition: Transition) => void;
   readonly #sendState: (shard: number, to: ReplicaId) => void;
-  readonly #keptBytes: number;
+  readonly #retainedBytes: number;
   #isRetired = false;
   /** If set, this replica does not receive Raft messages and identifies the leader only from leader announcements. */
-  #isDeaf: boolean;
-  #told: { readonly leader: ReplicaId; readonly term: number } = {
+  #isPassive: boolean;
+  #knownLeader: { readonly leader: ReplicaId; readonly term: number } = {
     leader: 0 as ReplicaId,
     term: 0,
   };
@@ -82,29 +82,29 @@ export class RaftShardLog implements ShardLog {
   #leaderTerm = 0;
   #forgotten: number;
   /** Messages that must not be sent until their token's writes are durable, oldest first. */
-  #held: { readonly token: PersistToken; readonly messages: readonly Message[] }[] = [];
+  #deferred: { readonly token: PersistToken; readonly messages: readonly Message[] }[] = [];
   /** The newest token whose writes are in the frame being packed. */
   #packed: PersistToken | undefined;
   #inFlight: PersistToken | undefined;
-  #landed: PersistToken | undefined;
+  #durable: PersistToken | undefined;
 
   constructor(options: RaftShardLogOptions) {
     this.shard = options.shard;
     this.#events = options.events;
     this.#send = options.send;
-    this.#became = options.became;
+    this.#onTransition = options.onTransition;
     this.#sendState = options.sendState;
-    this.#keptBytes = options.keptBytes;
+    this.#retainedBytes = options.keptBytes;
     this.#committed = options.restored.applied;
     this.#forgotten = options.restored.applied;
-    this.#isDeaf = options.restored.isSuspect;
+    this.#isPassive = options.restored.isSuspect;
     this.#raft = new Raft({
       id: options.id,
       random: options.random,
       electionTicks: options.electionTicks,
       heartbeatTicks: options.heartbeatTicks,
       limits: { ...RAFT_LIMITS, uncommittedBytesMax: options.uncommittedBytesMax },
-      claimPayload: claimPayload(options.id),
+      claimPayload: encodeClaim(options.id),
       restored: options.restored,
     });
   }
@@ -120,7 +120,7 @@ export class RaftShardLog implements ShardLog {
   }
   /** The current leader as known to this replica, or 0 if there is none. */
   get leader(): ReplicaId {
-    return this.#isDeaf ? this.#told.leader : this.#raft.leader;
+    return this.#isPassive ? this.#knownLeader.leader : this.#raft.leader;
   }
   get isFollowing(): boolean {
     return this.leader !== 0 && this.#leaderTerm === 0;
@@ -144,7 +144,7 @@ export class RaftShardLog implements ShardLog {
     return { ok: false, why: REFUSED[proposed.why] };
   }
 
-  entry(index: number): LoggedEntry {
+  getEntry(index: number): ShardLogEntry {
     const { term, kind, payload } = this.#raft.entry(index as Index);
     return { index, term, kind: KIND[kind], payload };
   }
@@ -155,8 +155,8 @@ export class RaftShardLog implements ShardLog {
    * of the garbage collector's marking work. LIMIT: the base may be ahead of the flushed index, so the first replica
    * that joins must be sent a state that was flushed at or after the base (replication).
    */
-  applied(index: number): void {
-    this.#raft.applied(index as Index);
+  reportApplied(index: number): void {
+    this.#raft.reportApplied(index as Index);
     if (index - this.#forgotten < FORGOTTEN_AT_ONCE) return;
     this.#forgotten = index;
     if (this.isAlone) this.#raft.compact(index as Index);
@@ -164,7 +164,7 @@ export class RaftShardLog implements ShardLog {
 
   trim(index: number): void {
     if (this.isAlone) this.#raft.compact(index as Index);
-    else this.#raft.compact(this.#withoutNewest(index) as Index);
+    else this.#raft.compact(this.#findTrimIndex(index) as Index);
   }
 
   readIndex(context: number): boolean {
@@ -175,14 +175,14 @@ export class RaftShardLog implements ShardLog {
 
   /** Stops sending and receiving messages. */
   retire(): void {
-    if (!this.#isDeaf) this.#told = { leader: this.#raft.leader, term: this.#raft.term };
+    if (!this.#isPassive) this.#knownLeader = { leader: this.#raft.leader, term: this.#raft.term };
     this.#isRetired = true;
-    this.#isDeaf = true;
+    this.#isPassive = true;
   }
 
   /** Records the given replica's announcement that it leads the shard in this term. */
-  ledBy(leader: ReplicaId, term: number): void {
-    if (term >= this.#told.term) this.#told = { leader, term };
+  recordLeader(leader: ReplicaId, term: number): void {
+    if (term >= this.#knownLeader.term) this.#knownLeader = { leader, term };
   }
 
   /** Whether the replica is still a member, or could become one again after a leader change. */
@@ -191,7 +191,7 @@ export class RaftShardLog implements ShardLog {
     const settled = this.#raft.configurationAt(applied);
     return (
       isJoint(settled) ||
-      [...membersOf(settled), ...membersOf(configuration)].some((id) => id === replica)
+      [...getMembers(settled), ...getMembers(configuration)].some((id) => id === replica)
     );
   }
 
@@ -208,14 +208,15 @@ export class RaftShardLog implements ShardLog {
    * Called when the connection to the given replica is lost. If that replica was the leader, an election starts without
    * waiting for the timeout.
    */
-  lost(replica: ReplicaId): void {
-    if (this.#told.leader === replica) this.#told = { ...this.#told, leader: 0 as ReplicaId };
+  onDisconnect(replica: ReplicaId): void {
+    if (this.#knownLeader.leader === replica)
+      this.#knownLeader = { ...this.#knownLeader, leader: 0 as ReplicaId };
     if (this.#raft.leader === replica) this.#raft.forgetLeader();
     else this.#raft.reportUnreachable(replica);
   }
 
   /** Discards the acknowledgements of a replica that has lost its log. Returns the index that its new state must reach. */
-  forget(replica: ReplicaId): number {
+  resetFollower(replica: ReplicaId): number {
     return this.#raft.forgetLog(replica);
   }
 
@@ -223,19 +224,19 @@ export class RaftShardLog implements ShardLog {
    * A heartbeat's commit index never exceeds what this replica has acknowledged. If that entry is not in the log, the
    * disk must have lost it.
    */
-  hasLost(message: Message): boolean {
+  hasLostEntries(message: Message): boolean {
     if (message.kind !== 'heartbeat' || message.term < this.#raft.term) return false;
     return message.commit > this.#raft.lastIndex;
   }
 
   /** Whether the state at the given committed entry contains anything that this replica is missing. */
-  lacks({ index, term }: LogPlace): boolean {
+  isBehind({ index, term }: EntryId): boolean {
     const { commit, last } = this.#raft.status();
     return index > commit && (index > last || this.#raft.entry(index as Index).term !== term);
   }
 
-  stateSent(to: ReplicaId, isWhole: boolean): void {
-    this.#raft.snapshotStatus(to, isWhole);
+  onStateSent(to: ReplicaId, isWhole: boolean): void {
+    this.#raft.reportSnapshot(to, isWhole);
   }
 
   tick(): void {
@@ -264,47 +265,47 @@ export class RaftShardLog implements ShardLog {
   collect(frame: FrameWriter): boolean {
     const effects = this.#raft.take();
     const before = frame.records;
-    this.#tell(effects.sendNow);
+    this.#sendMessages(effects.sendNow);
     packEffects(this.shard, effects, frame);
-    this.#keep(effects);
+    this.#deferUntilDurable(effects);
     if (effects.committed !== undefined) this.#committed = effects.committed.to;
-    for (const { context, index } of effects.reads) this.#events.read(context, index);
-    for (const context of effects.refusedReads) this.#events.read(context, undefined);
-    for (const transition of effects.transitions) this.#became(this.shard, transition);
+    for (const { context, index } of effects.reads) this.#events.onRead(context, index);
+    for (const context of effects.refusedReads) this.#events.onRead(context, undefined);
+    for (const transition of effects.transitions) this.#onTransition(this.shard, transition);
     const now = effects.transitions.at(-1);
     const leaderTerm = now === undefined ? this.#leaderTerm : now.role === 'leader' ? now.term : 0;
     if (leaderTerm !== this.#leaderTerm) {
       this.#leaderTerm = leaderTerm;
-      this.#events.leadershipChanged(leaderTerm);
+      this.#events.onLeadershipChange(leaderTerm);
     }
     return frame.records > before;
   }
 
   /** Called when the frame packed by `collect` is submitted to the disk. */
-  submitted(): void {
+  onSubmitted(): void {
     this.#inFlight = this.#packed ?? this.#inFlight;
     this.#packed = undefined;
   }
 
   /** Called when the in-flight frame is durable. The next frame may be submitted before the core is notified. */
-  landed(): void {
-    this.#landed = this.#inFlight ?? this.#landed;
+  onDurable(): void {
+    this.#durable = this.#inFlight ?? this.#durable;
     this.#inFlight = undefined;
   }
 
   /** Notifies the core of the durable writes, and sends the messages that were waiting for them. */
-  persisted(): void {
-    const token = this.#landed;
+  notifyPersisted(): void {
+    const token = this.#durable;
     if (token === undefined) return;
-    this.#landed = undefined;
+    this.#durable = undefined;
     this.#raft.persisted(token);
-    while ((this.#held[0]?.token.number ?? Infinity) <= token.number) {
-      const { messages } = this.#held.shift() ?? { messages: [] };
-      this.#tell(messages);
+    while ((this.#deferred[0]?.token.number ?? Infinity) <= token.number) {
+      const { messages } = this.#deferred.shift() ?? { messages: [] };
+      this.#sendMessages(messages);
     }
   }
 
-  #tell(messages: readonly Message[]): void {
+  #sendMessages(messages: readonly Message[]): void {
     if (messages.length === 0) return;
     const sent = messages.filter(({ kind }) => kind !== 'snapshot');
     for (const { kind, to } of messages) if (kind === 'snapshot') this.#sendState(this.shard, to);
@@ -327,19 +328,19 @@ export class RaftShardLog implements ShardLog {
   }
 
   /** Returns the highest index through which the log can be dropped while retaining the newest entries. */
-  #withoutNewest(flushed: number): number {
+  #findTrimIndex(flushed: number): number {
     const { first } = this.#raft.status();
     let bytes = 0;
     let index = flushed;
-    for (; index >= first && bytes < this.#keptBytes; index--)
+    for (; index >= first && bytes < this.#retainedBytes; index--)
       bytes += this.#raft.entry(index as Index).payload.length;
     return index;
   }
 
-  #keep(effects: Effects): void {
+  #deferUntilDurable(effects: Effects): void {
     const { token, sendAfterPersist } = effects;
     if (token === undefined) return;
     this.#packed = token;
-    if (sendAfterPersist.length > 0) this.#held.push({ token, messages: sendAfterPersist });
+    if (sendAfterPersist.length > 0) this.#deferred.push({ token, messages: sendAfterPersist });
   }
 }

@@ -1,12 +1,12 @@
 import { describe } from 'mocha';
-import { SILENT } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { seededRandom } from '../../../core/testing/seeded-random.ts';
 import type { LogEngine, StoredRecord } from '../../../storage-engine/log-engines/contract.ts';
 import { MemoryLogs } from '../../../storage-engine/log-engines/memory-log-engine.ts';
-import { recordSeal } from '../../../storage-engine/log-engines/record-seal.ts';
+import { createRecordCipher } from '../../../storage-engine/log-engines/record-seal.ts';
 import { LogGroup } from '../testing/log-group.ts';
 import { shardLogContract } from '../testing/shard-log-contract.ts';
-import { EngineLines } from './engine-lines.ts';
+import { EngineManager } from './engine-lines.ts';
 import { EngineShardLog } from './engine-shard-log.ts';
 import { RaftShardLog } from './raft-shard-log.ts';
 
@@ -14,14 +14,14 @@ const CLUSTER = new Uint8Array(16);
 
 /** While `isDeaf` returns true, the replica can still write to and query the engine, but its feed lags. */
 function lagging(engine: LogEngine, { time }: LogGroup, isDeaf: () => boolean): LogEngine {
-  const feed = engine.feed.bind(engine);
-  engine.feed = (listener) => {
+  const feed = engine.createFeed.bind(engine);
+  engine.createFeed = (listener) => {
     const held: StoredRecord[] = [];
     const show = (): void => {
-      if (!isDeaf() && held.length > 0) listener.records(held.splice(0));
+      if (!isDeaf() && held.length > 0) listener.onRecords(held.splice(0));
     };
     time.every(5, show);
-    return feed({ ...listener, records: (records) => void held.push(...records) });
+    return feed({ ...listener, onRecords: (records) => void held.push(...records) });
   };
   return engine;
 }
@@ -31,24 +31,24 @@ function onEngine(replicas: number, era: number, isWeak: boolean): LogGroup {
   const { time } = group;
   const logs = new MemoryLogs({ timers: time, random: seededRandom(1), isWeak });
   return group.start(replicas, (options, isDeaf) => {
-    const engines = new EngineLines({
+    const engines = new EngineManager({
       options: {
         engines: {
           url: undefined,
           open: () => lagging(logs.connect(), group, isDeaf),
-          seal: recordSeal(new Uint8Array(32), CLUSTER),
+          seal: createRecordCipher(new Uint8Array(32), CLUSTER),
         },
         limits: { shards: 1 },
         settings: { clusterId: CLUSTER },
         clock: time,
         timers: time,
-        log: SILENT,
+        log: NOOP_LOGGER,
       },
-      logs: () => [],
+      getLogs: () => [],
       hearsMost: () => !isDeaf(),
       isBehind: () => false,
-      arm: () => undefined,
-      fatal: (error) => {
+      schedule: () => undefined,
+      onFatal: (error) => {
         throw error;
       },
     });

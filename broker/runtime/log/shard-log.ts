@@ -18,13 +18,13 @@ export type AppendResult =
     };
 
 /** command: input for the state machines; claim: a new owner's first entry; other: internal to the log. */
-export type LoggedKind = 'command' | 'claim' | 'other';
+export type LogEntryKind = 'command' | 'claim' | 'other';
 
-export interface LoggedEntry {
+export interface ShardLogEntry {
   readonly index: number;
   /** The term of the leader that appended the entry. Only that leader sends the response for the entry. */
   readonly term: number;
-  readonly kind: LoggedKind;
+  readonly kind: LogEntryKind;
   readonly payload: Uint8Array;
 }
 
@@ -41,9 +41,9 @@ export interface ShardLog {
   /** The log takes ownership of the payloads. */
   append(payloads: readonly Uint8Array[]): AppendResult;
   /** Returns a committed entry that has not been applied yet. */
-  entry(index: number): LoggedEntry;
+  getEntry(index: number): ShardLogEntry;
   /** Reports that everything up to `index` is applied and will not be requested again. */
-  applied(index: number): void;
+  reportApplied(index: number): void;
   /**
    * Requests the index that must be applied before a linearizable read can be served. Returns false if that is not
    * possible now (not the owner, not ready, or too many reads). The result is delivered through `reads`.
@@ -57,7 +57,7 @@ export interface ShardLogEvents {
    * `context` may be served once `index` is applied. An undefined index means that the read was rejected and should be
    * retried on the new owner.
    */
-  readonly read: (context: number, index: number | undefined) => void;
+  readonly onRead: (context: number, index: number | undefined) => void;
   /** Called when this replica gains or loses leadership. Pending commands from an older term have an unknown outcome. */
-  readonly leadershipChanged: (leaderTerm: number) => void;
+  readonly onLeadershipChange: (leaderTerm: number) => void;
 }

@@ -63,7 +63,7 @@ describe('the stamp clock', () => {
   it('uses stamps found in the log as a lower bound', () => {
     const hands = new Hands();
     const clock = new StampClock(hands, fellNever);
-    clock.raise(hands.wall + 9999);
+    clock.observe(hands.wall + 9999);
     assert.equal(clock.now(), hands.wall + 9999);
     hands.pass(20_000);
     assert.equal(clock.now(), hands.wall);
@@ -75,7 +75,7 @@ describe('the stamp clock', () => {
     const clock = new StampClock(hands, (byMs) => fell.push(byMs));
     // A timestamp found in the log from the earlier run.
     const found = hands.wall + 2 * HOUR_MS;
-    clock.raise(found);
+    clock.observe(found);
     for (let seconds = 0; seconds < 60; seconds++) {
       assert.equal(clock.now(), found);
       assert.equal(clock.aheadMs, found - hands.wall);
@@ -85,7 +85,7 @@ describe('the stamp clock', () => {
     assert.equal(clock.aheadMs, 0);
     assert.deepEqual(fell, [2 * HOUR_MS - 60_000]);
     // In-flight entries with the old timestamps are applied only now.
-    clock.raise(found);
+    clock.observe(found);
     hands.pass(1000);
     assert.equal(clock.now(), hands.wall);
   });
@@ -94,18 +94,18 @@ describe('the stamp clock', () => {
     const hands = new Hands();
     const clock = new StampClock(hands, fellNever);
     // A timestamp found in the log before the other replicas have responded.
-    clock.raise(hands.wall + MONTH);
+    clock.observe(hands.wall + MONTH);
     for (let seconds = 0; seconds < 5; seconds++) {
-      clock.agreed(true);
+      clock.setAgreement(true);
       assert.equal(clock.now(), hands.wall);
-      clock.raise(hands.wall + MONTH + seconds);
-      clock.raise(hands.wall + 100);
+      clock.observe(hands.wall + MONTH + seconds);
+      clock.observe(hands.wall + 100);
       assert.ok(clock.now() <= hands.wall + 100);
       hands.pass(1000);
     }
     // No peers are reachable any more, so the log's timestamps apply again.
-    clock.agreed(false);
-    clock.raise(hands.wall + 2 * MONTH);
+    clock.setAgreement(false);
+    clock.observe(hands.wall + 2 * MONTH);
     assert.equal(clock.now(), hands.wall + 2 * MONTH);
   });
 

@@ -9,7 +9,7 @@
  * whose clock is ahead are ignored. LIMIT: when a single node restarts, it reads the highest timestamps from the log
  * again and has to wait another minute.
  */
-import { STAMPS_FALL_MS_MIN, type Clock } from '../../../core/clock.ts';
+import { CLOCK_CORRECTION_MS_MIN, type Clock } from '../../../core/clock.ts';
 
 const CLOCK_JUMP_MS = 500;
 export const CLOCK_CONFIRM_MS = 60_000;
@@ -18,7 +18,7 @@ const AGREED_MS = 5000;
 
 export class StampClock {
   readonly #clock: Clock;
-  readonly #fell: (byMs: number) => void;
+  readonly #onRewind: (byMs: number) => void;
   /** The offset between the wall clock and the monotonic clock that timestamps currently use. */
   #offset: number;
   /** A different offset, and the monotonic time at which it was first observed. */
@@ -27,15 +27,15 @@ export class StampClock {
   #aheadMs = 0;
   /** The monotonic time at which timestamps were first found to be far ahead of the wall clock. */
   #aheadSinceMs: number | undefined;
-  /** Timestamps up to this value came from a clock that has since been corrected, so `raise` ignores them. */
-  #voidMs = 0;
+  /** Timestamps up to this value came from a clock that has since been corrected, so `observe` ignores them. */
+  #invalidUntilMs = 0;
   /** Timestamps above this value come from an incorrect clock. */
   #highestMs = Infinity;
 
   /** `fell` is called when timestamps move back after a clock correction. */
   constructor(clock: Clock, fell: (byMs: number) => void) {
     this.#clock = clock;
-    this.#fell = fell;
+    this.#onRewind = fell;
     this.#offset = clock.nowMs() - clock.monotonicMs();
   }
 
@@ -55,51 +55,52 @@ export class StampClock {
   }
 
   /** Records the timestamp of a log entry. Later timestamps will not be lower, unless a clock correction moves them back. */
-  raise(timeMs: number): void {
-    if (timeMs > this.#last && timeMs > this.#voidMs && timeMs <= this.#highestMs)
+  observe(timeMs: number): void {
+    if (timeMs > this.#last && timeMs > this.#invalidUntilMs && timeMs <= this.#highestMs)
       this.#last = timeMs;
   }
 
   /** Reports whether a majority of nodes agree with this node's time. Call this about once per second. */
-  agreed(isAgreed: boolean): void {
+  setAgreement(isAgreed: boolean): void {
     this.#highestMs = Infinity;
     if (!isAgreed) return;
     const wallMs = this.#clock.nowMs();
     this.#highestMs = wallMs + AGREED_MS;
     this.#offset = wallMs - this.#clock.monotonicMs();
     this.#candidate = undefined;
-    if (this.#last - wallMs > CLOCK_JUMP_MS) this.#fallTo(wallMs);
+    if (this.#last - wallMs > CLOCK_JUMP_MS) this.#rewindTo(wallMs);
   }
 
   /** Returns the timestamp for all commands proposed in this event loop iteration. */
   now(): number {
     const monotonic = this.#clock.monotonicMs();
     const wallMs = this.#clock.nowMs();
-    this.#follow(wallMs - monotonic, monotonic);
-    if (this.#last - wallMs <= STAMPS_FALL_MS_MIN) this.#aheadSinceMs = undefined;
+    this.#trackOffset(wallMs - monotonic, monotonic);
+    if (this.#last - wallMs <= CLOCK_CORRECTION_MS_MIN) this.#aheadSinceMs = undefined;
     else this.#aheadSinceMs ??= monotonic;
     const clockMs = Math.floor(monotonic + this.#offset);
     if (clockMs > this.#last) this.#last = clockMs;
-    else if (this.#aheadSinceMs !== undefined) this.#fall(clockMs, monotonic - this.#aheadSinceMs);
+    else if (this.#aheadSinceMs !== undefined)
+      this.#rewindIfDue(clockMs, monotonic - this.#aheadSinceMs);
     this.#aheadMs = this.#last - clockMs;
     return this.#last;
   }
 
   /** Moves timestamps back if the wall clock has been behind them for a minute. */
-  #fall(clockMs: number, sinceMs: number): void {
+  #rewindIfDue(clockMs: number, sinceMs: number): void {
     const byMs = this.#last - clockMs;
-    if (sinceMs < CLOCK_CONFIRM_MS || byMs <= STAMPS_FALL_MS_MIN) return;
-    this.#fallTo(clockMs);
-    this.#fell(byMs);
+    if (sinceMs < CLOCK_CONFIRM_MS || byMs <= CLOCK_CORRECTION_MS_MIN) return;
+    this.#rewindTo(clockMs);
+    this.#onRewind(byMs);
   }
 
-  #fallTo(clockMs: number): void {
-    this.#voidMs = this.#last;
+  #rewindTo(clockMs: number): void {
+    this.#invalidUntilMs = this.#last;
     this.#last = clockMs;
     this.#aheadSinceMs = undefined;
   }
 
-  #follow(offset: number, monotonic: number): void {
+  #trackOffset(offset: number, monotonic: number): void {
     if (Math.abs(offset - this.#offset) <= CLOCK_JUMP_MS) {
       this.#offset = offset;
       this.#candidate = undefined;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { type LogFields, type Logger, SILENT } from '../../../core/observe.ts';
+import { type LogFields, type Logger, NOOP_LOGGER } from '../../../core/observe.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { TestNode } from '../testing/test-node.ts';
 
@@ -10,13 +10,13 @@ function recorder(): { readonly log: Logger; readonly lines: (LogFields & { mess
   const keep = (message: string, fields: LogFields = {}): void => {
     if (/leader|becomes/.test(message)) lines.push({ message, ...fields });
   };
-  return { lines, log: { ...SILENT, info: keep, warn: keep } };
+  return { lines, log: { ...NOOP_LOGGER, info: keep, warn: keep } };
 }
 
 describe('election logging', () => {
   it('writes one line at startup, regardless of the number of shards', async () => {
     const { log, lines } = recorder();
-    const node = await TestNode.started({ limits: { shards: 64 }, log });
+    const node = await TestNode.create({ limits: { shards: 64 }, log });
     await node.restart();
     const message = 'every shard has a leader';
     assert.deepEqual(lines, [
@@ -27,7 +27,7 @@ describe('election logging', () => {
 
   it('counts only the shards placed on the store', async () => {
     const { log, lines } = recorder();
-    const cluster = await TestCluster.started(5, { limits: { shards: 8 }, log });
+    const cluster = await TestCluster.create(5, { limits: { shards: 8 }, log });
     await cluster.advance(6000);
     const first = lines.filter(({ message }) => /shard/.test(message));
     assert.deepEqual(
@@ -39,9 +39,9 @@ describe('election logging', () => {
 
   it('writes a line for each later change, with its term and cause', async () => {
     const { log, lines } = recorder();
-    const cluster = await TestCluster.started(3, { limits: { shards: 1 }, log });
+    const cluster = await TestCluster.create(3, { limits: { shards: 1 }, log });
     await cluster.advance(100);
-    const [first] = cluster.leaders();
+    const [first] = cluster.getLeaders();
     assert.ok(first !== undefined);
     assert.equal(lines.length, 3);
     const { term } = cluster.node(first).store.units[0]?.log.status ?? { term: 0 };
@@ -49,7 +49,7 @@ describe('election logging', () => {
 
     cluster.away.add(first);
     await cluster.advance(1500);
-    const [second] = cluster.leaders();
+    const [second] = cluster.getLeaders();
     const lost = lines.find(({ message }) => message === 'becomes follower');
     assert.deepEqual([lost?.['term'], lost?.['cause']], [term, 'quorum-lost']);
     const [won, ...others] = lines.filter(({ message }) => message === 'becomes leader');

@@ -20,7 +20,7 @@ interface TransitionLogOptions {
 export class TransitionLog {
   readonly #options: TransitionLogOptions;
   /** During startup, the latest transition of each shard that has a leader. */
-  readonly #led = new Map<number, Transition>();
+  readonly #latest = new Map<number, Transition>();
   #isStarting = true;
   /** The number of shards that take part in elections on this store. */
   #shards = 0;
@@ -40,17 +40,17 @@ export class TransitionLog {
     this.#deadline?.cancel();
   }
 
-  readonly became = (shard: number, transition: Transition): void => {
+  readonly onTransition = (shard: number, transition: Transition): void => {
     if (!this.#isStarting) {
-      this.#tell(shard, transition);
+      this.#logTransition(shard, transition);
       return;
     }
-    if (transition.leader === 0) this.#led.delete(shard);
-    else this.#led.set(shard, transition);
-    if (this.#led.size === this.#shards) this.#summarize();
+    if (transition.leader === 0) this.#latest.delete(shard);
+    else this.#latest.set(shard, transition);
+    if (this.#latest.size === this.#shards) this.#summarize();
   };
 
-  #tell(shard: number, { role, term, leader, cause, from }: Transition): void {
+  #logTransition(shard: number, { role, term, leader, cause, from }: Transition): void {
     const { log } = this.#options;
     const fields = { shard, term, cause, from: from || undefined, leader: leader || undefined };
     // An isolated replica keeps repeating pre-votes with no effect, so log them at debug level.
@@ -63,8 +63,8 @@ export class TransitionLog {
     this.#isStarting = false;
     const { log } = this.#options;
     const shards = this.#shards;
-    const led = [...this.#led.values()];
-    this.#led.clear();
+    const led = [...this.#latest.values()];
+    this.#latest.clear();
     const leads = led.filter(({ role }) => role === 'leader').length;
     const term = led.reduce((highest, transition) => Math.max(highest, transition.term), 0);
     const fields = { leads, follows: led.length - leads, term };

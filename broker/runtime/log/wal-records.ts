@@ -4,12 +4,12 @@
  *
  * The first byte distinguishes a claim from a command: commands start with their version (1).
  */
-import { EMPTY, readU53, viewOf, writeU53 } from '../../../core/bytes.ts';
+import { EMPTY, readU53, toDataView, writeU53 } from '../../../core/bytes.ts';
 import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 import {
   RECORD_KIND,
-  type ShardRemains,
+  type RecoveredShard,
   type WalRecord,
 } from '../../../storage-engine/contract.ts';
 import type { FrameWriter } from '../../../storage-engine/wal/frame.ts';
@@ -20,10 +20,10 @@ export const CLAIM_VERSION = 0xc1;
 const VOTE_BYTES = 8;
 
 /** Returns the payload of a leader's first entry in its term, which contains the leader's ID. */
-export function claimPayload(id: ReplicaId): Uint8Array {
+export function encodeClaim(id: ReplicaId): Uint8Array {
   const payload = new Uint8Array(16);
   payload[0] = CLAIM_VERSION;
-  writeU53(viewOf(payload), 8, id);
+  writeU53(toDataView(payload), 8, id);
   return payload;
 }
 
@@ -32,7 +32,7 @@ export function packEffects(shard: number, effects: Effects, frame: FrameWriter)
   const { hard } = effects;
   if (hard !== undefined) {
     const vote = new Uint8Array(VOTE_BYTES);
-    writeU53(viewOf(vote), 0, hard.vote);
+    writeU53(toDataView(vote), 0, hard.vote);
     frame.add(RECORD_KIND.hardState, shard, { term: hard.term, index: hard.commit }, vote);
   }
   if (effects.truncateTo !== undefined)
@@ -48,9 +48,9 @@ export function packEffects(shard: number, effects: Effects, frame: FrameWriter)
 /** Restores a replica from the state store and the WAL. `at` is the last entry reflected in the stored state. */
 export function restoreReplica(
   at: SnapshotDescriptor,
-  remains: ShardRemains | undefined,
+  remains: RecoveredShard | undefined,
 ): RestoredReplica {
-  const entries = (remains?.log ?? []).filter((record) => record.index > at.index).map(entryOf);
+  const entries = (remains?.log ?? []).filter((record) => record.index > at.index).map(toEntry);
   const first = entries[0];
   invariant(
     first === undefined || first.index === at.index + 1,
@@ -72,7 +72,7 @@ export function restoreReplica(
 function readHardState(record: WalRecord | undefined, at: SnapshotDescriptor): HardState {
   if (record === undefined) return { term: at.term, vote: 0 as ReplicaId, commit: at.index };
   invariant(record.payload.length === VOTE_BYTES, 'store.vote-length');
-  const vote = readU53(viewOf(record.payload), 0) as ReplicaId;
+  const vote = readU53(toDataView(record.payload), 0) as ReplicaId;
   const isOld = record.term < at.term;
   return {
     term: Math.max(record.term, at.term) as Term,
@@ -81,11 +81,16 @@ function readHardState(record: WalRecord | undefined, at: SnapshotDescriptor): H
   };
 }
 
-export function entryOf(record: WalRecord): Entry {
-  return { term: record.term, index: record.index, kind: kindOf(record), payload: record.payload };
+export function toEntry(record: WalRecord): Entry {
+  return {
+    term: record.term,
+    index: record.index,
+    kind: getEntryKind(record),
+    payload: record.payload,
+  };
 }
 
-function kindOf(record: WalRecord): EntryKind {
+function getEntryKind(record: WalRecord): EntryKind {
   if (record.kind === RECORD_KIND.config) return 'config';
   invariant(record.kind === RECORD_KIND.entry, 'store.log-record-kind', { kind: record.kind });
   return record.payload[0] === CLAIM_VERSION ? 'claim' : 'command';

@@ -13,11 +13,11 @@ import { LEADERS_FLAG } from '../../../core/record-flags.ts';
  */
 const DRAINED_MS = 5000;
 
-export class LeaderWishes {
+export class LeaderPreferences {
   readonly #clock: Clock;
   /** The time at which each peer last reported that it is drained. */
   readonly #drained = new Map<ReplicaId, number>();
-  readonly #kept = new Set<number>();
+  readonly #pinned = new Set<number>();
   /** Whether this store is drained. */
   isDrained = false;
   /** Whether this store's clock is wrong, which would make its timestamps wrong too. */
@@ -29,9 +29,9 @@ export class LeaderWishes {
     this.#clock = clock;
   }
 
-  heard(from: ReplicaId, flags: number, shard: number): void {
+  onAnnouncement(from: ReplicaId, flags: number, shard: number): void {
     if (flags === LEADERS_FLAG.drained) this.#drained.set(from, this.#clock.monotonicMs());
-    else if (flags === LEADERS_FLAG.keep) this.#kept.add(shard);
+    else if (flags === LEADERS_FLAG.keep) this.#pinned.add(shard);
   }
 
   get leadsNothing(): boolean {
@@ -39,16 +39,16 @@ export class LeaderWishes {
   }
 
   /** Whether the given store can accept leadership of shards. */
-  mayLead(replica: ReplicaId): boolean {
+  canLead(replica: ReplicaId): boolean {
     return this.#clock.monotonicMs() - (this.#drained.get(replica) ?? -Infinity) > DRAINED_MS;
   }
 
-  isKept(shard: number): boolean {
-    return this.#kept.has(shard);
+  isPinned(shard: number): boolean {
+    return this.#pinned.has(shard);
   }
 
   /** Called when the shard has been handed over to another store. */
-  released(shard: number): void {
-    this.#kept.delete(shard);
+  unpin(shard: number): void {
+    this.#pinned.delete(shard);
   }
 }

@@ -1,25 +1,25 @@
 /** Hands over leadership before a store stops, and balances leadership across healthy stores. */
 import type { FollowerStatus, Status } from '../../consensus/contract.ts';
-import type { Places } from '../../placement/replica-places.ts';
+import type { Placement } from '../../placement/replica-places.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
-import type { LeaderWishes } from './leader-wishes.ts';
+import type { LeaderPreferences } from './leader-wishes.ts';
 
 /** The number of successful health checks, one second apart, before a store that has rejoined becomes a leader again. */
-const WELL_LOOKS = 10;
+const HEALTHY_CHECKS = 10;
 
 /**
  * Offers leadership of each shard that this store leads to the shard's most up-to-date voter. A drained voter is chosen
  * only if this store is shutting down. Returns the number of shards that this store leads.
  */
-export function handOver(units: readonly ShardUnit[], wishes: LeaderWishes): number {
+export function handOverLeadership(units: readonly ShardUnit[], wishes: LeaderPreferences): number {
   let led = 0;
   for (const { shard, log } of units) {
     if (!shard.isLeading || shard.isStopped) continue;
     const { status } = log;
-    const heirs = status.followers.filter((follower) => isWell(follower, status));
-    const willing = heirs.filter(({ id }) => wishes.mayLead(id));
-    const asked = willing.length > 0 || wishes.leadsNothing ? willing : heirs;
-    const [heir] = asked.toSorted((a, b) => b.match - a.match);
+    const heirs = status.followers.filter((follower) => isHealthy(follower, status));
+    const willing = heirs.filter(({ id }) => wishes.canLead(id));
+    const candidates = willing.length > 0 || wishes.leadsNothing ? willing : heirs;
+    const [heir] = candidates.toSorted((a, b) => b.match - a.match);
     if (heir === undefined) continue;
     led++;
     if (status.transferee === 0) log.transferLeader(heir.id);
@@ -32,13 +32,17 @@ export function handOver(units: readonly ShardUnit[], wishes: LeaderWishes): num
  * that is no longer in the placement transfers leadership to any node in the placement. Each check moves one shard to
  * its preferred leader.
  */
-export class LeaderBalance {
-  readonly #looks = new Map<number, number>();
+export class LeaderBalancer {
+  readonly #healthyChecks = new Map<number, number>();
 
-  look(units: readonly ShardUnit[], places: readonly Places[], wishes: LeaderWishes): void {
+  rebalance(
+    units: readonly ShardUnit[],
+    places: readonly Placement[],
+    wishes: LeaderPreferences,
+  ): void {
     for (const { shard, log } of units) {
       if (!shard.isServing) {
-        this.#looks.delete(shard.shard);
+        this.#healthyChecks.delete(shard.shard);
         continue;
       }
       const { status } = log;
@@ -46,13 +50,13 @@ export class LeaderBalance {
       const hasPlace = own.includes(status.id);
       const heirs = hasPlace ? own.slice(0, 1) : own;
       const heir = status.followers.find(
-        (one) => heirs.includes(one.id) && isWell(one, status) && wishes.mayLead(one.id),
+        (one) => heirs.includes(one.id) && isHealthy(one, status) && wishes.canLead(one.id),
       );
-      const mayMove = heir !== undefined && !(hasPlace && wishes.isKept(shard.shard));
-      const looks = mayMove ? (this.#looks.get(shard.shard) ?? 0) + 1 : 0;
-      this.#looks.set(shard.shard, looks);
-      if (heir === undefined || looks < WELL_LOOKS) continue;
-      this.#looks.set(shard.shard, 0);
+      const mayMove = heir !== undefined && !(hasPlace && wishes.isPinned(shard.shard));
+      const checks = mayMove ? (this.#healthyChecks.get(shard.shard) ?? 0) + 1 : 0;
+      this.#healthyChecks.set(shard.shard, checks);
+      if (heir === undefined || checks < HEALTHY_CHECKS) continue;
+      this.#healthyChecks.set(shard.shard, 0);
       log.transferLeader(heir.id);
       return;
     }
@@ -60,7 +64,7 @@ export class LeaderBalance {
 }
 
 /** Whether the follower is a voter that is keeping up. */
-export function isWell(
+export function isHealthy(
   { id, state, isActive }: FollowerStatus,
   { configuration }: Status,
 ): boolean {

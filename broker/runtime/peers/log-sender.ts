@@ -8,10 +8,10 @@ import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
 import type { CommittedLog, CommittedRun } from '../../../storage-engine/contract.ts';
 import type { FollowerStatus } from '../../consensus/contract.ts';
 import type { AppendRequest, Entry } from '../../consensus/message.ts';
-import { entryOf } from '../log/wal-records.ts';
+import { toEntry } from '../log/wal-records.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 
-export interface LogSenderParts {
+export interface LogSenderOptions {
   readonly to: ReplicaId;
   /** The shards led by this store for which the replica needs entries that are no longer in memory. */
   readonly units: readonly ShardUnit[];
@@ -33,9 +33,9 @@ const REST_SHARE = 0.5;
  * data that was read had to be sent.
  */
 const REST_MS_MIN = 10;
-const LOOK_MS = 2;
+const POLL_MS = 2;
 /** The interval at which the log is polled for newly written entries. */
-const END_LOOK_MS = 20;
+const TAIL_POLL_MS = 20;
 const APPEND_BYTES: number = 1024 * 1024;
 const LEARN_MS = 250;
 /** If entries are not acknowledged within this time, either they were lost or the replica was overloaded. */
@@ -44,13 +44,13 @@ const SILENCE_MS = 3000;
 const NOWHERE = { term: 0 as Term, index: 0 as Index };
 
 export class LogSender {
-  readonly #parts: LogSenderParts;
+  readonly #options: LogSenderOptions;
   #isEnded = false;
-  #heardMs = 0;
+  #lastProgressMs = 0;
   bytes = 0;
 
-  constructor(parts: LogSenderParts) {
-    this.#parts = parts;
+  constructor(options: LogSenderOptions) {
+    this.#options = options;
   }
 
   /**
@@ -58,26 +58,30 @@ export class LogSender {
    * shards whose on-disk log does not go back far enough, which need a state transfer.
    */
   async run(): Promise<ReadonlySet<number>> {
-    const { units, openLog } = this.#parts;
-    this.#heard();
-    await this.#learn();
-    const after = new Map(this.#lacking().map(([{ shard }, { match }]) => [shard.shard, match]));
+    const { units, openLog } = this.#options;
+    this.#recordProgress();
+    await this.#probePositions();
+    const after = new Map(
+      this.#getLaggingShards().map(([{ shard }, { match }]) => [shard.shard, match]),
+    );
     const log = await openLog(after);
     const read = new Map(units.map((unit) => [unit.shard.shard, unit]));
-    while (this.#lacking().some(([{ shard }]) => !log.missing.has(shard.shard))) {
-      if (this.#isOver) break;
+    while (this.#getLaggingShards().some(([{ shard }]) => !log.missing.has(shard.shard))) {
+      if (this.#shouldStop) break;
       const startedMs = this.#nowMs;
-      const runs = await log.next(new Map(units.map((unit) => [unit.shard.shard, floorOf(unit)])));
+      const runs = await log.next(
+        new Map(units.map((unit) => [unit.shard.shard, getFloorIndex(unit)])),
+      );
       if (runs === undefined) {
-        await this.#pause(END_LOOK_MS);
+        await this.#sleep(TAIL_POLL_MS);
         continue;
       }
-      this.#heard();
-      const bytes = runs.reduce((sum, run) => sum + bytesOf(run), 0);
+      this.#recordProgress();
+      const bytes = runs.reduce((sum, run) => sum + countBytes(run), 0);
       this.bytes += bytes;
       await this.#deliver(runs, read);
       const tookMs = this.#nowMs - startedMs;
-      await this.#pause(Math.max(REST_MS_MIN, REST_SHARE * tookMs, bytes / BYTES_PER_MS - tookMs));
+      await this.#sleep(Math.max(REST_MS_MIN, REST_SHARE * tookMs, bytes / BYTES_PER_MS - tookMs));
     }
     return log.missing;
   }
@@ -90,11 +94,11 @@ export class LogSender {
    * If an append starts below a replica's commit index, the replica responds with that index. The replica's log matches
    * the leader's up to that point.
    */
-  async #learn(): Promise<void> {
-    for (const [unit] of this.#lacking()) this.#send(unit, NOWHERE, []);
+  async #probePositions(): Promise<void> {
+    for (const [unit] of this.#getLaggingShards()) this.#send(unit, NOWHERE, []);
     const untilMs = this.#nowMs + LEARN_MS;
-    while (this.#nowMs < untilMs && this.#lacking().some(([, { match }]) => match === 0))
-      await this.#pause(LOOK_MS);
+    while (this.#nowMs < untilMs && this.#getLaggingShards().some(([, { match }]) => match === 0))
+      await this.#sleep(POLL_MS);
   }
 
   /** Resends unacknowledged entries until all are acknowledged or the replica no longer needs them. */
@@ -104,27 +108,30 @@ export class LogSender {
   ): Promise<void> {
     let left = runs;
     let matched = -1;
-    for (let sentMs = -Infinity; !this.#isOver; ) {
-      left = left.filter((run) => this.#lacks(units.get(run.shard), run));
+    for (let sentMs = -Infinity; !this.#shouldStop; ) {
+      left = left.filter((run) => this.#needsRun(units.get(run.shard), run));
       if (left.length === 0) return;
-      const sum = left.reduce((all, run) => all + (this.#matchOf(units.get(run.shard)) ?? 0), 0);
-      if (sum !== matched) this.#heard();
+      const sum = left.reduce(
+        (all, run) => all + (this.#getMatchIndex(units.get(run.shard)) ?? 0),
+        0,
+      );
+      if (sum !== matched) this.#recordProgress();
       matched = sum;
       if (this.#nowMs - sentMs >= AGAIN_MS) {
         sentMs = this.#nowMs;
         for (const run of left) this.#sendRun(units.get(run.shard), run);
       }
-      await this.#pause(LOOK_MS);
+      await this.#sleep(POLL_MS);
     }
   }
 
-  #lacks(unit: ShardUnit | undefined, { records }: CommittedRun): boolean {
-    const match = this.#matchOf(unit);
+  #needsRun(unit: ShardUnit | undefined, { records }: CommittedRun): boolean {
+    const match = this.#getMatchIndex(unit);
     return match !== undefined && match < (records.at(-1)?.index ?? 0);
   }
 
   #sendRun(unit: ShardUnit | undefined, { previous, records }: CommittedRun): void {
-    const match = this.#matchOf(unit);
+    const match = this.#getMatchIndex(unit);
     if (unit === undefined || match === undefined) return;
     // A replica ignores an append that starts below its commit index.
     const from = records.findLastIndex(({ index }) => index <= match) + 1;
@@ -132,7 +139,7 @@ export class LogSender {
     let bytes = 0;
     for (const [i, record] of records.entries()) {
       if (i < from) continue;
-      entries.push(entryOf(record));
+      entries.push(toEntry(record));
       bytes += record.payload.length;
       // The store may have written more in one event loop iteration than fits in one message.
       if (bytes < APPEND_BYTES && i < records.length - 1) continue;
@@ -149,37 +156,37 @@ export class LogSender {
   ): void {
     const { id: from, role, term, commit } = log.status;
     if (role !== 'leader') return;
-    const { to } = this.#parts;
+    const { to } = this.#options;
     const { index: previousIndex, term: previousTerm } = previous;
     const place = { previousIndex, previousTerm, entries, commit };
-    this.#parts.send(shard.shard, { kind: 'append', from, to, term, ...place });
+    this.#options.send(shard.shard, { kind: 'append', from, to, term, ...place });
   }
 
-  #lacking(): readonly (readonly [ShardUnit, FollowerStatus])[] {
-    return this.#parts.units.flatMap((unit) => {
-      const follower = lackingFollower(unit, this.#parts.to);
+  #getLaggingShards(): readonly (readonly [ShardUnit, FollowerStatus])[] {
+    return this.#options.units.flatMap((unit) => {
+      const follower = findLaggingFollower(unit, this.#options.to);
       return follower === undefined ? [] : [[unit, follower] as const];
     });
   }
 
-  #matchOf(unit: ShardUnit | undefined): number | undefined {
-    return unit === undefined ? undefined : lackingFollower(unit, this.#parts.to)?.match;
+  #getMatchIndex(unit: ShardUnit | undefined): number | undefined {
+    return unit === undefined ? undefined : findLaggingFollower(unit, this.#options.to)?.match;
   }
 
-  get #isOver(): boolean {
-    return this.#isEnded || this.#nowMs - this.#heardMs > SILENCE_MS;
+  get #shouldStop(): boolean {
+    return this.#isEnded || this.#nowMs - this.#lastProgressMs > SILENCE_MS;
   }
 
-  #heard(): void {
-    this.#heardMs = this.#nowMs;
+  #recordProgress(): void {
+    this.#lastProgressMs = this.#nowMs;
   }
 
   get #nowMs(): number {
-    return this.#parts.clock.monotonicMs();
+    return this.#options.clock.monotonicMs();
   }
 
-  async #pause(ms: number): Promise<void> {
-    if (ms > 0) await new Promise<void>((done) => void this.#parts.timers.after(ms, done));
+  async #sleep(ms: number): Promise<void> {
+    if (ms > 0) await new Promise<void>((done) => void this.#options.timers.after(ms, done));
   }
 }
 
@@ -187,15 +194,15 @@ export class LogSender {
  * Returns the leader's status for the replica, or undefined if this store is no longer the leader or all the missing
  * entries are in memory.
  */
-export function lackingFollower({ log }: ShardUnit, to: ReplicaId): FollowerStatus | undefined {
+export function findLaggingFollower({ log }: ShardUnit, to: ReplicaId): FollowerStatus | undefined {
   return log.status.followers.find(({ id, state }) => id === to && state === 'snapshot');
 }
 
 /** Returns the index through which the log is committed, durable and no longer in memory. */
-function floorOf({ log }: ShardUnit): number {
+function getFloorIndex({ log }: ShardUnit): number {
   return log.status.first - 1;
 }
 
-function bytesOf({ records }: CommittedRun): number {
+function countBytes({ records }: CommittedRun): number {
   return records.reduce((sum, { payload }) => sum + payload.length, 0);
 }

@@ -10,9 +10,9 @@ import type { Tasks } from '../../../core/tasks.ts';
 import type { AppendRequest } from '../../consensus/message.ts';
 import type { StoreStorage } from '../store-options.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
-import { LogSender, lackingFollower } from './log-sender.ts';
+import { LogSender, findLaggingFollower } from './log-sender.ts';
 
-export interface LogTransfersParts {
+export interface LogTransfersDependencies {
   readonly units: readonly ShardUnit[];
   readonly openLog: StoreStorage['openLog'];
   readonly tasks: Tasks;
@@ -26,9 +26,9 @@ export interface LogTransfersParts {
 const GATHER_MS = 150;
 
 export class LogTransfers {
-  readonly #parts: LogTransfersParts;
+  readonly #deps: LogTransfersDependencies;
   /** The replica that is currently being served or is about to be served. */
-  #to: ReplicaId | undefined;
+  #target: ReplicaId | undefined;
   #shards = new Set<number>();
   #sender: LogSender | undefined;
   #isStopped = false;
@@ -36,8 +36,8 @@ export class LogTransfers {
   readonly #tooOld = new Map<string, string>();
   #sentBytes = 0;
 
-  constructor(parts: LogTransfersParts) {
-    this.#parts = parts;
+  constructor(deps: LogTransfersDependencies) {
+    this.#deps = deps;
   }
 
   get sentBytes(): number {
@@ -53,44 +53,44 @@ export class LogTransfers {
   }
 
   /** Returns false if the replica needs a state transfer. */
-  wanted(unit: ShardUnit, to: ReplicaId): boolean {
+  request(unit: ShardUnit, to: ReplicaId): boolean {
     const { shard } = unit.shard;
-    const place = placeOf(unit, to);
+    const place = getPosition(unit, to);
     if (place !== undefined && this.#tooOld.get(`${to} ${shard}`) === place) return false;
-    const isLate = this.#sender !== undefined || (this.#to ?? to) !== to;
+    const isLate = this.#sender !== undefined || (this.#target ?? to) !== to;
     if (isLate || this.#isStopped) {
-      unit.log.stateSent(to, false);
+      unit.log.onStateSent(to, false);
       return true;
     }
     this.#shards.add(shard);
-    if (this.#to === undefined) {
-      this.#to = to;
-      this.#parts.timers.after(GATHER_MS, () => this.#begin(to));
+    if (this.#target === undefined) {
+      this.#target = to;
+      this.#deps.timers.after(GATHER_MS, () => this.#begin(to));
     }
     return true;
   }
 
   #begin(to: ReplicaId): void {
-    const { units, tasks } = this.#parts;
+    const { units, tasks } = this.#deps;
     const wanted = units.filter(({ shard }) => this.#shards.has(shard.shard));
     try {
       tasks.run('store.send-log', () => this.#run(to, wanted));
     } catch {
       // Too many tasks are running. Raft will repeat the request for this replica.
-      this.#done(to, wanted);
+      this.#finish(to, wanted);
     }
   }
 
   async #run(to: ReplicaId, units: readonly ShardUnit[]): Promise<void> {
-    const { log, clock, sendEntries: send } = this.#parts;
-    const sender = new LogSender({ ...this.#parts, to, units, send });
+    const { log, clock, sendEntries: send } = this.#deps;
+    const sender = new LogSender({ ...this.#deps, to, units, send });
     this.#sender = sender;
     const startedMs = clock.monotonicMs();
     try {
       if (this.#isStopped) return;
       const tooOld = await sender.run();
       for (const unit of units) {
-        const place = placeOf(unit, to);
+        const place = getPosition(unit, to);
         const { shard } = unit.shard;
         if (tooOld.has(shard) && place !== undefined) this.#tooOld.set(`${to} ${shard}`, place);
       }
@@ -100,27 +100,27 @@ export class LogTransfers {
         cause: String(error),
       });
       for (const unit of units) {
-        const place = placeOf(unit, to);
+        const place = getPosition(unit, to);
         if (place !== undefined) this.#tooOld.set(`${to} ${unit.shard.shard}`, place);
       }
     } finally {
       this.#sentBytes += sender.bytes;
       this.#sender = undefined;
-      this.#done(to, units);
+      this.#finish(to, units);
     }
     const ms = Math.round(clock.monotonicMs() - startedMs);
     log.info('sent missing entries to a replica', { to, bytes: sender.bytes, ms });
   }
 
-  #done(to: ReplicaId, units: readonly ShardUnit[]): void {
-    this.#to = undefined;
+  #finish(to: ReplicaId, units: readonly ShardUnit[]): void {
+    this.#target = undefined;
     this.#shards = new Set();
-    for (const { log } of units) log.stateSent(to, false);
+    for (const { log } of units) log.onStateSent(to, false);
   }
 }
 
 /** Returns the replica's position as known to this leader, or undefined if all entries that the replica needs are in memory. */
-function placeOf(unit: ShardUnit, to: ReplicaId): string | undefined {
-  const match = lackingFollower(unit, to)?.match;
+function getPosition(unit: ShardUnit, to: ReplicaId): string | undefined {
+  const match = findLaggingFollower(unit, to)?.match;
   return match === undefined ? undefined : `${unit.log.leaderTerm} ${match}`;
 }

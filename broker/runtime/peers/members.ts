@@ -14,11 +14,11 @@ import type { ReplicaId } from '../../../core/ids.ts';
 import { LEADERS_FLAG } from '../../../core/record-flags.ts';
 import type { ConfigurationTarget } from '../../consensus/contract.ts';
 import type { Configuration } from '../../consensus/message.ts';
-import type { Places } from '../../placement/replica-places.ts';
+import type { Placement } from '../../placement/replica-places.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 
 /** A store's announcement about shard placement. */
-export interface PlacesRecord {
+export interface PlacementRecord {
   readonly peer: ReplicaId;
   /** A combination of LEADERS_FLAG values. */
   readonly flags: number;
@@ -27,76 +27,76 @@ export interface PlacesRecord {
   readonly checksum: number;
 }
 
-interface MembersParts {
+interface MembersOptions {
   readonly replica: ReplicaId;
   readonly nodes: readonly ReplicaId[];
-  readonly places: readonly Places[];
-  readonly send: (record: PlacesRecord) => void;
+  readonly places: readonly Placement[];
+  readonly send: (record: PlacementRecord) => void;
 }
 
 /** How long to wait for a node that was using a different node list when it went down. */
-const RESTART_LOOKS_MAX = 300;
+const RESTART_CHECKS_MAX = 300;
 
 export class Members {
-  readonly #parts: MembersParts;
+  readonly #options: MembersOptions;
   readonly #others: readonly ReplicaId[];
   readonly #checksum: number;
   /** Each node's placement checksum, and the number of the check during which the node last reported it. */
-  readonly #heard = new Map<ReplicaId, { readonly checksum: number; readonly look: number }>();
-  #looks = 0;
+  readonly #lastSeen = new Map<ReplicaId, { readonly checksum: number; readonly look: number }>();
+  #checks = 0;
 
-  constructor(parts: MembersParts) {
-    this.#parts = parts;
-    this.#others = parts.nodes.filter((node) => node !== parts.replica);
-    this.#checksum = crc32(JSON.stringify(parts.places));
+  constructor(options: MembersOptions) {
+    this.#options = options;
+    this.#others = options.nodes.filter((node) => node !== options.replica);
+    this.#checksum = crc32(JSON.stringify(options.places));
   }
 
-  heard({ peer, flags, checksum }: PlacesRecord): void {
-    if (flags === LEADERS_FLAG.places) this.#heard.set(peer, { checksum, look: this.#looks });
+  onAnnouncement({ peer, flags, checksum }: PlacementRecord): void {
+    if (flags === LEADERS_FLAG.places) this.#lastSeen.set(peer, { checksum, look: this.#checks });
   }
 
   /** Called once per second. */
-  look(units: readonly ShardUnit[]): void {
-    this.#looks++;
-    for (const peer of this.#others) this.#tell(peer, LEADERS_FLAG.places);
+  check(units: readonly ShardUnit[]): void {
+    this.#checks++;
+    for (const peer of this.#others) this.#announce(peer, LEADERS_FLAG.places);
     for (const unit of units) {
       if (!unit.shard.isServing) continue;
-      if (!this.#isDisputed || this.#hasLostVoter(unit)) this.#align(unit);
-      this.tellLeader(unit);
+      if (!this.#isDisputed || this.#hasLostVoter(unit)) this.#reconcile(unit);
+      this.announceLeader(unit);
     }
   }
 
   /** Announces the shard's leader to stores that do not have a replica of the shard. */
-  tellLeader({ shard: { shard }, log }: ShardUnit): void {
+  announceLeader({ shard: { shard }, log }: ShardUnit): void {
     const { leaderTerm } = log;
     const isAgreed = this.#isAgreed;
     for (const peer of this.#others) {
-      const isMember = this.#placesOf(shard).includes(peer) || log.hasMember(peer);
+      const isMember = this.#getPlacement(shard).includes(peer) || log.hasMember(peer);
       const flags = isMember || !isAgreed ? LEADERS_FLAG.leads : LEADERS_FLAG.leadsWithoutYou;
-      this.#tell(peer, flags, shard, leaderTerm);
+      this.#announce(peer, flags, shard, leaderTerm);
     }
   }
 
-  #align({ shard: { shard }, log }: ShardUnit): void {
-    const { replica, nodes } = this.#parts;
+  #reconcile({ shard: { shard }, log }: ShardUnit): void {
+    const { replica, nodes } = this.#options;
     const { configuration } = log.status;
-    const places = this.#placesOf(shard);
+    const places = this.#getPlacement(shard);
     // A leader that is not in the placement remains a voter until it has transferred leadership (leaders.ts).
     const staying = configuration.voters.filter(
       (id) => id === replica || (nodes.includes(id) && !this.#isAgreed),
     );
-    const target = nextStep(configuration, [...new Set([...places, ...staying])]);
+    const target = computeNextStep(configuration, [...new Set([...places, ...staying])]);
     if (target !== undefined) log.reconfigure(target);
   }
 
   get #isAgreed(): boolean {
-    return this.#others.every((node) => this.#heard.get(node)?.checksum === this.#checksum);
+    return this.#others.every((node) => this.#lastSeen.get(node)?.checksum === this.#checksum);
   }
 
   get #isDisputed(): boolean {
     return this.#others.some((node) => {
-      const { checksum = this.#checksum, look = 0 } = this.#heard.get(node) ?? {};
-      return checksum !== this.#checksum && this.#looks - look < RESTART_LOOKS_MAX;
+      const { checksum = this.#checksum, look = 0 } = this.#lastSeen.get(node) ?? {};
+      return checksum !== this.#checksum && this.#checks - look < RESTART_CHECKS_MAX;
     });
   }
 
@@ -108,17 +108,17 @@ export class Members {
     return log.status.followers.some(({ id, isActive }) => !isActive && !this.#others.includes(id));
   }
 
-  #placesOf(shard: number): Places {
-    return this.#parts.places[shard] ?? [];
+  #getPlacement(shard: number): Placement {
+    return this.#options.places[shard] ?? [];
   }
 
-  #tell(peer: ReplicaId, flags: number, shard = 0, term = 0): void {
-    this.#parts.send({ peer, flags, shard, term, checksum: this.#checksum });
+  #announce(peer: ReplicaId, flags: number, shard = 0, term = 0): void {
+    this.#options.send({ peer, flags, shard, term, checksum: this.#checksum });
   }
 }
 
 /** Returns undefined if the membership already matches the target or is changing to it. */
-export function nextStep(
+export function computeNextStep(
   { voters, outgoing, learners }: Configuration,
   wanted: readonly ReplicaId[],
 ): ConfigurationTarget | undefined {

@@ -6,7 +6,7 @@ import type { Clock } from '../../../core/clock.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
 
-export interface PeerClocksParts {
+export interface PeerClocksOptions {
   readonly replica: ReplicaId;
   /** The number of nodes, including this one. */
   readonly nodes: number;
@@ -17,56 +17,56 @@ export interface PeerClocksParts {
 /** Two clocks that differ by more than this cannot both be correct. */
 export const CLOCKS_DIFFER_MS = 500;
 /** Message delays make a peer's clock appear to be behind, so the highest of this many samples is used. */
-const HEARD_MAX = 5;
+const SAMPLES_MAX = 5;
 /** A node that has been silent for this long is ignored. */
 const FRESH_MS = 10_000;
 const THERE_MS = 2500;
 const WARN_MS = 60_000;
 
-interface Heard {
+interface ClockSamples {
   atMs: number;
   /** The offsets between that node's wall clock and the local monotonic clock. */
   readonly offsets: number[];
 }
 
 export class PeerClocks {
-  readonly #parts: PeerClocksParts;
-  readonly #heard = new Map<ReplicaId, Heard>();
+  readonly #options: PeerClocksOptions;
+  readonly #samples = new Map<ReplicaId, ClockSamples>();
   #warnedMs = -Infinity;
   /** True if a majority of clocks disagree with the local clock, in which case this node must not be a leader. */
   isOff = false;
   /** True if a majority of clocks agree with this one. */
   isRight = false;
 
-  constructor(parts: PeerClocksParts) {
-    this.#parts = parts;
+  constructor(options: PeerClocksOptions) {
+    this.#options = options;
   }
 
-  heard(from: ReplicaId, wallMs: number): void {
-    const atMs = this.#parts.clock.monotonicMs();
-    const { offsets } = this.#heard.get(from) ?? { offsets: [] };
-    this.#heard.set(from, { atMs, offsets: [wallMs - atMs, ...offsets].slice(0, HEARD_MAX) });
+  addSample(from: ReplicaId, wallMs: number): void {
+    const atMs = this.#options.clock.monotonicMs();
+    const { offsets } = this.#samples.get(from) ?? { offsets: [] };
+    this.#samples.set(from, { atMs, offsets: [wallMs - atMs, ...offsets].slice(0, SAMPLES_MAX) });
   }
 
   /** Whether the given node has ever reported its time. */
-  knows(replica: ReplicaId): boolean {
-    return this.#heard.has(replica);
+  hasSamples(replica: ReplicaId): boolean {
+    return this.#samples.has(replica);
   }
 
   /** Whether a majority of nodes, including this one, have reported their time in the last few seconds. */
   get hearsMost(): boolean {
-    const { clock, nodes } = this.#parts;
+    const { clock, nodes } = this.#options;
     const nowMs = clock.monotonicMs();
-    const heard = [...this.#heard.values()].filter(({ atMs }) => nowMs - atMs < THERE_MS);
-    return (heard.length + 1) * 2 > nodes;
+    const recent = [...this.#samples.values()].filter(({ atMs }) => nowMs - atMs < THERE_MS);
+    return (recent.length + 1) * 2 > nodes;
   }
 
   /** Checks this clock against the recent samples. */
-  look(): void {
-    const { clock, nodes } = this.#parts;
+  check(): void {
+    const { clock, nodes } = this.#options;
     const atMs = clock.monotonicMs();
     const own = clock.nowMs() - atMs;
-    const others = [...this.#heard.values()].filter((one) => atMs - one.atMs < FRESH_MS);
+    const others = [...this.#samples.values()].filter((one) => atMs - one.atMs < FRESH_MS);
     const aheadMs = others.map(({ offsets }) => own - Math.max(...offsets));
     const alike = aheadMs.filter((ms) => Math.abs(ms) <= CLOCKS_DIFFER_MS).length + 1;
     this.isRight = alike * 2 > nodes;
@@ -76,7 +76,7 @@ export class PeerClocks {
   }
 
   #warn(aheadMs: number, atMs: number): void {
-    const { log, replica: node } = this.#parts;
+    const { log, replica: node } = this.#options;
     if (atMs - this.#warnedMs < WARN_MS) return;
     this.#warnedMs = atMs;
     if (this.isOff)

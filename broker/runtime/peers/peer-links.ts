@@ -5,13 +5,13 @@
  */
 import type { Timers } from '../../../core/clock.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
-import { LastingLink } from '../../../core/lasting-link.ts';
+import { ReconnectingLink } from '../../../core/lasting-link.ts';
 import type { Link } from '../../../core/link.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { RECORD, type RecordHeader } from '../../../core/record.ts';
-import { appendBytes, encodeMessage, writeAppend } from '../../consensus/message-codec.ts';
+import { getAppendSize, encodeMessage, writeAppend } from '../../consensus/message-codec.ts';
 import type { Message } from '../../consensus/message.ts';
-import type { PlacesRecord } from './members.ts';
+import type { PlacementRecord } from './members.ts';
 import { PeerRequests } from './peer-requests.ts';
 import type { SpansRecord } from './state-comparison.ts';
 import type { PeerStateRecord } from './state-sender.ts';
@@ -27,14 +27,14 @@ export interface PeerLinksOptions {
   readonly timers: Timers;
   readonly log: Logger;
   /** Called when a replica's store has stopped or is unreachable. */
-  readonly lost: (replica: ReplicaId) => void;
+  readonly onLost: (replica: ReplicaId) => void;
 }
 
 const NOTHING = new Uint8Array(0);
 
 export class PeerLinks {
   readonly #options: PeerLinksOptions;
-  readonly #links = new Map<string, LastingLink>();
+  readonly #links = new Map<string, ReconnectingLink>();
   readonly #requests: PeerRequests;
   #isStopped = false;
 
@@ -45,55 +45,55 @@ export class PeerLinks {
 
   send(shard: number, messages: readonly Message[], lane: PeerLane = 'raft'): void {
     for (const message of messages) {
-      const link = this.#to(message.to, lane);
+      const link = this.#getLink(message.to, lane);
       // Drop the message. It would be stale by the time it was sent, and a Link that overflows is closed.
       if (!link.isWritable) continue;
       const header = { kind: RECORD.raft, shard };
       if (message.kind === 'append') {
-        const place = link.place(header, appendBytes(message));
+        const place = link.reserve(header, getAppendSize(message));
         if (place !== undefined) writeAppend(message, place);
       } else link.write(header, encodeMessage(message));
     }
   }
 
   /** Sends a request to another replica's store. `answered` is called exactly once, possibly synchronously. */
-  ask(
+  request(
     replica: ReplicaId,
     record: { readonly header: RecordHeader; readonly payload: Uint8Array },
     answered: (isDone: boolean) => void,
   ): void {
-    this.#requests.ask({ replica, link: this.#to(replica, 'raft') }, record, answered);
+    this.#requests.request({ replica, link: this.#getLink(replica, 'raft') }, record, answered);
   }
 
   state({ shard, peer, transfer, flags, position, payload }: PeerStateRecord): void {
     const { replica } = this.#options;
     const header = { kind: RECORD.state, shard, handle: replica, extra: transfer, flags, position };
-    this.#to(peer, 'state').write(header, payload);
+    this.#getLink(peer, 'state').write(header, payload);
   }
 
-  spans({ shard, peer, flags, version, payload }: SpansRecord): void {
+  sendSpans({ shard, peer, flags, version, payload }: SpansRecord): void {
     const { replica } = this.#options;
     const header = { kind: RECORD.spans, shard, handle: replica, flags, extra: version };
-    this.#to(peer, 'raft').write(header, payload);
+    this.#getLink(peer, 'raft').write(header, payload);
   }
 
   /** Sends the local time and the highest feature level that this store supports. */
-  time(peer: ReplicaId, wallMs: number, level: number): void {
+  sendTime(peer: ReplicaId, wallMs: number, level: number): void {
     const { replica: handle } = this.#options;
     const header = { kind: RECORD.clock, handle, position: wallMs, extra: level };
-    this.#to(peer, 'raft').write(header, NOTHING);
+    this.#getLink(peer, 'raft').write(header, NOTHING);
   }
 
-  places({ peer, flags, shard, term, checksum }: PlacesRecord): void {
+  sendPlacement({ peer, flags, shard, term, checksum }: PlacementRecord): void {
     const { replica: handle } = this.#options;
     const header = { kind: RECORD.leaders, shard, handle, flags, position: term, extra: checksum };
-    this.#to(peer, 'raft').write(header, NOTHING);
+    this.#getLink(peer, 'raft').write(header, NOTHING);
   }
 
   /** `flags` uses LEADERS_FLAG. Raft messages sent after this call arrive after it. */
-  wish(peer: ReplicaId, flags: number, shard = 0): void {
+  sendPreference(peer: ReplicaId, flags: number, shard = 0): void {
     const header = { kind: RECORD.leaders, shard, handle: this.#options.replica, flags };
-    this.#to(peer, 'raft').write(header, NOTHING);
+    this.#getLink(peer, 'raft').write(header, NOTHING);
   }
 
   /** The number of unreachable replicas that this store has messages for. */
@@ -109,25 +109,25 @@ export class PeerLinks {
     for (const link of this.#links.values()) link.stop();
   }
 
-  #to(replica: ReplicaId, lane: PeerLane): LastingLink {
+  #getLink(replica: ReplicaId, lane: PeerLane): ReconnectingLink {
     const name = `${replica} ${lane}`;
     const known = this.#links.get(name);
     if (known !== undefined) return known;
-    const { connect, timers, log, lost } = this.#options;
-    const link = new LastingLink({
+    const { connect, timers, log, onLost } = this.#options;
+    const link = new ReconnectingLink({
       to: `replica ${replica}`,
       connect: () => connect(replica, lane),
       timers,
       log,
-      received: (slab) => {
-        this.#requests.received(slab);
-        link.done(slab);
+      onSlab: (slab) => {
+        this.#requests.receive(slab);
+        link.recycle(slab);
       },
-      connected: () => undefined,
-      lost: () => {
+      onConnect: () => undefined,
+      onDisconnect: () => {
         if (lane !== 'raft') return;
-        lost(replica);
-        this.#requests.lost(replica);
+        onLost(replica);
+        this.#requests.onLost(replica);
       },
     });
     this.#links.set(name, link);

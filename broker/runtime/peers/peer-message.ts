@@ -6,17 +6,17 @@ import { decodeMessage, type Copy } from '../../consensus/message-codec.ts';
 import type { AppendRequest, Message } from '../../consensus/message.ts';
 
 /** Throws MALFORMED for a message that a correct peer would never send to this replica. `copy` allocates the memory for entries. */
-export function peerMessage(payload: Uint8Array, replica: ReplicaId, copy: Copy): Message {
+export function decodePeerMessage(payload: Uint8Array, replica: ReplicaId, copy: Copy): Message {
   const message = decodeMessage(payload, copy);
   const { from, to, kind } = message;
   // State is transferred in dedicated records, never as a message.
   const isMeant = to === replica && from !== replica && from > 0 && kind !== 'snapshot';
-  if (!isMeant || (kind === 'append' && !isWhole(message)))
+  if (!isMeant || (kind === 'append' && !isValidAppend(message)))
     throw new ParleyError('MALFORMED', `invalid message between replicas: ${kind}`, { from, to });
   return message;
 }
 
-function isWhole({ previousIndex, previousTerm, term, entries }: AppendRequest): boolean {
+function isValidAppend({ previousIndex, previousTerm, term, entries }: AppendRequest): boolean {
   let last = { index: previousIndex, term: previousTerm };
   for (const entry of entries) {
     if (entry.index !== last.index + 1 || entry.term < last.term || entry.term > term) return false;

@@ -5,20 +5,20 @@
  */
 import type { Timer, Timers } from '../../../core/clock.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
-import type { LastingLink } from '../../../core/lasting-link.ts';
+import type { ReconnectingLink } from '../../../core/lasting-link.ts';
 import type { Link } from '../../../core/link.ts';
-import { PEER_ANSWER_FLAG } from '../../../core/record-flags.ts';
+import { PEER_RESPONSE_FLAG } from '../../../core/record-flags.ts';
 import {
   RECORD,
   SlabWriter,
-  eachRecord,
+  forEachRecord,
   flagsAt,
   kindAt,
   requestAt,
   type RecordHeader,
   type Slab,
 } from '../../../core/record.ts';
-import type { PlainAnswerer } from '../commands/answers.ts';
+import type { SimpleResponder } from '../commands/answers.ts';
 
 /** The maximum number of in-flight requests across all other stores. */
 const REQUESTS_MAX = 4096;
@@ -27,75 +27,76 @@ const ANSWER_MS_MAX = 3000;
 const REQUEST_MAX = 0xffffffff;
 const NO_PAYLOAD = new Uint8Array(0);
 
-interface Asked {
+interface PendingRequest {
   readonly to: ReplicaId;
   readonly request: number;
-  readonly answered: (isDone: boolean) => void;
+  readonly onResponse: (isDone: boolean) => void;
   isOld: boolean;
 }
 
 export class PeerRequests {
   readonly #timers: Timers;
-  readonly #asked = new Map<number, Asked>();
-  #request = 0;
-  #sweep: Timer | undefined;
+  readonly #pending = new Map<number, PendingRequest>();
+  #lastRequestId = 0;
+  #sweepTimer: Timer | undefined;
 
   constructor(timers: Timers) {
     this.#timers = timers;
   }
 
-  /** Calls `answered` exactly once, possibly synchronously. */
-  ask(
-    to: { readonly replica: ReplicaId; readonly link: LastingLink },
+  /** Calls `onResponse` exactly once, possibly synchronously. */
+  request(
+    to: { readonly replica: ReplicaId; readonly link: ReconnectingLink },
     record: { readonly header: RecordHeader; readonly payload: Uint8Array },
-    answered: (isDone: boolean) => void,
+    onResponse: (isDone: boolean) => void,
   ): void {
-    if (this.#asked.size >= REQUESTS_MAX || !to.link.isWritable) return answered(false);
-    const request = (this.#request % REQUEST_MAX) + 1;
-    this.#request = request;
-    this.#asked.set(request, { to: to.replica, request, answered, isOld: false });
+    if (this.#pending.size >= REQUESTS_MAX || !to.link.isWritable) return onResponse(false);
+    const request = (this.#lastRequestId % REQUEST_MAX) + 1;
+    this.#lastRequestId = request;
+    this.#pending.set(request, { to: to.replica, request, onResponse, isOld: false });
     to.link.write({ ...record.header, request }, record.payload);
-    this.#sweep ??= this.#timers.after(ANSWER_MS_MAX, this.#forgetOld);
+    this.#sweepTimer ??= this.#timers.after(ANSWER_MS_MAX, this.#expireOld);
   }
 
   /** Handles the records received on a Link that this store sends requests on. */
-  received(slab: Slab): void {
-    eachRecord(slab, (at) => {
+  receive(slab: Slab): void {
+    forEachRecord(slab, (at) => {
       if (kindAt(slab, at) === RECORD.peerAnswer)
-        this.#settle(requestAt(slab, at), flagsAt(slab, at) === PEER_ANSWER_FLAG.done);
+        this.#settle(requestAt(slab, at), flagsAt(slab, at) === PEER_RESPONSE_FLAG.done);
     });
   }
 
   /** Called when the Link is lost. Its pending requests will never receive a response. */
-  lost(replica: ReplicaId): void {
-    for (const { to, request } of [...this.#asked.values()])
+  onLost(replica: ReplicaId): void {
+    for (const { to, request } of [...this.#pending.values()])
       if (to === replica) this.#settle(request, false);
   }
 
   stop(): void {
-    this.#sweep?.cancel();
+    this.#sweepTimer?.cancel();
   }
 
   #settle(request: number, isDone: boolean): void {
-    const asked = this.#asked.get(request);
-    if (asked === undefined) return;
-    this.#asked.delete(request);
-    asked.answered(isDone);
+    const pending = this.#pending.get(request);
+    if (pending === undefined) return;
+    this.#pending.delete(request);
+    pending.onResponse(isDone);
   }
 
   /** Fails the requests that were already pending at the previous sweep. */
-  readonly #forgetOld = (): void => {
-    this.#sweep = undefined;
-    for (const asked of [...this.#asked.values()]) {
-      if (asked.isOld) this.#settle(asked.request, false);
-      asked.isOld = true;
+  readonly #expireOld = (): void => {
+    this.#sweepTimer = undefined;
+    for (const pending of [...this.#pending.values()]) {
+      if (pending.isOld) this.#settle(pending.request, false);
+      pending.isOld = true;
     }
-    if (this.#asked.size > 0) this.#sweep ??= this.#timers.after(ANSWER_MS_MAX, this.#forgetOld);
+    if (this.#pending.size > 0)
+      this.#sweepTimer ??= this.#timers.after(ANSWER_MS_MAX, this.#expireOld);
   };
 }
 
 /** Responds to requests from the store at the other end of a Link. */
-export class PeerAnswers implements PlainAnswerer {
+export class PeerResponder implements SimpleResponder {
   readonly #out: SlabWriter;
 
   constructor(link: Link, timers: Timers) {
@@ -105,16 +106,16 @@ export class PeerAnswers implements PlainAnswerer {
     );
   }
 
-  committed(request: number): void {
-    this.answer(request, true);
+  onCommit(request: number): void {
+    this.respond(request, true);
   }
 
   refused(request: number): void {
-    this.answer(request, false);
+    this.respond(request, false);
   }
 
-  answer(request: number, isDone: boolean): void {
-    const flags = isDone ? PEER_ANSWER_FLAG.done : 0;
+  respond(request: number, isDone: boolean): void {
+    const flags = isDone ? PEER_RESPONSE_FLAG.done : 0;
     this.#out.write({ kind: RECORD.peerAnswer, request, flags }, NO_PAYLOAD);
   }
 }

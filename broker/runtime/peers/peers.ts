@@ -6,7 +6,7 @@ import type { ReplicaId } from '../../../core/ids.ts';
 import type { Link } from '../../../core/link.ts';
 import {
   RECORD,
-  eachRecord,
+  forEachRecord,
   extraAt,
   flagsAt,
   handleAt,
@@ -22,35 +22,35 @@ import { LEADERS_FLAG } from '../../../core/record-flags.ts';
 import type { Tasks } from '../../../core/tasks.ts';
 import type { Message } from '../../consensus/message.ts';
 import { FEATURE_LEVEL } from '../../conversation/features.ts';
-import type { Places } from '../../placement/replica-places.ts';
-import type { PlainAnswerer } from '../commands/answers.ts';
+import type { Placement } from '../../placement/replica-places.ts';
+import type { SimpleResponder } from '../commands/answers.ts';
 import { CommandArena } from '../commands/command-arena.ts';
 import type { StoreBudget } from '../commands/store-budget.ts';
 import type { Flusher } from '../flush/flusher.ts';
-import type { ConfiguredSettings } from '../configured-settings.ts';
+import type { SettingsReconciler } from '../configured-settings.ts';
 import type { ReplacedMeta } from '../flush/shard-meta.ts';
-import type { DeliveryWaits } from '../journal/delivery-waits.ts';
-import type { EngineLines } from '../log/engine-lines.ts';
+import type { DeliveryBarrier } from '../journal/delivery-waits.ts';
+import type { EngineManager } from '../log/engine-lines.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
-import { snapshotsOf, type SnapshotCounts, type Snapshots } from '../snapshots/snapshots.ts';
+import { createSnapshots, type SnapshotCounts, type Snapshots } from '../snapshots/snapshots.ts';
 import type { StoreOptions } from '../store-options.ts';
-import { LeaderBalance, handOver, isWell } from './leaders.ts';
-import { LeaderWishes } from './leader-wishes.ts';
-import { Members, type PlacesRecord } from './members.ts';
+import { LeaderBalancer, handOverLeadership, isHealthy } from './leaders.ts';
+import { LeaderPreferences } from './leader-wishes.ts';
+import { Members, type PlacementRecord } from './members.ts';
 import { PeerClocks } from './peer-clocks.ts';
 import { PeerLinks } from './peer-links.ts';
-import { peerMessage } from './peer-message.ts';
-import { PeerAnswers } from './peer-requests.ts';
+import { decodePeerMessage } from './peer-message.ts';
+import { PeerResponder } from './peer-requests.ts';
 import { StateComparison } from './state-comparison.ts';
 import { StateTransfers } from './state-transfers.ts';
-import { shardReports, type StoreReport } from './store-report.ts';
+import { buildShardReports, type StoreReport } from './store-report.ts';
 
 /** How often shard membership is compared with the configuration. */
 const ALIGN_MS = 1000;
 /** How long shutdown waits for other stores to take over this store's shards. */
 const HAND_OVER_MS = 1000;
-const HAND_OVER_LOOK_MS = 5;
+const HANDOVER_POLL_MS = 5;
 
 /** Every store running this version will have reported its clock within this time. */
 const OLD_AFTER_MS = 3000;
@@ -58,17 +58,17 @@ const OLD_AFTER_MS = 3000;
 /** The maximum number of committed entries per shard that may wait for state to load. */
 const UNAPPLIED_MAX = 8192;
 
-type PeerAnswered = (isDone: boolean) => void;
+type PeerResponseCallback = (isDone: boolean) => void;
 
-interface ServedParts {
+interface ServeDependencies {
   readonly units: readonly ShardUnit[];
   readonly flusher: Flusher;
   readonly tasks: Tasks;
-  readonly waits: DeliveryWaits;
-  readonly settings: ConfiguredSettings;
+  readonly waits: DeliveryBarrier;
+  readonly settings: SettingsReconciler;
   readonly stamps: StampClock;
   readonly budget: StoreBudget;
-  readonly engines: EngineLines;
+  readonly engines: EngineManager;
 }
 
 /** Counters for metrics. */
@@ -90,23 +90,23 @@ export class Peers {
   readonly #options: StoreOptions;
   readonly #arm: () => void;
   readonly #links: PeerLinks;
-  readonly #places: readonly Places[];
+  readonly #placements: readonly Placement[];
   readonly #members: Members;
   #units: readonly ShardUnit[] = [];
   #transfers: StateTransfers | undefined;
   #snapshots: Snapshots | undefined;
   #comparison: StateComparison | undefined;
-  #waits: DeliveryWaits | undefined;
-  #settings: ConfiguredSettings | undefined;
+  #waits: DeliveryBarrier | undefined;
+  #settings: SettingsReconciler | undefined;
   /** Peer messages are ignored before start and after stop. */
   #isStarted = false;
   #startedMs = 0;
-  #isOver = false;
+  #isStopped = false;
   /** Links that other stores opened. */
   readonly #accepted = new Set<Link>();
-  #aligning: Timer | undefined;
-  readonly #balance = new LeaderBalance();
-  readonly #wishes: LeaderWishes;
+  #reconcileTimer: Timer | undefined;
+  readonly #balancer = new LeaderBalancer();
+  readonly #preferences: LeaderPreferences;
   readonly #clocks: PeerClocks;
   /** The feature level that each peer reported it supports. */
   readonly #levels = new Map<ReplicaId, number>();
@@ -114,15 +114,15 @@ export class Peers {
   #budget: StoreBudget | undefined;
   readonly #copy: (entries: Uint8Array) => Uint8Array;
   /** The number of unreadable slabs received from other stores. */
-  #refusedFrames = 0;
+  #rejectedFrames = 0;
 
-  constructor(options: StoreOptions, places: readonly Places[], arm: () => void) {
+  constructor(options: StoreOptions, places: readonly Placement[], arm: () => void) {
     const { replica, nodes, connectPeer, timers, log } = options;
     this.#options = options;
     this.#arm = arm;
     const arena = new CommandArena(options.newChunk);
-    this.#copy = (entries) => arena.keep(entries);
-    this.#wishes = new LeaderWishes(options.clock);
+    this.#copy = (entries) => arena.copy(entries);
+    this.#preferences = new LeaderPreferences(options.clock);
     this.#clocks = new PeerClocks({
       replica,
       nodes: nodes.length,
@@ -134,19 +134,28 @@ export class Peers {
       connect: connectPeer,
       timers,
       log,
-      lost: (peer) => this.#lost(peer),
+      onLost: (peer) => this.#onLost(peer),
     });
-    this.#places = places;
+    this.#placements = places;
     this.#members = new Members({
       replica,
       nodes,
       places,
-      send: (record) => this.#links.places(record),
+      send: (record) => this.#links.sendPlacement(record),
     });
   }
 
   /** Sets up the components that peers communicate with, before this store starts participating. */
-  serve({ units, flusher, tasks, waits, settings, stamps, budget, engines }: ServedParts): void {
+  serve({
+    units,
+    flusher,
+    tasks,
+    waits,
+    settings,
+    stamps,
+    budget,
+    engines,
+  }: ServeDependencies): void {
     const { replica, storage, clock, timers, log, restart } = this.#options;
     this.#units = units;
     this.#waits = waits;
@@ -168,13 +177,13 @@ export class Peers {
       restart,
     });
     const { arrivals } = this.#transfers;
-    this.#snapshots = snapshotsOf(this.#options, { units, flusher, tasks, arrivals, engines });
+    this.#snapshots = createSnapshots(this.#options, { units, flusher, tasks, arrivals, engines });
     this.#comparison = new StateComparison({
       replica,
       units,
       log,
-      send: (record) => this.#links.spans(record),
-      handOn: (unit) => void handOver([unit], this.#wishes),
+      send: (record) => this.#links.sendSpans(record),
+      handOver: (unit) => void handOverLeadership([unit], this.#preferences),
       refetch: (unit) => this.#transfers?.arrivals.refetch(unit),
     });
   }
@@ -185,52 +194,53 @@ export class Peers {
     this.#startedMs = this.#options.clock.monotonicMs();
     this.#transfers?.arrivals.start(lacking);
     this.#snapshots?.start();
-    this.#aligning = this.#options.timers.every(ALIGN_MS, () => {
-      this.#members.look(this.#units);
+    this.#reconcileTimer = this.#options.timers.every(ALIGN_MS, () => {
+      this.#members.check(this.#units);
       this.#compareClocks();
-      this.#comparison?.look();
+      this.#comparison?.check();
       // If a shard were offered to this store, it would wait forever for a claim.
       if (this.#units.some(({ log }) => log.engineState === 'away')) this.#declineShards();
-      if (this.#wishes.leadsNothing) this.#leadNothing();
-      else this.#balance.look(this.#units, this.#places, this.#wishes);
+      if (this.#preferences.leadsNothing) this.#giveUpLeadership();
+      else this.#balancer.rebalance(this.#units, this.#placements, this.#preferences);
       this.#arm();
     });
   }
 
   /** Called when this store becomes the shard's leader. */
-  leading(unit: ShardUnit): void {
-    this.#members.tellLeader(unit);
+  onLeading(unit: ShardUnit): void {
+    this.#members.announceLeader(unit);
   }
 
   /** While drained, this store transfers away leadership of its shards, including any that it acquires later. */
   drain(isDrained: boolean): void {
-    this.#wishes.isDrained = isDrained;
-    if (isDrained) this.#leadNothing();
+    this.#preferences.isDrained = isDrained;
+    if (isDrained) this.#giveUpLeadership();
     this.#arm();
   }
 
   set isDiskLow(isLow: boolean) {
-    this.#wishes.isDiskLow = isLow;
+    this.#preferences.isDiskLow = isLow;
   }
 
   #compareClocks(): void {
     const { replica, nodes, clock, settings } = this.#options;
     if (nodes.length === 1) return;
     for (const peer of nodes)
-      if (peer !== replica) this.#links.time(peer, clock.nowMs(), settings.featureLevel);
-    this.#clocks.look();
-    this.#wishes.isClockOff = this.#clocks.isOff;
-    this.#stamps?.agreed(this.#clocks.isRight);
+      if (peer !== replica) this.#links.sendTime(peer, clock.nowMs(), settings.featureLevel);
+    this.#clocks.check();
+    this.#preferences.isClockOff = this.#clocks.isOff;
+    this.#stamps?.setAgreement(this.#clocks.isRight);
   }
 
-  #leadNothing(): void {
+  #giveUpLeadership(): void {
     this.#declineShards();
-    handOver(this.#units, this.#wishes);
+    handOverLeadership(this.#units, this.#preferences);
   }
 
   #declineShards(): void {
     const { replica, nodes } = this.#options;
-    for (const peer of nodes) if (peer !== replica) this.#links.wish(peer, LEADERS_FLAG.drained);
+    for (const peer of nodes)
+      if (peer !== replica) this.#links.sendPreference(peer, LEADERS_FLAG.drained);
   }
 
   /** Transfers leadership of a shard that this store leads to another replica, which then remains the leader. */
@@ -239,13 +249,13 @@ export class Peers {
     const heir = unit?.log.status.followers.find(({ id }) => id === to);
     if (unit?.shard.isLeading !== true)
       throw new ParleyError('NOT_LEADER', `this node no longer leads shard ${shard}`);
-    if (heir === undefined || !isWell(heir, unit.log.status) || !this.#wishes.mayLead(to))
+    if (heir === undefined || !isHealthy(heir, unit.log.status) || !this.#preferences.canLead(to))
       throw new ParleyError(
         'SHARD_UNAVAILABLE',
         `node ${to} cannot lead shard ${shard} now: it is drained, unavailable or far behind`,
       );
-    this.#links.wish(to, LEADERS_FLAG.keep, shard);
-    this.#wishes.released(shard);
+    this.#links.sendPreference(to, LEADERS_FLAG.keep, shard);
+    this.#preferences.unpin(shard);
     unit.log.transferLeader(to);
     const { clock, timers } = this.#options;
     const untilMs = clock.monotonicMs() + HAND_OVER_MS;
@@ -256,14 +266,14 @@ export class Peers {
           `node ${to} did not take over shard ${shard} in time`,
         );
       this.#arm();
-      await new Promise<void>((done) => timers.after(HAND_OVER_LOOK_MS, done));
+      await new Promise<void>((done) => timers.after(HANDOVER_POLL_MS, done));
     }
   }
 
   report(): StoreReport {
     const arrivals = this.#transfers?.arrivals;
     const { lacking = 0, silentMs = 0 } = arrivals ?? {};
-    const shards = shardReports(
+    const shards = buildShardReports(
       this.#units,
       (shard) => arrivals?.isAbsent(shard) === true,
       (unit) => this.#snapshots?.hasSnapshot(unit) === true,
@@ -280,7 +290,7 @@ export class Peers {
     const receivedBytes = arrivals?.bytes ?? 0;
     const { lacking = 0 } = arrivals ?? {};
     const linksDown = this.#links.down;
-    const refusedFrames = this.#refusedFrames;
+    const refusedFrames = this.#rejectedFrames;
     const { differences = 0 } = this.#comparison ?? {};
     const states = { differences, sentBytes, receivedBytes, underWay, lacking };
     return { ...states, linksDown, refusedFrames, snapshots: this.#snapshots?.counts };
@@ -289,18 +299,21 @@ export class Peers {
   /** Before shutdown, waits until other stores have taken over leadership of this store's shards or the timeout expires. */
   async handOver(): Promise<void> {
     const { clock, timers } = this.#options;
-    this.#aligning?.cancel();
+    this.#reconcileTimer?.cancel();
     const untilMs = clock.monotonicMs() + HAND_OVER_MS;
-    while (handOver(this.#units, this.#wishes) > 0 && clock.monotonicMs() < untilMs) {
+    while (
+      handOverLeadership(this.#units, this.#preferences) > 0 &&
+      clock.monotonicMs() < untilMs
+    ) {
       this.#arm();
-      await new Promise<void>((done) => timers.after(HAND_OVER_LOOK_MS, done));
+      await new Promise<void>((done) => timers.after(HANDOVER_POLL_MS, done));
     }
   }
 
   stop(): void {
     this.#isStarted = false;
-    this.#isOver = true;
-    this.#aligning?.cancel();
+    this.#isStopped = true;
+    this.#reconcileTimer?.cancel();
     this.#transfers?.stop();
     this.#snapshots?.stop();
     this.#links.stop();
@@ -312,84 +325,94 @@ export class Peers {
   }
 
   /** Forwards one of the broker's internal commands, which are safe to apply twice. */
-  toLeader(shard: number, command: Uint8Array, from: PlainAnswerer, request: number): void {
+  forwardToLeader(
+    shard: number,
+    command: Uint8Array,
+    from: SimpleResponder,
+    request: number,
+  ): void {
     const unit = this.#units[shard];
     const { replica } = this.#options;
     const leader = unit?.log.leader ?? replica;
     if (leader === 0 || leader === replica) unit?.shard.receive(command, from, request);
     else
       this.submit(leader, shard, command, (isDone) => {
-        if (isDone) from.committed(request);
+        if (isDone) from.onCommit(request);
         else from.refused(request);
       });
   }
 
   /** Submits an internal broker command to the store that leads the shard. */
-  submit(leader: ReplicaId, shard: number, command: Uint8Array, answered: PeerAnswered): void {
+  submit(
+    leader: ReplicaId,
+    shard: number,
+    command: Uint8Array,
+    answered: PeerResponseCallback,
+  ): void {
     const header = { kind: RECORD.peerCommand, shard };
-    this.#links.ask(leader, { header, payload: command }, answered);
+    this.#links.request(leader, { header, payload: command }, answered);
   }
 
   /** Stores running an older version do not report their clock and do not respond to requests. */
   areCurrent(replicas: readonly ReplicaId[]): boolean {
-    return replicas.every((one) => one === this.#options.replica || this.#clocks.knows(one));
+    return replicas.every((one) => one === this.#options.replica || this.#clocks.hasSamples(one));
   }
 
   /** Returns the highest feature level that all these replicas are known to support. */
-  levelOf(replicas: readonly ReplicaId[]): number {
+  getFeatureLevel(replicas: readonly ReplicaId[]): number {
     const others = replicas.filter((one) => one !== this.#options.replica);
     const levels = others.map((one) => this.#levels.get(one) ?? 0);
     return Math.max(FEATURE_LEVEL.first, Math.min(this.#options.settings.featureLevel, ...levels));
   }
 
   /** Asks the store that leads these shards to wait until their couriers have nothing pending for the user. */
-  delivered(
+  awaitDelivery(
     leader: ReplicaId,
     { user, shards }: { readonly user: Uint8Array; readonly shards: readonly number[] },
-    answered: PeerAnswered,
+    answered: PeerResponseCallback,
   ): void {
     // Do not wait for a store running an older version. A store that is just starting has not reported its clock yet.
     if (!this.areCurrent([leader]))
       return answered(this.#options.clock.monotonicMs() - this.#startedMs > OLD_AFTER_MS);
     const header = { kind: RECORD.delivered, id: user };
-    this.#links.ask(leader, { header, payload: Uint8Array.from(shards) }, answered);
+    this.#links.request(leader, { header, payload: Uint8Array.from(shards) }, answered);
   }
 
   /** Called when the replica needs entries that are no longer in memory here. */
   sendState(shard: number, to: ReplicaId): void {
-    this.#transfers?.lacks(shard, to);
+    this.#transfers?.catchUp(shard, to);
   }
 
-  #lost(replica: ReplicaId): void {
+  #onLost(replica: ReplicaId): void {
     if (!this.#isStarted) return;
-    for (const { log } of this.#units) log.lost(replica);
+    for (const { log } of this.#units) log.onDisconnect(replica);
     this.#arm();
   }
 
   accept(link: Link): void {
     // If the Link were left open, the peer would mistake it for a connection to the store that replaces this one.
-    if (this.#isOver) return link.close();
+    if (this.#isStopped) return link.close();
     this.#accepted.add(link);
-    const answers = new PeerAnswers(link, this.#options.timers);
-    const said = (at: number, slab: Slab): void => this.#said(at, slab, answers);
+    const answers = new PeerResponder(link, this.#options.timers);
+    const onRecord = (at: number, slab: Slab): void => this.#handleRecord(at, slab, answers);
     link.listen({
-      slab: (slab) => {
+      onSlab: (slab) => {
         try {
-          eachRecord(slab, said);
-          link.giveBack(slab);
+          forEachRecord(slab, onRecord);
+          link.recycle(slab);
         } catch (error) {
           const { log } = this.#options;
-          this.#refusedFrames++;
+          this.#rejectedFrames++;
           log.warn('received invalid data from another store', { cause: String(error) });
           link.close(toParleyError(error));
         }
       },
-      writable: () => undefined,
+      onWritable: () => undefined,
       closed: () => void this.#accepted.delete(link),
     });
   }
 
-  #said(at: number, slab: Slab, answers: PeerAnswers): void {
+  #handleRecord(at: number, slab: Slab, answers: PeerResponder): void {
     const request = requestAt(slab, at);
     if (!this.#isStarted) {
       if (request !== 0) answers.refused(request);
@@ -399,9 +422,9 @@ export class Peers {
     const payload = payloadAt(slab, at);
     const kind = kindAt(slab, at);
     if (kind === RECORD.raft) {
-      this.#step(shard, peerMessage(payload, this.#options.replica, this.#copy));
+      this.#step(shard, decodePeerMessage(payload, this.#options.replica, this.#copy));
     } else if (kind === RECORD.leaders)
-      this.#placed({
+      this.#handlePlacement({
         peer: handleAt(slab, at) as ReplicaId,
         flags: flagsAt(slab, at),
         shard,
@@ -410,10 +433,10 @@ export class Peers {
       });
     else if (kind === RECORD.clock) {
       const peer = handleAt(slab, at) as ReplicaId;
-      this.#clocks.heard(peer, positionAt(slab, at));
+      this.#clocks.addSample(peer, positionAt(slab, at));
       this.#levels.set(peer, extraAt(slab, at));
     } else if (kind === RECORD.spans)
-      this.#comparison?.heard({
+      this.#comparison?.onSpans({
         shard,
         peer: handleAt(slab, at) as ReplicaId,
         flags: flagsAt(slab, at),
@@ -421,7 +444,7 @@ export class Peers {
         payload,
       });
     else if (kind === RECORD.state)
-      this.#transfers?.received({
+      this.#transfers?.receive({
         shard,
         peer: handleAt(slab, at) as ReplicaId,
         transfer: extraAt(slab, at),
@@ -429,21 +452,21 @@ export class Peers {
         position: positionAt(slab, at),
         payload,
       });
-    else if (kind === RECORD.peerCommand) this.#command(shard, payload, answers, request);
+    else if (kind === RECORD.peerCommand) this.#handleCommand(shard, payload, answers, request);
     else if (kind === RECORD.delivered) {
-      const asked = this.#waits?.ownDelivered(idAt(slab, at).slice(), [...payload]);
-      void asked?.then((isDelivered) => answers.answer(request, isDelivered));
+      const delivery = this.#waits?.waitLocal(idAt(slab, at).slice(), [...payload]);
+      void delivery?.then((isDelivered) => answers.respond(request, isDelivered));
     }
   }
 
-  #placed(record: PlacesRecord): void {
+  #handlePlacement(record: PlacementRecord): void {
     const { peer, flags, shard, term } = record;
-    this.#wishes.heard(peer, flags, shard);
-    this.#members.heard(record);
+    this.#preferences.onAnnouncement(peer, flags, shard);
+    this.#members.onAnnouncement(record);
     const unit = this.#units[shard];
     const isLeader = flags === LEADERS_FLAG.leads || flags === LEADERS_FLAG.leadsWithoutYou;
     if (unit === undefined || !isLeader) return;
-    unit.log.ledBy(peer, term);
+    unit.log.recordLeader(peer, term);
     // A leader from an earlier term may not know about members that were added later.
     if (flags === LEADERS_FLAG.leadsWithoutYou && term >= unit.log.status.term)
       this.#transfers?.arrivals.leave(unit);
@@ -452,18 +475,19 @@ export class Peers {
   #step(shard: number, message: Message): void {
     const unit = this.#units[shard];
     if (unit === undefined) return;
-    if (message.kind === 'heartbeat') this.#transfers?.arrivals.counted(shard, message.from);
+    if (message.kind === 'heartbeat')
+      this.#transfers?.arrivals.onLeaderContact(shard, message.from);
     if (unit.log.isForeign(message))
       throw new ParleyError('MALFORMED', 'a replica acknowledged entries that were never written');
     // Entries stay in memory until they are applied and flushed. The leader resends any that are dropped here.
     if (message.kind === 'append' && message.entries.length > 0 && this.#isFull(unit)) return;
     try {
-      if (unit.log.hasLost(message)) this.#transfers?.arrivals.lost(unit);
+      if (unit.log.hasLostEntries(message)) this.#transfers?.arrivals.onWritesLost(unit);
       else unit.log.step(message);
     } catch (error) {
       // The message was validated, so the fault is in this replica, which must not continue in a partially updated
       // state.
-      this.#options.fatal(toParleyError(error));
+      this.#options.onFatal(toParleyError(error));
     }
     this.#arm();
   }
@@ -473,13 +497,18 @@ export class Peers {
   }
 
   /** Other stores may submit only the broker's internal commands to a shard. */
-  #command(shard: number, command: Uint8Array, answers: PeerAnswers, request: number): void {
+  #handleCommand(
+    shard: number,
+    command: Uint8Array,
+    answers: PeerResponder,
+    request: number,
+  ): void {
     const kind = commandKind(command);
     const unit = this.#units[shard];
     if (kind === COMMAND_KIND.accountMembership && unit !== undefined)
       unit.shard.receive(command, answers, request);
     else if (kind === COMMAND_KIND.shardSettings)
-      this.#settings?.take(shard, command, answers, request);
+      this.#settings?.handleChange(shard, command, answers, request);
     else answers.refused(request);
   }
 }

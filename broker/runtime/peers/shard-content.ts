@@ -18,27 +18,30 @@ import {
 const ENTRIES_AT_ONCE = 64;
 
 /** The state store, or a view of it. */
-type ReadState = Pick<StateStore, 'range'>;
+type ReadableState = Pick<StateStore, 'range'>;
 
-export interface ShardPlace {
+export interface ShardPartition {
   readonly shard: number;
   readonly shards: number;
 }
 
-export async function* rangesOf(state: ReadState, place: ShardPlace): AsyncGenerator<KeyRange> {
-  yield journalRange(place.shard);
-  yield dueRange(place.shard);
+export async function* scanRanges(
+  state: ReadableState,
+  partition: ShardPartition,
+): AsyncGenerator<KeyRange> {
+  yield journalRange(partition.shard);
+  yield dueRange(partition.shard);
   for (const prefix of [PREFIX.account, PREFIX.change, PREFIX.erased, PREFIX.header])
-    yield* slotsOf(state, place, (slot) => slotRange(prefix, slot));
+    yield* scanSlots(state, partition, (slot) => slotRange(prefix, slot));
   for (const prefix of [PREFIX.block, PREFIX.overlay])
-    for await (const bucket of bucketsOf(state, prefix))
-      yield* slotsOf(state, place, (slot) => bucketSlotRange(prefix, bucket, slot));
+    for await (const bucket of scanBuckets(state, prefix))
+      yield* scanSlots(state, partition, (slot) => bucketSlotRange(prefix, bucket, slot));
 }
 
 /** Yields the non-empty ranges of the shard's slots, starting at `first`. On a small server, most slots are empty. */
-export async function* slotsOf(
-  state: ReadState,
-  { shard, shards }: ShardPlace,
+export async function* scanSlots(
+  state: ReadableState,
+  { shard, shards }: ShardPartition,
   rangeOf: (slot: number) => KeyRange,
   first: number = shard,
 ): AsyncGenerator<KeyRange> {
@@ -59,14 +62,16 @@ export async function* slotsOf(
 }
 
 /** Yields the shard's conversations that have stored rows in this bucket or an older one. May yield duplicates. */
-export async function* conversationsUpTo(
-  state: ReadState,
-  place: ShardPlace,
+export async function* scanConversations(
+  state: ReadableState,
+  partition: ShardPartition,
   bucketMax: number,
 ): AsyncGenerator<Uint8Array> {
-  for await (const bucket of bucketsOf(state, PREFIX.block)) {
+  for await (const bucket of scanBuckets(state, PREFIX.block)) {
     if (bucket > bucketMax) return;
-    const slots = slotsOf(state, place, (slot) => bucketSlotRange(PREFIX.block, bucket, slot));
+    const slots = scanSlots(state, partition, (slot) =>
+      bucketSlotRange(PREFIX.block, bucket, slot),
+    );
     for await (const { gte, lt } of slots)
       for (let from = gte; ; ) {
         const [block] = await state.range({ gte: from, lt, limit: 1 });
@@ -79,11 +84,11 @@ export async function* conversationsUpTo(
 }
 
 /** Yields the entries in batches that fit in memory. */
-export async function* entriesOf(
-  state: ReadState,
-  place: ShardPlace,
+export async function* scanEntries(
+  state: ReadableState,
+  partition: ShardPartition,
 ): AsyncGenerator<readonly StateEntry[]> {
-  for await (const { gte, lt } of rangesOf(state, place)) {
+  for await (const { gte, lt } of scanRanges(state, partition)) {
     let from = gte;
     for (;;) {
       const entries = await state.range({ gte: from, lt, limit: ENTRIES_AT_ONCE });
@@ -95,7 +100,7 @@ export async function* entriesOf(
 }
 
 /** Yields the buckets in which any shard has data. */
-async function* bucketsOf(state: ReadState, prefix: number): AsyncGenerator<number> {
+async function* scanBuckets(state: ReadableState, prefix: number): AsyncGenerator<number> {
   const { gte, lt } = prefixRange(Uint8Array.of(prefix));
   for (let from = gte; ; ) {
     const [first] = await state.range({ gte: from, lt, limit: 1 });

@@ -10,8 +10,8 @@ import { STATE_FLAG } from '../../../core/record-flags.ts';
 import type { Tasks } from '../../../core/tasks.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { shardKey } from '../../../storage-engine/keys.ts';
-import type { LogPlace } from '../../consensus/contract.ts';
-import { membersOf } from '../../consensus/configuration.ts';
+import type { EntryId } from '../../consensus/contract.ts';
+import { getMembers } from '../../consensus/configuration.ts';
 import {
   SHARD_PART,
   decodeApplied,
@@ -25,7 +25,7 @@ import { StateReceiver } from './state-receiver.ts';
 import type { PeerStateRecord } from './state-sender.ts';
 
 /** A shard that has no local state. */
-interface Lacking {
+interface MissingState {
   /**
    * The replicas that may have the state. If empty, the shard is not assigned to this store until a leader adds this
    * replica as a member.
@@ -35,7 +35,7 @@ interface Lacking {
   readonly from: number;
 }
 
-interface Arrival {
+interface InboundTransfer {
   readonly from: ReplicaId;
   readonly transfer: number;
   readonly receiver: StateReceiver;
@@ -45,12 +45,12 @@ interface Arrival {
 }
 
 /** How often a replica that has no state requests a state transfer. */
-const ASK_MS = 500;
+const REQUEST_MS = 500;
 /**
  * The delay between receiving a shard's last record and requesting the next shard. It is short so that the next
  * transfer starts promptly.
  */
-const ASK_NEXT_MS = 20;
+const REQUEST_NEXT_MS = 20;
 /** A sender that has not sent anything for this long is assumed to be down. */
 const SILENT_MS = 5000;
 /** Shards arrive one at a time. The restart waits this long for a shard that has not been requested yet. */
@@ -68,7 +68,7 @@ const NO_STATE = encodeApplied({
   stampMs: 0,
 });
 
-export interface StateTransfersParts {
+export interface StateTransfersOptions {
   /** This store's replica ID. */
   readonly replica: ReplicaId;
   readonly state: StateStore;
@@ -83,69 +83,69 @@ export interface StateTransfersParts {
   readonly restart: () => void;
 }
 
-export class StateArrivals {
-  readonly #parts: StateTransfersParts;
-  readonly #lacking = new Map<number, Lacking>();
-  readonly #arrivals = new Map<number, Arrival>();
+export class InboundTransfers {
+  readonly #options: StateTransfersOptions;
+  readonly #missing = new Map<number, MissingState>();
+  readonly #transfers = new Map<number, InboundTransfer>();
   /** Shards whose state is being dropped. */
   readonly #leaving = new Set<number>();
   /** The shard whose state is being restored from a snapshot. */
-  #filling: number | undefined;
-  #asker: Timer | undefined;
-  #next: Timer | undefined;
+  #restoring: number | undefined;
+  #requestTimer: Timer | undefined;
+  #nextTimer: Timer | undefined;
   /** The time when data last arrived or the wait began. */
-  #heardMs = 0;
+  #lastReceivedMs = 0;
   /** The number of shards fully received since the store started. */
-  #whole = 0;
+  #completed = 0;
   bytes = 0;
 
-  constructor(parts: StateTransfersParts) {
-    this.#parts = parts;
+  constructor(options: StateTransfersOptions) {
+    this.#options = options;
   }
 
   get underWay(): number {
-    return this.#arrivals.size;
+    return this.#transfers.size;
   }
   /** The number of shards waiting for their state. */
   get lacking(): number {
     let lacking = 0;
-    for (const { members } of this.#lacking.values()) if (members.length > 0) lacking++;
+    for (const { members } of this.#missing.values()) if (members.length > 0) lacking++;
     return lacking;
   }
   /** Whether the shard is not assigned to this store and has no local state. */
   isAbsent(shard: number): boolean {
-    return this.#lacking.get(shard)?.members.length === 0;
+    return this.#missing.get(shard)?.members.length === 0;
   }
   /** Whether the shard is waiting for its state and no transfer is in progress. */
-  awaits(shard: number): boolean {
-    const members = this.#lacking.get(shard)?.members ?? [];
-    return members.length > 0 && !this.#arrivals.has(shard) && !this.#leaving.has(shard);
+  isAwaiting(shard: number): boolean {
+    const members = this.#missing.get(shard)?.members ?? [];
+    return members.length > 0 && !this.#transfers.has(shard) && !this.#leaving.has(shard);
   }
   /** The time since data was last received for any shard that is missing its state. */
   get silentMs(): number {
-    return this.lacking === 0 ? 0 : this.#nowMs - this.#heardMs;
+    return this.lacking === 0 ? 0 : this.#nowMs - this.#lastReceivedMs;
   }
 
   /** Registers the shards that had no state at startup. */
   start(lacking: ReadonlyMap<number, ReplacedMeta>): void {
-    const { log, timers } = this.#parts;
-    this.#heardMs = this.#nowMs;
-    for (const [shard, { members }] of lacking) this.#lacking.set(shard, { members, from: 0 });
+    const { log, timers } = this.#options;
+    this.#lastReceivedMs = this.#nowMs;
+    for (const [shard, { members }] of lacking) this.#missing.set(shard, { members, from: 0 });
     if (this.lacking > 0)
       log.warn('shards are waiting for their state from other nodes', { shards: this.lacking });
     // The previous process may have exited before it finished dropping the state.
     for (const shard of lacking.keys()) if (this.isAbsent(shard)) this.#drop(shard);
-    this.#asker = timers.every(ASK_MS, () => {
-      this.#ask();
-      this.#restartIfAllCame();
+    this.#requestTimer = timers.every(REQUEST_MS, () => {
+      this.#requestMissing();
+      this.#restartIfComplete();
     });
   }
 
   /** Called when the disk has lost acknowledged writes. There is no way to know what else is missing. */
-  lost(unit: ShardUnit): void {
+  onWritesLost(unit: ShardUnit): void {
     const { shard } = unit.shard;
-    if (this.#lacking.has(shard) || unit.shard.isStopped) return;
-    const { log } = this.#parts;
+    if (this.#missing.has(shard) || unit.shard.isStopped) return;
+    const { log } = this.#options;
     log.error('the disk lost synced data: restoring the shard from other nodes', { shard });
     this.refetch(unit);
   }
@@ -153,10 +153,10 @@ export class StateArrivals {
   /** Invalidates the shard's stored state. This replica must not be the leader. */
   refetch(unit: ShardUnit): void {
     const { shard } = unit.shard;
-    if (this.#lacking.has(shard) || unit.shard.isStopped) return;
-    const { state, tasks } = this.#parts;
-    const members = membersOf(unit.log.status.configuration);
-    this.#lacking.set(shard, { members, from: 0 });
+    if (this.#missing.has(shard) || unit.shard.isStopped) return;
+    const { state, tasks } = this.#options;
+    const members = getMembers(unit.log.status.configuration);
+    this.#missing.set(shard, { members, from: 0 });
     unit.retire();
     const batch = state.newBatch();
     batch.put(shardKey(shard, SHARD_PART.replaced), encodeReplaced({ index: 0, members }));
@@ -166,8 +166,8 @@ export class StateArrivals {
   /** Drops the state of a shard that is no longer assigned to this store. */
   leave(unit: ShardUnit): void {
     const { shard } = unit.shard;
-    if (this.#lacking.has(shard) || this.#leaving.has(shard) || unit.shard.isLeading) return;
-    this.#parts.log.info('a shard has moved from this node to other nodes', { shard });
+    if (this.#missing.has(shard) || this.#leaving.has(shard) || unit.shard.isLeading) return;
+    this.#options.log.info('a shard has moved from this node to other nodes', { shard });
     this.#drop(shard);
   }
 
@@ -175,50 +175,50 @@ export class StateArrivals {
    * Restores the state from the parts of a snapshot, one shard at a time. If the promise rejects, the shard is left
    * without state.
    */
-  async fill(
+  async restore(
     unit: ShardUnit,
     applied: Uint8Array,
     parts: AsyncIterable<Uint8Array>,
   ): Promise<void> {
-    const { state, units, flusher } = this.#parts;
+    const { state, units, flusher } = this.#options;
     const { shard } = unit.shard;
-    const members = membersOf(decodeApplied(applied).at.configuration);
+    const members = getMembers(decodeApplied(applied).at.configuration);
     const receiver = new StateReceiver({
       state,
       shard,
       shards: units.length,
-      written: () => undefined,
+      onWritten: () => undefined,
     });
-    this.#filling = shard;
-    this.#lacking.set(shard, { members, from: 0 });
+    this.#restoring = shard;
+    this.#missing.set(shard, { members, from: 0 });
     unit.retire();
     try {
       await flusher.hold(shard);
       await receiver.begin(applied);
       let number = 0;
-      for await (const part of parts) await receiver.part(++number, part);
+      for await (const part of parts) await receiver.writePart(++number, part);
       await receiver.end(number, applied);
-      this.#came(shard);
+      this.#complete(shard);
     } finally {
       flusher.release(shard);
-      this.#filling = undefined;
-      this.#heardMs = this.#nowMs;
+      this.#restoring = undefined;
+      this.#lastReceivedMs = this.#nowMs;
     }
   }
 
   /** Called when a leader contacts this replica, which implies that the replica is a member. */
-  counted(shard: number, leader: ReplicaId): void {
+  onLeaderContact(shard: number, leader: ReplicaId): void {
     if (this.isAbsent(shard) && !this.#leaving.has(shard))
-      this.#lacking.set(shard, { members: [leader], from: 0 });
+      this.#missing.set(shard, { members: [leader], from: 0 });
   }
 
   #drop(shard: number): void {
-    const { state, units, flusher, tasks } = this.#parts;
+    const { state, units, flusher, tasks } = this.#options;
     const receiver = new StateReceiver({
       state,
       shard,
       shards: units.length,
-      written: () => undefined,
+      onWritten: () => undefined,
     });
     this.#leaving.add(shard);
     tasks.run('store.drop-state', async () => {
@@ -226,9 +226,9 @@ export class StateArrivals {
         // After a flush, the shard has no pending data in memory.
         await flusher.hold(shard);
         units[shard]?.retire();
-        this.#lacking.set(shard, { members: [], from: 0 });
+        this.#missing.set(shard, { members: [], from: 0 });
         await receiver.begin(NO_STATE);
-        flusher.dropped(shard);
+        flusher.dropShard(shard);
       } finally {
         flusher.release(shard);
         this.#leaving.delete(shard);
@@ -237,43 +237,43 @@ export class StateArrivals {
   }
 
   stop(): void {
-    this.#asker?.cancel();
-    this.#next?.cancel();
+    this.#requestTimer?.cancel();
+    this.#nextTimer?.cancel();
   }
 
-  take(record: PeerStateRecord): void {
+  receive(record: PeerStateRecord): void {
     const { shard, peer, transfer, flags, position } = record;
     const payload = record.payload.slice();
-    const unit = this.#parts.units[shard];
-    if (unit === undefined || unit.shard.isLeading || shard === this.#filling)
-      return this.#refuse(record);
+    const unit = this.#options.units[shard];
+    if (unit === undefined || unit.shard.isLeading || shard === this.#restoring)
+      return this.#reject(record);
     if (flags === STATE_FLAG.begin && !this.#begin(unit, record)) return;
-    const arrival = this.#arrivals.get(shard);
-    if (arrival?.from !== peer || arrival.transfer !== transfer) return this.#refuse(record);
-    this.#heard(arrival);
+    const arrival = this.#transfers.get(shard);
+    if (arrival?.from !== peer || arrival.transfer !== transfer) return this.#reject(record);
+    this.#recordProgress(arrival);
     this.bytes += payload.length;
     const { receiver } = arrival;
     const work = async (): Promise<void> => {
-      if (flags === STATE_FLAG.part) return receiver.part(position, payload);
+      if (flags === STATE_FLAG.part) return receiver.writePart(position, payload);
       if (flags === STATE_FLAG.end) {
         await receiver.end(position, payload);
-        return this.#came(shard);
+        return this.#complete(shard);
       }
       // An in-progress flush would write to the state that is being dropped.
-      await this.#parts.flusher.hold(shard);
+      await this.#options.flusher.hold(shard);
       return receiver.begin(payload);
     };
     arrival.working++;
-    this.#parts.tasks.run('store.take-state', () =>
+    this.#options.tasks.run('store.take-state', () =>
       work()
         .catch((error: unknown) => {
           const cause = String(error);
-          this.#parts.log.warn('failed to receive the state of a shard', { shard, cause });
-          if (this.#arrivals.get(shard) === arrival) this.#giveUp(shard, arrival);
+          this.#options.log.warn('failed to receive the state of a shard', { shard, cause });
+          if (this.#transfers.get(shard) === arrival) this.#abort(shard, arrival);
         })
         .finally(() => {
           arrival.working--;
-          this.#heard(arrival);
+          this.#recordProgress(arrival);
         }),
     );
   }
@@ -282,86 +282,86 @@ export class StateArrivals {
   #begin(unit: ShardUnit, record: PeerStateRecord): boolean {
     const { shard, peer, transfer, position } = record;
     const { at } = decodeApplied(record.payload);
-    const lacking = this.#lacking.get(shard);
-    if (lacking === undefined && !unit.log.lacks(at)) {
-      this.#answer(record, STATE_FLAG.known, 0);
+    const lacking = this.#missing.get(shard);
+    if (lacking === undefined && !unit.log.isBehind(at)) {
+      this.#respond(record, STATE_FLAG.known, 0);
       return false;
     }
-    if (lacking !== undefined && position !== 1 && !holdsAll(lacking, at)) {
-      this.#refuse(record);
+    if (lacking !== undefined && position !== 1 && !coversIndex(lacking, at)) {
+      this.#reject(record);
       return false;
     }
-    this.#lacking.set(shard, { members: membersOf(at.configuration), from: at.index });
+    this.#missing.set(shard, { members: getMembers(at.configuration), from: at.index });
     unit.retire();
-    const { state, units } = this.#parts;
+    const { state, units } = this.#options;
     const receiver = new StateReceiver({
       state,
       shard,
       shards: units.length,
-      written: (through) => this.#answer({ shard, peer, transfer }, STATE_FLAG.written, through),
+      onWritten: (through) => this.#respond({ shard, peer, transfer }, STATE_FLAG.written, through),
     });
     const heardMs = this.#nowMs;
-    this.#arrivals.set(shard, { from: peer, transfer, receiver, heardMs, working: 0 });
+    this.#transfers.set(shard, { from: peer, transfer, receiver, heardMs, working: 0 });
     return true;
   }
 
-  #came(shard: number): void {
-    this.#arrivals.delete(shard);
-    this.#lacking.delete(shard);
-    this.#whole++;
-    this.#next?.cancel();
-    this.#next = this.#parts.timers.after(ASK_NEXT_MS, () => this.#ask());
+  #complete(shard: number): void {
+    this.#transfers.delete(shard);
+    this.#missing.delete(shard);
+    this.#completed++;
+    this.#nextTimer?.cancel();
+    this.#nextTimer = this.#options.timers.after(REQUEST_NEXT_MS, () => this.#requestMissing());
   }
 
-  #ask(): void {
-    const { replica } = this.#parts;
-    for (const [shard, { members, from }] of this.#lacking) {
-      const arrival = this.#arrivals.get(shard);
+  #requestMissing(): void {
+    const { replica } = this.#options;
+    for (const [shard, { members, from }] of this.#missing) {
+      const arrival = this.#transfers.get(shard);
       if (arrival !== undefined) {
         if (arrival.working > 0 || this.#nowMs - arrival.heardMs < SILENT_MS) continue;
-        this.#giveUp(shard, arrival);
+        this.#abort(shard, arrival);
       }
       for (const peer of members)
-        if (peer !== replica) this.#answer({ shard, peer, transfer: 0 }, STATE_FLAG.wanted, from);
+        if (peer !== replica) this.#respond({ shard, peer, transfer: 0 }, STATE_FLAG.wanted, from);
     }
   }
 
-  #restartIfAllCame(): void {
-    if (this.#whole === 0 || this.#arrivals.size > 0 || this.#filling !== undefined) return;
-    if (this.#nowMs - this.#heardMs < (this.lacking > 0 ? NEXT_MS : LAST_MS)) return;
-    this.#whole = 0;
-    this.#parts.log.info('received state from other nodes: restarting the store with it');
-    this.#parts.restart();
+  #restartIfComplete(): void {
+    if (this.#completed === 0 || this.#transfers.size > 0 || this.#restoring !== undefined) return;
+    if (this.#nowMs - this.#lastReceivedMs < (this.lacking > 0 ? NEXT_MS : LAST_MS)) return;
+    this.#completed = 0;
+    this.#options.log.info('received state from other nodes: restarting the store with it');
+    this.#options.restart();
   }
 
-  #giveUp(shard: number, { from: peer, transfer }: Arrival): void {
-    this.#arrivals.delete(shard);
-    this.#parts.flusher.release(shard);
-    this.#refuse({ shard, peer, transfer });
+  #abort(shard: number, { from: peer, transfer }: InboundTransfer): void {
+    this.#transfers.delete(shard);
+    this.#options.flusher.release(shard);
+    this.#reject({ shard, peer, transfer });
   }
 
-  #heard(arrival: Arrival): void {
+  #recordProgress(arrival: InboundTransfer): void {
     arrival.heardMs = this.#nowMs;
-    this.#heardMs = this.#nowMs;
+    this.#lastReceivedMs = this.#nowMs;
   }
 
   get #nowMs(): number {
-    return this.#parts.clock.monotonicMs();
+    return this.#options.clock.monotonicMs();
   }
 
-  #refuse(to: Pick<PeerStateRecord, 'shard' | 'peer' | 'transfer'>): void {
-    this.#answer(to, STATE_FLAG.ended, 0);
+  #reject(to: Pick<PeerStateRecord, 'shard' | 'peer' | 'transfer'>): void {
+    this.#respond(to, STATE_FLAG.ended, 0);
   }
 
-  #answer(
+  #respond(
     { shard, peer, transfer }: Pick<PeerStateRecord, 'shard' | 'peer' | 'transfer'>,
     flags: number,
     position: number,
   ): void {
-    this.#parts.send({ shard, peer, transfer, flags, position, payload: NOTHING });
+    this.#options.send({ shard, peer, transfer, flags, position, payload: NOTHING });
   }
 }
 
-function holdsAll({ from }: Lacking, { index }: LogPlace): boolean {
+function coversIndex({ from }: MissingState, { index }: EntryId): boolean {
   return from > 0 && index >= from;
 }

@@ -16,7 +16,7 @@ import type { ShardUnit } from '../shard/shard-unit.ts';
  * replicas with the same version.
  */
 const EFFECTS_VERSION = 1;
-const TOLD_AT_ONCE_MAX = 64;
+const REPORT_SPANS_MAX = 64;
 /** The maximum number of mismatched spans remembered per shard. */
 const DIFFERENT_MAX = 64;
 
@@ -30,67 +30,67 @@ export interface SpansRecord {
   readonly payload: Uint8Array;
 }
 
-interface StateComparisonParts {
+interface StateComparisonOptions {
   readonly replica: ReplicaId;
   readonly units: readonly ShardUnit[];
   readonly log: Logger;
   readonly send: (record: SpansRecord) => void;
   /** Transfers leadership to another replica, if this replica is the leader. */
-  readonly handOn: (unit: ShardUnit) => void;
+  readonly handOver: (unit: ShardUnit) => void;
   /** Refetches the shard's state because the stored copy is wrong. */
   readonly refetch: (unit: ShardUnit) => void;
 }
 
 export class StateComparison {
-  readonly #parts: StateComparisonParts;
+  readonly #options: StateComparisonOptions;
   /** For each shard, the last span reported to the other replicas. */
-  readonly #told = new Map<number, number>();
+  readonly #reported = new Map<number, number>();
   /** For each shard and span, the checksums from other replicas that differ from the local one. */
-  readonly #different = new Map<number, Map<number, Map<ReplicaId, number>>>();
+  readonly #mismatches = new Map<number, Map<number, Map<ReplicaId, number>>>();
   /** Shards whose local state is wrong. */
-  readonly #wrong = new Set<ShardUnit>();
+  readonly #diverged = new Set<ShardUnit>();
   /** The number of spans in which this replica differed from another. */
   differences = 0;
 
-  constructor(parts: StateComparisonParts) {
-    this.#parts = parts;
+  constructor(options: StateComparisonOptions) {
+    this.#options = options;
   }
 
-  look(): void {
-    for (const unit of this.#wrong) this.#replace(unit);
-    for (const unit of this.#parts.units) {
+  check(): void {
+    for (const unit of this.#diverged) this.#replace(unit);
+    for (const unit of this.#options.units) {
       const { shard, log } = unit;
-      const fresh = shard.spans.since(this.#told.get(shard.shard) ?? 0, TOLD_AT_ONCE_MAX);
+      const fresh = shard.spans.since(this.#reported.get(shard.shard) ?? 0, REPORT_SPANS_MAX);
       const last = fresh.at(-1);
       if (last === undefined || shard.isStopped) continue;
-      this.#told.set(shard.shard, last.end);
+      this.#reported.set(shard.shard, last.end);
       for (const peer of log.status.configuration.voters)
-        if (peer !== this.#parts.replica) this.#tell(unit, peer, fresh, 0);
+        if (peer !== this.#options.replica) this.#sendSpans(unit, peer, fresh, 0);
     }
   }
 
-  heard({ shard, peer, flags, version, payload }: SpansRecord): void {
-    const unit = this.#parts.units[shard];
+  onSpans({ shard, peer, flags, version, payload }: SpansRecord): void {
+    const unit = this.#options.units[shard];
     if (unit === undefined || unit.shard.isStopped || version !== EFFECTS_VERSION) return;
     const own: AppliedSpan[] = [];
     for (const { end, checksum } of decodeSpans(payload)) {
       const here = unit.shard.spans.checksumAt(end);
       if (here === undefined || here === checksum) continue;
       own.push({ end, checksum: here });
-      this.#differs(unit, peer, { end, checksum });
+      this.#recordMismatch(unit, peer, { end, checksum });
     }
     if (own.length > 0 && flags !== SPANS_FLAG.answer)
-      this.#tell(unit, peer, own, SPANS_FLAG.answer);
+      this.#sendSpans(unit, peer, own, SPANS_FLAG.answer);
   }
 
-  #differs(unit: ShardUnit, peer: ReplicaId, { end, checksum }: AppliedSpan): void {
+  #recordMismatch(unit: ShardUnit, peer: ReplicaId, { end, checksum }: AppliedSpan): void {
     const { shard } = unit.shard;
-    const spans = this.#different.get(shard) ?? new Map<number, Map<ReplicaId, number>>();
+    const spans = this.#mismatches.get(shard) ?? new Map<number, Map<ReplicaId, number>>();
     const others = spans.get(end) ?? new Map<ReplicaId, number>();
     if (others.get(peer) === checksum) return;
-    this.#different.set(shard, spans.set(end, others.set(peer, checksum)));
+    this.#mismatches.set(shard, spans.set(end, others.set(peer, checksum)));
     this.differences++;
-    const { log, replica } = this.#parts;
+    const { log, replica } = this.#options;
     if (spans.size === 1)
       log.error('replicas diverged after applying the same entries of a shard', {
         shard,
@@ -100,11 +100,11 @@ export class StateComparison {
       });
     const { voters } = unit.log.status.configuration;
     const agreeing = voters.filter((id) => others.get(id) === checksum).length;
-    if (2 * agreeing > voters.length && !this.#wrong.has(unit)) {
+    if (2 * agreeing > voters.length && !this.#diverged.has(unit)) {
       log.error('the state of a shard is incorrect on this node: restoring it from other nodes', {
         shard,
       });
-      this.#wrong.add(unit);
+      this.#diverged.add(unit);
       this.#replace(unit);
     }
     const [oldest = end] = spans.keys();
@@ -112,14 +112,14 @@ export class StateComparison {
   }
 
   #replace(unit: ShardUnit): void {
-    if (unit.shard.isStopped) this.#wrong.delete(unit);
-    else if (unit.shard.isLeading) this.#parts.handOn(unit);
-    else this.#parts.refetch(unit);
+    if (unit.shard.isStopped) this.#diverged.delete(unit);
+    else if (unit.shard.isLeading) this.#options.handOver(unit);
+    else this.#options.refetch(unit);
   }
 
-  #tell(unit: ShardUnit, peer: ReplicaId, spans: readonly AppliedSpan[], flags: number): void {
+  #sendSpans(unit: ShardUnit, peer: ReplicaId, spans: readonly AppliedSpan[], flags: number): void {
     const payload = encodeSpans(spans);
     const { shard } = unit.shard;
-    this.#parts.send({ shard, peer, flags, version: EFFECTS_VERSION, payload });
+    this.#options.send({ shard, peer, flags, version: EFFECTS_VERSION, payload });
   }
 }

@@ -5,88 +5,89 @@
  */
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { shardKey } from '../../../storage-engine/keys.ts';
-import { membersOf } from '../../consensus/configuration.ts';
-import { ERASED_MARK } from '../flush/compaction.ts';
+import { getMembers } from '../../consensus/configuration.ts';
+import { ERASED_MARKER } from '../flush/compaction.ts';
 import {
   SHARD_PART,
   decodeApplied,
   encodeReplaced,
   type ReplacedMeta,
 } from '../flush/shard-meta.ts';
-import { rangesOf, type ShardPlace } from './shard-content.ts';
+import { scanRanges, type ShardPartition } from './shard-content.ts';
 import { decodeEntries } from './state-parts.ts';
 
-export interface StateReceiverParts extends ShardPlace {
+export interface StateReceiverOptions extends ShardPartition {
   readonly state: StateStore;
   /** Called when all parts up to and including this one are written. */
-  readonly written: (through: number) => void;
+  readonly onWritten: (through: number) => void;
 }
 
 export class StateReceiver {
-  readonly #parts: StateReceiverParts;
+  readonly #options: StateReceiverOptions;
   #expected = 1;
   #work: Promise<void> = Promise.resolve();
 
-  constructor(parts: StateReceiverParts) {
-    this.#parts = parts;
+  constructor(options: StateReceiverOptions) {
+    this.#options = options;
   }
 
   /** Drops the stored state. `applied` lists the members that have the state. */
   begin(applied: Uint8Array): Promise<void> {
-    return this.#next(async () => {
-      const { state, shard } = this.#parts;
-      await this.#mark(applied, false);
+    return this.#enqueue(async () => {
+      const { state, shard } = this.#options;
+      await this.#writeMeta(applied, false);
       const batch = state.newBatch();
       // Older files still contain the messages dropped here, and some of them have since been erased on other replicas.
-      batch.put(shardKey(shard, SHARD_PART.erased), ERASED_MARK);
+      batch.put(shardKey(shard, SHARD_PART.erased), ERASED_MARKER);
       for (const part of [SHARD_PART.applied, SHARD_PART.couriers, SHARD_PART.epochStart])
         batch.del(shardKey(shard, part));
       await batch.write({ sync: true });
-      for await (const { gte, lt } of rangesOf(state, this.#parts)) await state.clearRange(gte, lt);
-      this.#parts.written(0);
+      for await (const { gte, lt } of scanRanges(state, this.#options))
+        await state.clearRange(gte, lt);
+      this.#options.onWritten(0);
     });
   }
 
-  part(number: number, payload: Uint8Array): Promise<void> {
+  writePart(number: number, payload: Uint8Array): Promise<void> {
     const entries = decodeEntries(payload);
-    return this.#next(async () => {
-      this.#isNext(number);
-      const batch = this.#parts.state.newBatch();
+    return this.#enqueue(async () => {
+      this.#advancePart(number);
+      const batch = this.#options.state.newBatch();
       for (const { key, value } of entries) batch.put(key, value);
       // Each part must be durable before the completion marker, because unsynced writes can be lost while later ones
       // survive.
       await batch.write({ sync: true });
-      this.#parts.written(number);
+      this.#options.onWritten(number);
     });
   }
 
   /** Completes the transfer by writing `applied` last, with a sync. */
   end(last: number, applied: Uint8Array): Promise<void> {
-    return this.#next(async () => {
-      this.#isNext(last + 1);
-      await this.#mark(applied, true);
-      this.#parts.written(last + 1);
+    return this.#enqueue(async () => {
+      this.#advancePart(last + 1);
+      await this.#writeMeta(applied, true);
+      this.#options.onWritten(last + 1);
     });
   }
 
-  async #mark(applied: Uint8Array, isWhole: boolean): Promise<void> {
-    const { state, shard } = this.#parts;
+  async #writeMeta(applied: Uint8Array, isWhole: boolean): Promise<void> {
+    const { state, shard } = this.#options;
     const { index, configuration } = decodeApplied(applied).at;
-    const meta: ReplacedMeta = { index: isWhole ? index : 0, members: membersOf(configuration) };
+    const meta: ReplacedMeta = { index: isWhole ? index : 0, members: getMembers(configuration) };
     const batch = state.newBatch();
     if (isWhole) batch.put(shardKey(shard, SHARD_PART.applied), applied);
     batch.put(shardKey(shard, SHARD_PART.replaced), encodeReplaced(meta));
     await batch.write({ sync: true });
   }
 
-  #isNext(number: number): void {
+  #advancePart(number: number): void {
     if (number !== this.#expected)
       throw new RangeError(`received part ${number}, expected ${this.#expected}`);
     this.#expected++;
   }
 
   /** Runs work sequentially and stops after the first failure. */
-  #next(work: () => Promise<void>): Promise<void> {
+  #enqueue(work: () => Promise<void>): Promise<void> {
     this.#work = this.#work.then(work);
     return this.#work;
   }

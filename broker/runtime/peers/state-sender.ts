@@ -10,7 +10,7 @@ import { STATE_FLAG } from '../../../core/record-flags.ts';
 import type { StateEntry, StateStore } from '../../../storage-engine/contract.ts';
 import { shardKey } from '../../../storage-engine/keys.ts';
 import { SHARD_PART } from '../flush/shard-meta.ts';
-import { entriesOf } from './shard-content.ts';
+import { scanEntries } from './shard-content.ts';
 import { encodeEntries } from './state-parts.ts';
 
 export interface StateRecord {
@@ -26,7 +26,7 @@ export interface PeerStateRecord extends StateRecord {
   readonly peer: ReplicaId;
 }
 
-export interface StateSenderParts {
+export interface StateSenderOptions {
   readonly shard: number;
   readonly shards: number;
   readonly transfer: number;
@@ -47,58 +47,58 @@ const SILENCE_MS = 30_000;
 const NOTHING = new Uint8Array(0);
 
 export class StateSender {
-  readonly #parts: StateSenderParts;
+  readonly #options: StateSenderOptions;
   #sent = 0;
   #written = -1;
   #isEnded = false;
   #wake: (() => void) | undefined;
   bytes = 0;
 
-  constructor(parts: StateSenderParts) {
-    this.#parts = parts;
+  constructor(options: StateSenderOptions) {
+    this.#options = options;
   }
 
   /** The shard must be flushed and stay unchanged until this completes. Rejects if the receiver gives up. */
   async run(): Promise<void> {
-    const { state, shard, shards, clock, isSettled } = this.#parts;
+    const { state, shard, shards, clock, isSettled } = this.#options;
     const applied = await state.get(shardKey(shard, SHARD_PART.applied));
     invariant(applied !== undefined, 'state-sender.shard-was-flushed', { shard });
     const startedMs = clock.monotonicMs();
     this.#send(STATE_FLAG.begin, Number(isSettled), applied);
-    await this.#until(() => this.#written >= 0);
+    await this.#waitUntil(() => this.#written >= 0);
     if (this.#written === Infinity) return;
     const couriersKey = shardKey(shard, SHARD_PART.couriers);
     const couriers = await state.get(couriersKey);
     let waiting: StateEntry[] =
       couriers === undefined ? [] : [{ key: couriersKey, value: couriers }];
     let bytes = 0;
-    for await (const entries of entriesOf(state, { shard, shards }))
+    for await (const entries of scanEntries(state, { shard, shards }))
       for (const entry of entries) {
         waiting.push(entry);
         bytes += entry.key.length + entry.value.length;
         // A single read may return more than fits in one Link frame.
         if (bytes < PART_BYTES) continue;
-        await this.#part(waiting, startedMs);
+        await this.#sendPart(waiting, startedMs);
         waiting = [];
         bytes = 0;
       }
-    if (waiting.length > 0) await this.#part(waiting, startedMs);
+    if (waiting.length > 0) await this.#sendPart(waiting, startedMs);
     this.#send(STATE_FLAG.end, this.#sent, applied);
-    await this.#until(() => this.#written > this.#sent);
+    await this.#waitUntil(() => this.#written > this.#sent);
   }
 
   /**
    * Called when the receiver has written all parts up to `through`. A value of the part count plus one means that the
    * receiver has the complete state.
    */
-  written(through: number): void {
+  acknowledge(through: number): void {
     this.#written = Math.max(this.#written, through);
     this.#wake?.();
   }
 
   /** Called when the receiver already has the complete state. */
-  known(): void {
-    this.written(Infinity);
+  acknowledgeAll(): void {
+    this.acknowledge(Infinity);
   }
 
   /** Called when the receiver cancels the transfer or is unreachable. */
@@ -107,24 +107,24 @@ export class StateSender {
     this.#wake?.();
   }
 
-  async #part(entries: readonly StateEntry[], startedMs: number): Promise<void> {
-    await this.#until(() => this.#sent - this.#written < WINDOW);
+  async #sendPart(entries: readonly StateEntry[], startedMs: number): Promise<void> {
+    await this.#waitUntil(() => this.#sent - this.#written < WINDOW);
     const payload = encodeEntries(entries);
     this.#sent++;
     this.bytes += payload.length;
     this.#send(STATE_FLAG.part, this.#sent, payload);
-    const { clock, timers } = this.#parts;
+    const { clock, timers } = this.#options;
     const earlyMs = startedMs + this.bytes / BYTES_PER_MS - clock.monotonicMs();
     if (earlyMs > 0) await new Promise<void>((done) => timers.after(earlyMs, done));
   }
 
   #send(flags: number, position: number, payload: Uint8Array = NOTHING): void {
-    const { shard, transfer } = this.#parts;
-    this.#parts.send({ shard, transfer, flags, position, payload });
+    const { shard, transfer } = this.#options;
+    this.#options.send({ shard, transfer, flags, position, payload });
   }
 
-  async #until(isSo: () => boolean): Promise<void> {
-    const { timers, shard } = this.#parts;
+  async #waitUntil(isSo: () => boolean): Promise<void> {
+    const { timers, shard } = this.#options;
     while (!isSo()) {
       if (this.#isEnded)
         throw new ParleyError('SHARD_UNAVAILABLE', 'the other replica is not accepting state', {

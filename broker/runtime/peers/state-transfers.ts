@@ -8,25 +8,25 @@ import { ParleyError } from '../../../core/errors.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
 import { STATE_FLAG } from '../../../core/record-flags.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
-import { LogTransfers, type LogTransfersParts } from './log-transfers.ts';
-import { StateArrivals, type StateTransfersParts } from './state-arrivals.ts';
+import { LogTransfers, type LogTransfersDependencies } from './log-transfers.ts';
+import { InboundTransfers, type StateTransfersOptions } from './state-arrivals.ts';
 import { StateSender, type PeerStateRecord } from './state-sender.ts';
 
 /** How often a leader checks whether the other replicas have committed the entry that it is waiting for. */
-const SETTLE_LOOK_MS = 5;
+const COMMIT_POLL_MS = 5;
 
 export class StateTransfers {
-  readonly #parts: StateTransfersParts;
-  readonly arrivals: StateArrivals;
+  readonly #options: StateTransfersOptions;
+  readonly arrivals: InboundTransfers;
   readonly #logs: LogTransfers;
   #sending: { readonly to: ReplicaId; readonly shard: number; sender: StateSender } | undefined;
   #transfers = 0;
   #sentBytes = 0;
 
-  constructor(parts: StateTransfersParts & LogTransfersParts) {
-    this.#parts = parts;
-    this.arrivals = new StateArrivals(parts);
-    this.#logs = new LogTransfers(parts);
+  constructor(options: StateTransfersOptions & LogTransfersDependencies) {
+    this.#options = options;
+    this.arrivals = new InboundTransfers(options);
+    this.#logs = new LogTransfers(options);
   }
 
   get sentBytes(): number {
@@ -43,24 +43,24 @@ export class StateTransfers {
   }
 
   /** Called when a replica needs entries that are no longer in memory. */
-  lacks(shard: number, to: ReplicaId): void {
-    const unit = this.#parts.units[shard];
-    if (unit !== undefined && !this.#logs.wanted(unit, to)) this.wanted(shard, to);
+  catchUp(shard: number, to: ReplicaId): void {
+    const unit = this.#options.units[shard];
+    if (unit !== undefined && !this.#logs.request(unit, to)) this.onStateNeeded(shard, to);
   }
 
   /**
    * Called when a replica needs entries that are no longer in the local log. Any leader is allowed to send its flushed
    * state, because it might not be able to commit anything until it has done so.
    */
-  wanted(shard: number, to: ReplicaId, hasLostLog = false): void {
-    const unit = this.#parts.units[shard];
+  onStateNeeded(shard: number, to: ReplicaId, hasLostLog = false): void {
+    const unit = this.#options.units[shard];
     if (unit === undefined) return;
     const mayServe = hasLostLog ? unit.shard.isServing : unit.log.leaderTerm !== 0;
     if (this.#sending !== undefined || !mayServe) {
-      unit.log.stateSent(to, false);
+      unit.log.onStateSent(to, false);
       return;
     }
-    const { state, units, clock, timers, tasks } = this.#parts;
+    const { state, units, clock, timers, tasks } = this.#options;
     const transfer = ++this.#transfers;
     const sender = new StateSender({
       shard,
@@ -70,7 +70,7 @@ export class StateTransfers {
       state,
       clock,
       timers,
-      send: (record) => this.#parts.send({ ...record, peer: to }),
+      send: (record) => this.#options.send({ ...record, peer: to }),
     });
     // If too many tasks are running, this task is rejected and the transfer is not marked as in progress.
     tasks.run('store.send-state', () => {
@@ -79,25 +79,25 @@ export class StateTransfers {
     });
   }
 
-  received(record: PeerStateRecord): void {
+  receive(record: PeerStateRecord): void {
     const { shard, peer, transfer, flags, position } = record;
     const sending = this.#sending;
     const isOurs = sending?.to === peer && sending.shard === shard && transfer === this.#transfers;
     switch (flags) {
       case STATE_FLAG.wanted:
-        this.wanted(shard, peer, position === 0);
+        this.onStateNeeded(shard, peer, position === 0);
         return;
       case STATE_FLAG.written:
-        if (isOurs) sending.sender.written(position);
+        if (isOurs) sending.sender.acknowledge(position);
         return;
       case STATE_FLAG.ended:
         if (isOurs) sending.sender.end();
         return;
       case STATE_FLAG.known:
-        if (isOurs) sending.sender.known();
+        if (isOurs) sending.sender.acknowledgeAll();
         return;
       default:
-        this.arrivals.take(record);
+        this.arrivals.receive(record);
     }
   }
 
@@ -105,12 +105,12 @@ export class StateTransfers {
     unit: ShardUnit,
     to: { readonly to: ReplicaId; readonly hasLostLog: boolean; readonly sender: StateSender },
   ): Promise<void> {
-    const { flusher, log, clock } = this.#parts;
+    const { flusher, log, clock } = this.#options;
     const { shard } = unit.shard;
     const startedMs = clock.monotonicMs();
     let isSent = false;
     try {
-      if (to.hasLostLog) await this.#settle(unit, to.to);
+      if (to.hasLostLog) await this.#waitForCommit(unit, to.to);
       await flusher.hold(shard);
       await to.sender.run();
       isSent = true;
@@ -120,7 +120,7 @@ export class StateTransfers {
       flusher.release(shard);
       this.#sentBytes += to.sender.bytes;
       this.#sending = undefined;
-      unit.log.stateSent(to.to, isSent);
+      unit.log.onStateSent(to.to, isSent);
     }
     const ms = Math.round(clock.monotonicMs() - startedMs);
     if (isSent)
@@ -137,16 +137,16 @@ export class StateTransfers {
    * other replicas have since committed without it. This guarantees that the state contains every entry that the
    * replica helped commit, and that any candidate it voted for can no longer win.
    */
-  async #settle({ log, shard }: ShardUnit, replica: ReplicaId): Promise<void> {
-    const { timers } = this.#parts;
+  async #waitForCommit({ log, shard }: ShardUnit, replica: ReplicaId): Promise<void> {
+    const { timers } = this.#options;
     const { leaderTerm } = log;
-    const index = log.forget(replica);
+    const index = log.resetFollower(replica);
     for (;;) {
       await shard.readIndex();
       if (log.leaderTerm !== leaderTerm)
         throw new ParleyError('NOT_LEADER', 'a new term has started', { shard: shard.shard });
       if (shard.applied >= index) return;
-      await new Promise<void>((done) => timers.after(SETTLE_LOOK_MS, done));
+      await new Promise<void>((done) => timers.after(COMMIT_POLL_MS, done));
     }
   }
 }

@@ -38,7 +38,7 @@ export interface StoreReport {
   readonly snapshotsFailing?: number;
 }
 
-export function shardReports(
+export function buildShardReports(
   units: readonly ShardUnit[],
   isAbsent: (shard: number) => boolean,
   hasSnapshot: (unit: ShardUnit) => boolean,

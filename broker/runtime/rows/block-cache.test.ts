@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { idOf } from '../../conversation/test-kit.ts';
+import { testId } from '../../conversation/test-kit.ts';
 import { BlockCache } from './block-cache.ts';
 import type { StoredOverlay } from './overlays.ts';
 
@@ -16,31 +16,32 @@ function overlays(count: number, bytes: number): Map<number, StoredOverlay> {
 describe('block cache', () => {
   it('counts edited texts toward its limit and evicts the least recently read', () => {
     const cache = new BlockCache(100_000);
-    for (let n = 0; n < 50; n++) cache.keepOverlays(cache.of(idOf(n)), overlays(10, 1000));
+    for (let n = 0; n < 50; n++)
+      cache.setOverlays(cache.getOrCreate(testId(n)), overlays(10, 1000));
     assert.ok(cache.bytes <= 100_000);
-    assert.equal(cache.get(idOf(0)), undefined);
-    assert.equal(cache.get(idOf(49))?.overlays?.size, 10);
+    assert.equal(cache.get(testId(0)), undefined);
+    assert.equal(cache.get(testId(49))?.overlays?.size, 10);
   });
 
   it('also counts texts added by a flush and texts that grew', () => {
     const cache = new BlockCache(100_000);
-    const kept = cache.of(idOf(1));
-    cache.keepOverlays(kept, overlays(1, 10));
+    const kept = cache.getOrCreate(testId(1));
+    cache.setOverlays(kept, overlays(1, 10));
     const before = cache.bytes;
-    cache.overlaid(idOf(1), 1, { changeSequence: 5, value: new Uint8Array(510) });
+    cache.updateOverlay(testId(1), 1, { changeSequence: 5, value: new Uint8Array(510) });
     assert.equal(cache.bytes, before + 500);
-    cache.overlaid(idOf(1), 2, { changeSequence: 6, value: new Uint8Array(0) });
+    cache.updateOverlay(testId(1), 2, { changeSequence: 6, value: new Uint8Array(0) });
     assert.equal(kept.overlays?.get(1)?.changeSequence, 5);
     assert.ok(cache.bytes > before + 500);
-    cache.overlaid(idOf(1), 3, { changeSequence: 7, value: new Uint8Array(200_000) });
-    assert.equal(cache.get(idOf(1)), undefined);
+    cache.updateOverlay(testId(1), 3, { changeSequence: 7, value: new Uint8Array(200_000) });
+    assert.equal(cache.get(testId(1)), undefined);
     assert.equal(cache.bytes, 0);
   });
 
   it('charges for a conversation even if it has no blocks', () => {
     const cache = new BlockCache(100_000);
-    for (let n = 0; n < 10_000; n++) cache.of(idOf(n));
+    for (let n = 0; n < 10_000; n++) cache.getOrCreate(testId(n));
     assert.ok(cache.bytes <= 100_000);
-    assert.equal(cache.get(idOf(0)), undefined);
+    assert.equal(cache.get(testId(0)), undefined);
   });
 });

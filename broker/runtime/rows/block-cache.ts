@@ -54,7 +54,7 @@ export class BlockCache {
     return cached;
   }
 
-  of(conversation: Uint8Array): CachedConversation {
+  getOrCreate(conversation: Uint8Array): CachedConversation {
     const known = this.get(conversation);
     if (known !== undefined) return known;
     const cached: CachedConversation = {
@@ -72,8 +72,8 @@ export class BlockCache {
     return cached;
   }
 
-  /** Caches all stored overlays of the conversation. The flusher reports later ones through `overlaid`. */
-  keepOverlays(cached: CachedConversation, overlays: Map<number, StoredOverlay>): void {
+  /** Caches all stored overlays of the conversation. The flusher reports later ones through `updateOverlay`. */
+  setOverlays(cached: CachedConversation, overlays: Map<number, StoredOverlay>): void {
     cached.overlays = overlays;
     let bytes = 0;
     for (const { value } of overlays.values()) bytes += value.length + OVERLAY_BYTES;
@@ -81,7 +81,7 @@ export class BlockCache {
   }
 
   /** Called when an overlay of this conversation is written or overwritten. */
-  overlaid(conversation: Uint8Array, target: number, overlay: StoredOverlay): void {
+  updateOverlay(conversation: Uint8Array, target: number, overlay: StoredOverlay): void {
     const cached = this.#conversations.get(conversation);
     if (cached?.overlays === undefined) return;
     const before = cached.overlays.get(target);
@@ -114,7 +114,7 @@ export class BlockCache {
   }
 
   /** Invalidates the conversation after its stored rows are rewritten. */
-  forget(conversation: Uint8Array): void {
+  invalidate(conversation: Uint8Array): void {
     this.generation++;
     const cached = this.#conversations.get(conversation);
     if (cached !== undefined) this.#remove(cached);

@@ -3,13 +3,13 @@ import { describe, it } from 'mocha';
 import { encodeBlock } from '../../../storage-engine/block.ts';
 import type { StateEntry, StateStore } from '../../../storage-engine/contract.ts';
 import { blockKey } from '../../../storage-engine/keys.ts';
-import { idOf } from '../../conversation/test-kit.ts';
+import { testId } from '../../conversation/test-kit.ts';
 import { BlockCache } from './block-cache.ts';
 import { BlockReads, type Extent } from './block-reads.ts';
 import { HotTail } from './hot-tail.ts';
 import { encodeStoredOverlay, storedOverlayKey } from './overlays.ts';
 
-const CONVERSATION = idOf(1, 4);
+const CONVERSATION = testId(1, 4);
 const EXTENT: Extent = {
   conversation: CONVERSATION,
   head: 1,
@@ -49,10 +49,10 @@ function bench(): {
 describe('reads of removed rows', () => {
   it('report a missing block immediately instead of waiting for it or skipping it', async () => {
     const { reads, answer } = bench();
-    const none = reads.rows({ ...EXTENT, head: 9 }, 1, 9);
+    const none = reads.readRows({ ...EXTENT, head: 9 }, 1, 9);
     answer();
     await assert.rejects(none, { reason: 'CORRUPT_ENTRY' });
-    const hole = reads.rows({ ...EXTENT, head: 2 }, 2, 2);
+    const hole = reads.readRows({ ...EXTENT, head: 2 }, 2, 2);
     answer(blockOf('the one before it'));
     await assert.rejects(hole, { reason: 'CORRUPT_ENTRY' });
   });
@@ -62,40 +62,40 @@ describe('reads of in-memory rows', () => {
   it('return the newest rows even if older rows are absent, as after a restart', async () => {
     const { reads, answer } = bench();
     const extent = { ...EXTENT, head: 2 };
-    const newest = reads.rows(extent, 2, 2);
+    const newest = reads.readRows(extent, 2, 2);
     const value = encodeBlock(2, [Buffer.from('new')]);
     answer({ key: blockKey(0, CONVERSATION, 2), value });
     await newest;
-    assert.equal(reads.rowsNow(extent, 1, 2), undefined);
-    assert.deepEqual(reads.newestNow(extent, 1, 2), await newest);
+    assert.equal(reads.peekRows(extent, 1, 2), undefined);
+    assert.deepEqual(reads.peekLatest(extent, 1, 2), await newest);
   });
 });
 
 describe('reads that race with a flush', () => {
   it('do not cache data that was read before a body was erased', async () => {
     const { reads, cache, answer } = bench();
-    const early = reads.rows(EXTENT, 1, 1);
+    const early = reads.readRows(EXTENT, 1, 1);
     // The flush that rewrote the block completes first.
-    cache.forget(CONVERSATION);
+    cache.invalidate(CONVERSATION);
     answer(blockOf('secret'));
     await early;
-    assert.equal(reads.rowsNow(EXTENT, 1, 1), undefined);
-    const late = reads.rows(EXTENT, 1, 1);
+    assert.equal(reads.peekRows(EXTENT, 1, 1), undefined);
+    const late = reads.readRows(EXTENT, 1, 1);
     answer(blockOf('gone'));
     assert.deepEqual(await late, [new Uint8Array(Buffer.from('gone'))]);
-    assert.equal(reads.rowsNow(EXTENT, 1, 1)?.length, 1);
+    assert.equal(reads.peekRows(EXTENT, 1, 1)?.length, 1);
   });
 
   it('do not cache overlays that were read before newer overlays were stored', async () => {
     const { reads, cache, answer } = bench();
-    const early = reads.overlays(EXTENT, 1, 1);
+    const early = reads.readOverlays(EXTENT, 1, 1);
     cache.generation++;
     answer(overlayOf('old'));
     await early;
-    const late = reads.overlays(EXTENT, 1, 1);
+    const late = reads.readOverlays(EXTENT, 1, 1);
     answer(overlayOf('new'));
     const kept = await late;
-    assert.equal(await reads.overlays(EXTENT, 1, 1), kept);
+    assert.equal(await reads.readOverlays(EXTENT, 1, 1), kept);
     assert.equal(Buffer.from(kept.get(1)?.value ?? []).toString(), 'new');
   });
 });

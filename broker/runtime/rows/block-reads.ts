@@ -2,7 +2,7 @@
  * Reads a conversation's rows: the latest from the hot tail, older ones from cached blocks, and the rest from the state
  * store. Sequences have no gaps, so a missing row means that the store is corrupt.
  */
-import { readU53, viewOf } from '../../../core/bytes.ts';
+import { readU53, toDataView } from '../../../core/bytes.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { decodeBlock, type BlockView } from '../../../storage-engine/block.ts';
@@ -29,7 +29,7 @@ export interface Extent {
   readonly overlayCount: number;
 }
 
-export function extentOf(view: ConversationView): Extent {
+export function toExtent(view: ConversationView): Extent {
   const { head, buckets, overlayCount } = view;
   return { conversation: view.conversation.slice(), head, buckets, overlayCount };
 }
@@ -51,48 +51,48 @@ export class BlockReads {
   }
 
   /** Returns rows [from, through], oldest first. Both endpoints must exist. */
-  async rows(extent: Extent, from: number, through: number): Promise<Uint8Array[]> {
+  async readRows(extent: Extent, from: number, through: number): Promise<Uint8Array[]> {
     if (from > through) return [];
     invariant(from >= 1 && through <= extent.head, 'reads.within-head', () => ({ from, through }));
     const rows = new Array<Uint8Array>(through - from + 1);
-    let at = this.#fromTail(extent, rows, from, through);
+    let at = this.#fillFromTail(extent, rows, from, through);
     let opened = 0;
     const highest = at;
     while (at >= from) {
-      const cached = this.#options.cache.of(extent.conversation);
+      const cached = this.#options.cache.getOrCreate(extent.conversation);
       const block = this.#options.cache.find(cached, at);
       const blocks = block === undefined ? await this.#fetch(extent, at, from) : [block];
       if (block === undefined) opened += blocks.length;
       for (const view of blocks)
-        for (; at >= from && at >= view.first; at--) rows[at - from] = rowOf(view, at);
+        for (; at >= from && at >= view.first; at--) rows[at - from] = requireRow(view, at);
     }
     if (opened > BLOCKS_PER_PAGE_MERGED) this.#requestMerge(extent, highest);
     return rows;
   }
 
   /** Returns rows [from, through] if all of them are in memory. */
-  rowsNow(extent: Extent, from: number, through: number): Uint8Array[] | undefined {
-    const rows = this.newestNow(extent, from, through);
+  peekRows(extent: Extent, from: number, through: number): Uint8Array[] | undefined {
+    const rows = this.peekLatest(extent, from, through);
     return rows.length > through - from ? rows : undefined;
   }
 
   /** Returns the latest rows in [from, through], stopping at the first row that is not in memory. */
-  newestNow(extent: Extent, from: number, through: number): Uint8Array[] {
+  peekLatest(extent: Extent, from: number, through: number): Uint8Array[] {
     if (from > through) return [];
     const rows = new Array<Uint8Array>(through - from + 1);
-    let at = this.#fromTail(extent, rows, from, through);
+    let at = this.#fillFromTail(extent, rows, from, through);
     if (at < from) return rows;
     const cached = this.#options.cache.get(extent.conversation);
     while (cached !== undefined && at >= from) {
       const block = this.#options.cache.find(cached, at);
       if (block === undefined) break;
-      for (; at >= from && at >= block.first; at--) rows[at - from] = rowOf(block, at);
+      for (; at >= from && at >= block.first; at--) rows[at - from] = requireRow(block, at);
     }
     return at < from ? rows : rows.slice(at - from + 1);
   }
 
   /** All stored overlays of the conversation, if they are in memory. */
-  overlaysNow(conversation: Uint8Array): ReadonlyMap<number, StoredOverlay> | undefined {
+  peekOverlays(conversation: Uint8Array): ReadonlyMap<number, StoredOverlay> | undefined {
     return this.#options.cache.get(conversation)?.overlays;
   }
 
@@ -100,25 +100,25 @@ export class BlockReads {
    * Returns the stored overlays of rows in [from, through], and possibly others. The shard's pending overlays take
    * precedence over them.
    */
-  async overlays(
+  async readOverlays(
     extent: Extent,
     from: number,
     through: number,
   ): Promise<ReadonlyMap<number, StoredOverlay>> {
     const { cache } = this.#options;
     if (extent.overlayCount === 0) return NO_OVERLAYS;
-    const cached = cache.of(extent.conversation);
+    const cached = cache.getOrCreate(extent.conversation);
     if (cached.overlays !== undefined) return cached.overlays;
     const isWhole = extent.overlayCount <= OVERLAYS_CACHED_MAX;
     const range = isWhole ? [1, extent.head] : [from, through];
     const { generation } = cache;
-    const read = await this.#readOverlays(extent.conversation, range[0] ?? 1, range[1] ?? 1);
-    if (isWhole && generation === cache.generation) cache.keepOverlays(cached, read);
+    const read = await this.#loadOverlays(extent.conversation, range[0] ?? 1, range[1] ?? 1);
+    if (isWhole && generation === cache.generation) cache.setOverlays(cached, read);
     return read;
   }
 
   /** Returns at most `limit` stored changes after `above`, in order. */
-  async changes(
+  async readChanges(
     conversation: Uint8Array,
     above: number,
     limit: number,
@@ -126,18 +126,18 @@ export class BlockReads {
     const entries = await this.#options.state.range({ ...changeRange(conversation, above), limit });
     return entries.map(({ key, value }) => ({
       changeSequence: readChangeKey(key),
-      target: readU53(viewOf(value), 0),
+      target: readU53(toDataView(value), 0),
     }));
   }
 
   /** Fills in the rows that are in the hot tail. Returns the last sequence number that is still missing. */
-  #fromTail(extent: Extent, rows: Uint8Array[], from: number, through: number): number {
+  #fillFromTail(extent: Extent, rows: Uint8Array[], from: number, through: number): number {
     const { hotTail } = this.#options;
-    const tail = hotTail.tail(extent.conversation);
+    const tail = hotTail.getTail(extent.conversation);
     if (tail === undefined) return through;
     const first = Math.max(from, tail.first);
     if (through < first) return through;
-    const found = hotTail.rows(extent.conversation, first, through);
+    const found = hotTail.getRows(extent.conversation, first, through);
     // The tail always extends to the head, so it must contain every row from its first row onward.
     invariant(found.length === through - first + 1, 'reads.tail-reaches-head', { first, through });
     for (let i = 0; i < found.length; i++) rows[first - from + i] = found[i] as Uint8Array;
@@ -147,27 +147,30 @@ export class BlockReads {
   /** Fetches blocks backward, starting with the block that contains `at`. Fetches as many as are estimated to cover [from, at]. */
   async #fetch(extent: Extent, at: number, from: number): Promise<readonly BlockView[]> {
     const { state, cache } = this.#options;
-    const wanted = Math.ceil((at - from + 1) / cache.of(extent.conversation).rowsPerBlock);
+    const wanted = Math.ceil((at - from + 1) / cache.getOrCreate(extent.conversation).rowsPerBlock);
     const limit = Math.min(Math.max(wanted, 1), BLOCKS_PER_FETCH_MAX);
-    const { bucket, firstSequence } = bucketAt(extent.buckets, at);
+    const { bucket, firstSequence } = findBucket(extent.buckets, at);
     const { generation } = cache;
     const range = blockRange(bucket, extent.conversation, firstSequence, at + 1);
     const entries = await state.range({ ...range, reverse: true, limit });
     const blocks = entries.map(({ value }) => decodeBlock(value));
-    checkHolds(blocks, at);
+    assertContiguous(blocks, at);
     this.blocksRead += blocks.length;
     let rows = 0;
     for (const [i, block] of blocks.entries()) {
       rows += block.rows;
       // Blocks that were read before a rewrite can serve this request but must not be cached.
       if (generation !== cache.generation) continue;
-      cache.add(cache.of(extent.conversation), block, entries[i]?.value.length ?? 0);
+      cache.add(cache.getOrCreate(extent.conversation), block, entries[i]?.value.length ?? 0);
     }
-    cache.of(extent.conversation).rowsPerBlock = Math.max(1, Math.floor(rows / blocks.length));
+    cache.getOrCreate(extent.conversation).rowsPerBlock = Math.max(
+      1,
+      Math.floor(rows / blocks.length),
+    );
     return blocks;
   }
 
-  async #readOverlays(
+  async #loadOverlays(
     conversation: Uint8Array,
     from: number,
     through: number,
@@ -183,7 +186,7 @@ export class BlockReads {
 
   #requestMerge(extent: Extent, through: number): void {
     const { conversation, buckets } = extent;
-    const { bucket, firstSequence: from } = bucketAt(buckets, through);
+    const { bucket, firstSequence: from } = findBucket(buckets, through);
     this.#options.requestMerge({ conversation, bucket, from, through });
   }
 }
@@ -195,7 +198,7 @@ const NO_OVERLAYS: ReadonlyMap<number, StoredOverlay> = new Map();
  * correction, a bucket can appear twice with other buckets in between. Each occurrence has its own first sequence
  * number.
  */
-export function bucketAt(buckets: readonly BucketView[], sequence: number): BucketView {
+export function findBucket(buckets: readonly BucketView[], sequence: number): BucketView {
   for (let i = buckets.length - 1; i >= 0; i--) {
     const bucket = buckets[i];
     if (bucket !== undefined && bucket.firstSequence <= sequence) return bucket;
@@ -203,14 +206,14 @@ export function bucketAt(buckets: readonly BucketView[], sequence: number): Buck
   invariant(false, 'reads.bucket-of-row', { sequence });
 }
 
-function rowOf(block: BlockView, sequence: number): Uint8Array {
+function requireRow(block: BlockView, sequence: number): Uint8Array {
   const row = block.rowAt(sequence);
   invariant(row !== undefined, 'reads.row-in-block', () => ({ sequence, first: block.first }));
   return row;
 }
 
 /** Sequences have no gaps, so this check detects any missing block, whatever the cause. */
-function checkHolds(blocks: readonly BlockView[], at: number): void {
+function assertContiguous(blocks: readonly BlockView[], at: number): void {
   let next = at;
   for (const [i, block] of blocks.entries()) {
     const isNext = i === 0 ? block.first <= at && block.last >= at : block.last === next;

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { idOf } from '../../conversation/test-kit.ts';
-import { blankRow } from '../testing/blank-row.ts';
+import { testId } from '../../conversation/test-kit.ts';
+import { createBlankRow } from '../testing/blank-row.ts';
 import { HotTail, type TailCut } from './hot-tail.ts';
 
-const A = idOf(1);
-const B = idOf(2);
+const A = testId(1);
+const B = testId(2);
 
 function row(n: number): Uint8Array {
-  return blankRow(100, n);
+  return createBlankRow(100, n);
 }
 
 function filled(bytesMax: number): HotTail {
@@ -29,21 +29,21 @@ describe('the hot tail', () => {
       cuts.map(({ from, rows }) => [from, rows.length]),
       [[1, 5]],
     );
-    assert.ok(tail.row(A, 1) !== undefined);
+    assert.ok(tail.getRow(A, 1) !== undefined);
     tail.flushed(cuts);
-    assert.equal(tail.row(A, 5), undefined);
-    assert.deepEqual(tail.row(A, 6), row(6));
-    assert.deepEqual(tail.row(B, 41), row(41));
-    assert.equal(tail.tail(A)?.first, 6);
+    assert.equal(tail.getRow(A, 5), undefined);
+    assert.deepEqual(tail.getRow(A, 6), row(6));
+    assert.deepEqual(tail.getRow(B, 41), row(41));
+    assert.equal(tail.getTail(A)?.first, 6);
   });
 
   it('keeps recent rows up to its limit, and first evicts those that have been durable longest', () => {
     const tail = filled(450);
     tail.flushed(tail.cut(0));
-    assert.equal(tail.row(A, 1), undefined);
-    assert.deepEqual(tail.row(B, 41), row(41));
+    assert.equal(tail.getRow(A, 1), undefined);
+    assert.deepEqual(tail.getRow(B, 41), row(41));
     tail.flushed(tail.cut(1));
-    assert.deepEqual(tail.row(B, 41), row(41));
+    assert.deepEqual(tail.getRow(B, 41), row(41));
     assert.equal(tail.bytes, 100);
   });
 
@@ -70,14 +70,14 @@ describe('the hot tail', () => {
 
   it('reads and flushes the replacement of a replaced row', () => {
     const tail = filled(1e6);
-    assert.ok(tail.replace(A, 2, blankRow(10)));
-    assert.equal(tail.row(A, 2)?.length, 10);
+    assert.ok(tail.replace(A, 2, createBlankRow(10)));
+    assert.equal(tail.getRow(A, 2)?.length, 10);
     const [cut] = tail.cut(0);
     assert.equal(cut?.rows[1]?.length, 10);
     assert.equal(tail.unflushedBytes, 100);
     assert.equal(tail.replace(A, 99, row(1)), false);
     // Rows taken by a flush no longer count, even if they change later.
-    assert.ok(tail.replace(A, 1, blankRow(10)));
+    assert.ok(tail.replace(A, 1, createBlankRow(10)));
     assert.equal(tail.unflushedBytes, 100);
   });
 
@@ -106,7 +106,7 @@ describe('the hot tail', () => {
         fc.integer({ min: 1, max: 4000 }),
         (steps, max) => {
           const tail = new HotTail({ shards: 2, bytesMax: max });
-          const ids = [idOf(1), idOf(2), idOf(3), idOf(4)];
+          const ids = [testId(1), testId(2), testId(3), testId(4)];
           const lists = ids.map((_, i): Uint8Array[] => Array<Uint8Array>(i * 5).fill(row(0)));
           const cuts: TailCut[][][] = [[], []];
           for (const { is, of, n } of steps) {
@@ -117,15 +117,16 @@ describe('the hot tail', () => {
                 tail.append(of % 2, id, list.push(row(n + i)), row(n + i));
             else if (is === 'cut') cuts[of]?.push(tail.cut(of));
             else if (is === 'flushed') tail.flushed(cuts[of]?.shift() ?? []);
-            else if (tail.replace(id, n, blankRow(200, n))) list[n - 1] = blankRow(200, n);
+            else if (tail.replace(id, n, createBlankRow(200, n)))
+              list[n - 1] = createBlankRow(200, n);
             for (const [i, each] of lists.entries()) {
-              const first = tail.tail(ids[i] as Uint8Array)?.first ?? each.length + 1;
+              const first = tail.getTail(ids[i] as Uint8Array)?.first ?? each.length + 1;
               assert.deepEqual(
-                tail.rows(ids[i] as Uint8Array, 1, each.length),
+                tail.getRows(ids[i] as Uint8Array, 1, each.length),
                 each.slice(first - 1),
               );
-              assert.equal(tail.row(ids[i] as Uint8Array, first - 1), undefined);
-              assert.equal(tail.row(ids[i] as Uint8Array, each.length + 1), undefined);
+              assert.equal(tail.getRow(ids[i] as Uint8Array, first - 1), undefined);
+              assert.equal(tail.getRow(ids[i] as Uint8Array, each.length + 1), undefined);
             }
           }
           for (const shard of [0, 1]) {

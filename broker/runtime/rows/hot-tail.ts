@@ -4,7 +4,7 @@
  */
 import { IdMap } from '../../../core/id-map.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { KeptRows } from './kept-rows.ts';
+import { RowArena } from './kept-rows.ts';
 import { PackedIds } from './packed-ids.ts';
 
 interface Tail {
@@ -24,11 +24,11 @@ export interface TailCut {
   readonly rows: readonly Uint8Array[];
 }
 
-interface OwnTail extends Tail {
+interface InternalTail extends Tail {
   /** The conversation's position in `#ids`. */
   readonly id: number;
   first: number;
-  /** The positions of the rows in `#kept`, starting at `first`. */
+  /** The positions of the rows in `#arena`, starting at `first`. */
   readonly places: number[];
   durable: number;
   cut: number;
@@ -36,13 +36,13 @@ interface OwnTail extends Tail {
 }
 
 export class HotTail {
-  readonly #tails = new IdMap<OwnTail>();
+  readonly #tails = new IdMap<InternalTail>();
   readonly #ids = new PackedIds();
-  readonly #kept = new KeptRows();
-  readonly #touched: OwnTail[][];
+  readonly #arena = new RowArena();
+  readonly #touched: InternalTail[][];
   readonly #bytesMax: number;
   // Durable rows in the order they became durable, which is also the eviction order.
-  #aged: OwnTail[] = [];
+  #aged: InternalTail[] = [];
   #agedThrough: number[] = [];
   #agedAt = 0;
   #bytes = 0;
@@ -62,7 +62,7 @@ export class HotTail {
   }
 
   append(shard: number, conversation: Uint8Array, sequence: number, row: Uint8Array): void {
-    const place = this.#kept.keep(row);
+    const place = this.#arena.add(row);
     this.#bytes += row.length;
     this.#unflushedBytes += row.length;
     let tail = this.#tails.get(conversation);
@@ -88,20 +88,20 @@ export class HotTail {
     this.#touched[shard]?.push(tail);
   }
 
-  tail(conversation: Uint8Array): Tail | undefined {
+  getTail(conversation: Uint8Array): Tail | undefined {
     return this.#tails.get(conversation);
   }
 
-  row(conversation: Uint8Array, sequence: number): Uint8Array | undefined {
+  getRow(conversation: Uint8Array, sequence: number): Uint8Array | undefined {
     const tail = this.#tails.get(conversation);
     const place = tail?.places[sequence - tail.first];
-    return place === undefined ? undefined : this.#kept.row(place);
+    return place === undefined ? undefined : this.#arena.get(place);
   }
 
   /** Returns the rows in [from, through] that are in memory. If the first row is in memory, all of them are. */
-  rows(conversation: Uint8Array, from: number, through: number): Uint8Array[] {
+  getRows(conversation: Uint8Array, from: number, through: number): Uint8Array[] {
     const tail = this.#tails.get(conversation);
-    return tail === undefined ? [] : this.#rowsOf(tail, from, through + 1);
+    return tail === undefined ? [] : this.#sliceRows(tail, from, through + 1);
   }
 
   /** Replaces a row with its redacted form. Returns false if the row is not in memory. */
@@ -109,9 +109,9 @@ export class HotTail {
     const tail = this.#tails.get(conversation);
     const old = tail?.places[sequence - tail.first];
     if (tail === undefined || old === undefined) return false;
-    const more = row.length - this.#kept.lengthOf(old);
-    this.#kept.drop(old);
-    tail.places[sequence - tail.first] = this.#kept.keep(row);
+    const more = row.length - this.#arena.getLength(old);
+    this.#arena.release(old);
+    tail.places[sequence - tail.first] = this.#arena.add(row);
     this.#bytes += more;
     if (sequence > tail.cut) this.#unflushedBytes += more;
     return true;
@@ -123,7 +123,7 @@ export class HotTail {
     this.#touched[shard] = [];
     return touched.map((tail) => {
       const from = tail.cut + 1;
-      const rows = this.#rowsOf(tail, from, tail.first + tail.places.length);
+      const rows = this.#sliceRows(tail, from, tail.first + tail.places.length);
       for (const row of rows) this.#unflushedBytes -= row.length;
       tail.cut = from + rows.length - 1;
       tail.isTouched = false;
@@ -134,7 +134,7 @@ export class HotTail {
   /** Marks the rows of these cuts as durable. */
   flushed(cuts: readonly TailCut[]): void {
     for (const { tail, from, rows } of cuts) {
-      const own = tail as OwnTail;
+      const own = tail as InternalTail;
       own.durable = from + rows.length - 1;
       this.#aged.push(own);
       this.#agedThrough.push(own.durable);
@@ -142,11 +142,11 @@ export class HotTail {
     this.#shrink();
   }
 
-  #rowsOf(tail: OwnTail, from: number, end: number): Uint8Array[] {
+  #sliceRows(tail: InternalTail, from: number, end: number): Uint8Array[] {
     const rows: Uint8Array[] = [];
     for (let at = from - tail.first; at < end - tail.first; at++) {
       const place = tail.places[at];
-      if (place !== undefined) rows.push(this.#kept.row(place));
+      if (place !== undefined) rows.push(this.#arena.get(place));
     }
     return rows;
   }
@@ -164,13 +164,13 @@ export class HotTail {
     }
   }
 
-  #drop(tail: OwnTail, through: number): void {
+  #drop(tail: InternalTail, through: number): void {
     const count = through - tail.first + 1;
     if (count <= 0) return;
     invariant(through <= tail.durable, 'tail.drops-only-durable', () => ({ through }));
     for (const place of tail.places.splice(0, count)) {
-      this.#bytes -= this.#kept.lengthOf(place);
-      this.#kept.drop(place);
+      this.#bytes -= this.#arena.getLength(place);
+      this.#arena.release(place);
     }
     tail.first = through + 1;
     if (tail.places.length > 0 || tail.isTouched) return;

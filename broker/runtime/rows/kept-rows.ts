@@ -10,71 +10,71 @@ import { rowLengthAt } from '../../../core/row.ts';
 /** Rows must start below this offset in their chunk. Other rows are copied into a chunk of their own. */
 const SPAN = 2 ** 17;
 
-export class KeptRows {
+export class RowArena {
   readonly #chunks: (Uint8Array | undefined)[] = [];
   /** The number of live rows in each chunk. */
   readonly #live: number[] = [];
   readonly #free: number[] = [];
-  readonly #numbers = new Map<ArrayBufferLike, number>();
+  readonly #chunkIndexes = new Map<ArrayBufferLike, number>();
   // Consecutive rows are usually in the same chunk.
   #lastBuffer: ArrayBufferLike | undefined;
-  #lastNumber = 0;
+  #lastIndex = 0;
 
-  /** Returns the row's position. Pass the position to `drop` to release the row. */
-  keep(row: Uint8Array): number {
+  /** Returns the row's position. Pass the position to `release` to release the row. */
+  add(row: Uint8Array): number {
     const kept = row.byteOffset < SPAN ? row : row.slice();
     invariant(rowLengthAt(kept, 0) === row.length, 'kept-rows.length-told', () => ({
       bytes: row.length,
     }));
-    const number = this.#numberOf(kept.buffer);
+    const number = this.#getChunkIndex(kept.buffer);
     this.#live[number] = (this.#live[number] ?? 0) + 1;
     return number * SPAN + kept.byteOffset;
   }
 
-  row(place: number): Uint8Array {
-    const chunk = this.#chunkOf(place);
+  get(place: number): Uint8Array {
+    const chunk = this.#getChunk(place);
     const at = place % SPAN;
     return chunk.subarray(at, at + rowLengthAt(chunk, at));
   }
 
-  lengthOf(place: number): number {
-    return rowLengthAt(this.#chunkOf(place), place % SPAN);
+  getLength(place: number): number {
+    return rowLengthAt(this.#getChunk(place), place % SPAN);
   }
 
-  drop(place: number): void {
+  release(place: number): void {
     const number = Math.floor(place / SPAN);
     const live = (this.#live[number] ?? 0) - 1;
     this.#live[number] = live;
     if (live > 0) return;
     const chunk = this.#chunks[number];
     invariant(chunk !== undefined && live === 0, 'kept-rows.dropped-once', { place });
-    this.#numbers.delete(chunk.buffer);
+    this.#chunkIndexes.delete(chunk.buffer);
     if (this.#lastBuffer === chunk.buffer) this.#lastBuffer = undefined;
     this.#chunks[number] = undefined;
     this.#free.push(number);
   }
 
   get chunks(): number {
-    return this.#numbers.size;
+    return this.#chunkIndexes.size;
   }
 
-  #chunkOf(place: number): Uint8Array {
+  #getChunk(place: number): Uint8Array {
     const chunk = this.#chunks[Math.floor(place / SPAN)];
     invariant(chunk !== undefined, 'kept-rows.chunk-there', () => ({ place }));
     return chunk;
   }
 
-  #numberOf(buffer: ArrayBufferLike): number {
-    if (buffer === this.#lastBuffer) return this.#lastNumber;
-    let number = this.#numbers.get(buffer);
+  #getChunkIndex(buffer: ArrayBufferLike): number {
+    if (buffer === this.#lastBuffer) return this.#lastIndex;
+    let number = this.#chunkIndexes.get(buffer);
     if (number === undefined) {
       number = this.#free.pop() ?? this.#chunks.length;
       this.#chunks[number] = new Uint8Array(buffer);
       this.#live[number] = 0;
-      this.#numbers.set(buffer, number);
+      this.#chunkIndexes.set(buffer, number);
     }
     this.#lastBuffer = buffer;
-    this.#lastNumber = number;
+    this.#lastIndex = number;
     return number;
   }
 }

@@ -81,7 +81,7 @@ export class Overlays {
   }
 
   /** Yields the latest overlay of each row in the conversation that may not be in the state store yet. */
-  *of(conversation: Uint8Array): Generator<PendingOverlay, void, undefined> {
+  *iterate(conversation: Uint8Array): Generator<PendingOverlay, void, undefined> {
     const fresh = this.#fresh.get(conversation);
     if (fresh !== undefined) yield* fresh.values();
     for (const overlay of this.#flushing.get(conversation)?.values() ?? [])
@@ -95,14 +95,14 @@ export class Overlays {
       if (target >= from && target <= through) fresh?.delete(target);
   }
 
-  /** Returns the overlays for the next flush. They are still served from memory until `flushed` is called. */
+  /** Returns the overlays for the next flush. They are still served from memory until `onFlushed` is called. */
   cut(): PendingOverlay[] {
     this.#flushing = this.#fresh;
     this.#fresh = new IdMap();
     return [...this.#flushing.values()].flatMap((byTarget) => [...byTarget.values()]);
   }
 
-  flushed(): void {
+  onFlushed(): void {
     this.#flushing = new IdMap();
   }
 }

@@ -29,7 +29,7 @@ export class PackedIds {
     return this.#bytes.subarray(place * ID_BYTES, (place + 1) * ID_BYTES);
   }
 
-  is(place: number, id: Uint8Array): boolean {
+  equalsAt(place: number, id: Uint8Array): boolean {
     const from = place * ID_BYTES;
     for (let i = ID_BYTES - 1; i >= 0; i--) if (this.#bytes[from + i] !== id[i]) return false;
     return true;

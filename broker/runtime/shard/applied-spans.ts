@@ -31,7 +31,7 @@ export class AppliedSpans {
     this.#from = applied;
   }
 
-  account(accountSequence: number): void {
+  addAccountChange(accountSequence: number): void {
     this.#accounts = (Math.imul(this.#accounts, 31) + accountSequence) | 0;
   }
 
@@ -40,7 +40,7 @@ export class AppliedSpans {
   }
 
   /** `effects` is the checksum of the conversation state machine's effects since the last span. */
-  ended(end: number, effects: number): void {
+  endSpan(end: number, effects: number): void {
     const accounts = this.#accounts;
     this.#accounts = 0;
     if (end - SPAN < this.#from) return;

@@ -3,20 +3,20 @@
  * loop iteration share one round, for which the log returns an index. The reads are served once that index has been
  * applied.
  */
-import { PassingMap } from '../../../core/passing-map.ts';
+import { TransientMap } from '../../../core/passing-map.ts';
 import type { ShardLog } from '../log/shard-log.ts';
 
-interface Read {
+interface PendingRead {
   readonly resolve: (index: number) => void;
   readonly reject: (error: Error) => void;
 }
 
 export class ReadRounds {
   /** The round for the current event loop iteration. New reads join this round. */
-  #open: Read[] | undefined;
+  #open: PendingRead[] | undefined;
   /** Rounds still waiting for their index from the log, keyed by context. */
-  readonly #asked = new PassingMap<number, Read[]>();
-  #waiting: { readonly index: number; readonly reads: Read[] }[] = [];
+  readonly #requested = new TransientMap<number, PendingRead[]>();
+  #waiting: { readonly index: number; readonly reads: PendingRead[] }[] = [];
   #contexts = 0;
 
   /** Resolves to the applied index to read at. Returns undefined if the log is not accepting reads. */
@@ -25,7 +25,7 @@ export class ReadRounds {
       const context = ++this.#contexts;
       if (!log.readIndex(context)) return undefined;
       this.#open = [];
-      this.#asked.set(context, this.#open);
+      this.#requested.set(context, this.#open);
     }
     const reads = this.#open;
     return new Promise((resolve, reject) => {
@@ -39,22 +39,22 @@ export class ReadRounds {
   }
 
   /** Called when the log returns the index for a round. */
-  named(context: number, index: number): void {
-    const reads = this.#asked.get(context);
+  setIndex(context: number, index: number): void {
+    const reads = this.#requested.get(context);
     if (reads === undefined) return;
-    this.#asked.delete(context);
+    this.#requested.delete(context);
     this.#waiting.push({ index, reads });
   }
 
-  refuse(context: number, error: Error): void {
-    for (const { reject } of this.#asked.get(context) ?? []) reject(error);
-    this.#asked.delete(context);
+  reject(context: number, error: Error): void {
+    for (const { reject } of this.#requested.get(context) ?? []) reject(error);
+    this.#requested.delete(context);
   }
 
-  refuseAll(error: Error): void {
-    const rounds = [...this.#asked.values(), ...this.#waiting.map(({ reads }) => reads)];
+  rejectAll(error: Error): void {
+    const rounds = [...this.#requested.values(), ...this.#waiting.map(({ reads }) => reads)];
     this.#open = undefined;
-    this.#asked.clear();
+    this.#requested.clear();
     this.#waiting = [];
     for (const { reject } of rounds.flat()) reject(error);
   }

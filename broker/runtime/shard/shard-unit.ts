@@ -9,21 +9,21 @@ import type { AccountMachine } from '../../account/contract.ts';
 import type { ConversationMachine } from '../../conversation/contract.ts';
 import type { Planner } from '../../fanout/planner.ts';
 import { Owner } from '../../placement/owner.ts';
-import { settingsKey } from '../../placement/shard-settings.ts';
+import { getSettingsKey } from '../../placement/shard-settings.ts';
 import type { ShardMap } from '../../placement/shard-map.ts';
-import type { PlainAnswerer } from '../commands/answers.ts';
+import type { SimpleResponder } from '../commands/answers.ts';
 import type { CommandArena } from '../commands/command-arena.ts';
-import { CommandNeeds } from '../commands/command-needs.ts';
+import { CommandLoader } from '../commands/command-needs.ts';
 import type { Residency } from '../commands/residency.ts';
 import type { StoreBudget } from '../commands/store-budget.ts';
 import { Erasures } from '../flush/erasures.ts';
 import { HeldRows } from '../flush/held-rows.ts';
 import type { FlushCut } from '../flush/flush-cut.ts';
-import type { FlushedShard } from '../flush/flusher.ts';
+import type { FlushableShard } from '../flush/flusher.ts';
 import { COURIER, Courier } from '../journal/courier.ts';
 import { Heads } from '../journal/heads.ts';
 import { JournalBuilder, type JournalCut } from '../journal/journal-builder.ts';
-import { changedIn, type UnflushedChanges } from '../journal/journal-changes.ts';
+import { filterChanged, type UnflushedChanges } from '../journal/journal-changes.ts';
 import { decodeJournal } from '../journal/journal.ts';
 import type { UnflushedLog } from '../journal/logged-after.ts';
 import { StoredPart } from '../journal/logged-page.ts';
@@ -35,13 +35,13 @@ import type { BlockCache } from '../rows/block-cache.ts';
 import type { BlockReads } from '../rows/block-reads.ts';
 import type { HotTail } from '../rows/hot-tail.ts';
 import { Overlays } from '../rows/overlays.ts';
-import { DueMessages } from '../trims/due-messages.ts';
+import { ExpiryIndex } from '../trims/due-messages.ts';
 import type { TrimmedRows } from '../trims/trimmed-overlays.ts';
 import { ShardEffects } from './shard-effects.ts';
 import { Shard } from './shard.ts';
 
 /** Components shared by all shards of a store. */
-export interface StoreParts {
+export interface StoreDependencies {
   readonly map: ShardMap;
   readonly timers: Timers;
   readonly tasks: Tasks;
@@ -54,24 +54,24 @@ export interface StoreParts {
   readonly counts: GroupCounts;
   readonly arena: CommandArena;
   readonly budget: StoreBudget;
-  readonly shardLog: ((log: ShardLog) => ShardLog) | undefined;
+  readonly wrapLog: ((log: ShardLog) => ShardLog) | undefined;
   readonly stamps: StampClock;
-  readonly arm: () => void;
+  readonly schedule: () => void;
   readonly stopped: (shard: number, index: number, cause: unknown) => void;
-  readonly leading: (shard: number, isLeading: boolean) => void;
+  readonly onLeaderChange: (shard: number, isLeading: boolean) => void;
   /** Whether the stores of these replicas are known to run this version or a newer one. */
   readonly areCurrent: (replicas: readonly ReplicaId[]) => boolean;
   readonly submit: (
     destination: number,
     command: Uint8Array,
-    answerer: PlainAnswerer,
+    answerer: SimpleResponder,
     request: number,
   ) => void;
 }
 
-interface ShardUnitParts {
+interface ShardUnitOptions {
   readonly number: number;
-  readonly store: StoreParts;
+  readonly store: StoreDependencies;
   readonly machine: ConversationMachine;
   readonly accounts: AccountMachine;
   /** The index of the stored state at startup. */
@@ -79,7 +79,7 @@ interface ShardUnitParts {
   readonly raft: Omit<EngineShardLogOptions, 'shard' | 'events'>;
 }
 
-export class ShardUnit implements FlushedShard {
+export class ShardUnit implements FlushableShard {
   readonly shard: Shard;
   readonly machine: ConversationMachine;
   readonly accounts: AccountMachine;
@@ -87,7 +87,7 @@ export class ShardUnit implements FlushedShard {
   readonly overlays: Overlays = new Overlays();
   readonly erasures: Erasures = new Erasures();
   readonly held: HeldRows = new HeldRows();
-  readonly due: DueMessages;
+  readonly due: ExpiryIndex;
   readonly #trimmed: TrimmedRows[] = [];
   readonly courier: Courier;
   readonly effects: ShardEffects;
@@ -95,24 +95,24 @@ export class ShardUnit implements FlushedShard {
   readonly #journal = new JournalBuilder();
   readonly #stamps: StampClock;
   readonly #hotTail: HotTail;
-  readonly #areCurrent: StoreParts['areCurrent'];
+  readonly #areCurrent: StoreDependencies['areCurrent'];
   #flushedIndex: number;
   /** The journal value of the flush in progress. */
   #flushing: JournalCut | undefined;
 
-  constructor(parts: ShardUnitParts) {
-    const { number, store, machine, accounts, floor } = parts;
+  constructor(options: ShardUnitOptions) {
+    const { number, store, machine, accounts, floor } = options;
     this.machine = machine;
     this.accounts = accounts;
     this.heads = new Heads(floor);
-    this.due = new DueMessages(number);
+    this.due = new ExpiryIndex(number);
     this.#flushedIndex = floor;
     this.#stamps = store.stamps;
     this.#hotTail = store.hotTail;
     this.#areCurrent = store.areCurrent;
     this.courier = new Courier({
       shards: store.map.shards,
-      shardOf: (user) => store.map.shardOf(user),
+      getShard: (user) => store.map.getShard(user),
       timers: store.timers,
       submit: store.submit,
       publish: () => this.#publishCursors(),
@@ -130,13 +130,13 @@ export class ShardUnit implements FlushedShard {
       trimmed: this.#trimmed,
       courier: this.courier,
     });
-    const needs = new CommandNeeds({ ...store, machine, accounts, overlays: this.overlays });
+    const needs = new CommandLoader({ ...store, machine, accounts, overlays: this.overlays });
     const owner = new Owner(number, store.map);
     const { effects } = this;
     this.shard = new Shard({ ...store, shard: number, machine, accounts, owner, needs, effects });
-    this.log = new EngineShardLog({ ...parts.raft, shard: number, events: this.shard });
-    const { snapshot } = parts.raft.restored;
-    this.shard.start(store.shardLog?.(this.log) ?? this.log, snapshot);
+    this.log = new EngineShardLog({ ...options.raft, shard: number, events: this.shard });
+    const { snapshot } = options.raft.restored;
+    this.shard.start(store.wrapLog?.(this.log) ?? this.log, snapshot);
   }
 
   get flushedIndex(): number {
@@ -144,13 +144,13 @@ export class ShardUnit implements FlushedShard {
   }
 
   /** Returns the changes after the index that are not in the stored journal yet. */
-  unflushedAfter(after: number): UnflushedChanges {
+  getUnflushedChanges(after: number): UnflushedChanges {
     const flushing =
-      this.#flushing === undefined ? [] : changedIn(decodeJournal(this.#flushing.value), after);
+      this.#flushing === undefined ? [] : filterChanged(decodeJournal(this.#flushing.value), after);
     return {
       applied: this.shard.applied,
       flushedIndex: this.#flushedIndex,
-      conversations: [...flushing, ...this.#journal.changedAfter(after)],
+      conversations: [...flushing, ...this.#journal.listChangedAfter(after)],
     };
   }
 
@@ -180,24 +180,24 @@ export class ShardUnit implements FlushedShard {
     const { voters, outgoing, learners } = log.status.configuration;
     // A replica running an older version would halt when it applied this entry.
     if (!courier.isPublished && !this.#areCurrent([...voters, ...outgoing, ...learners])) {
-      courier.publishLater();
+      courier.schedulePublish();
       return;
     }
     const command = encodeCommand({
       kind: COMMAND_KIND.consumed,
       timeMs: 0,
-      key: settingsKey(shard.shard),
+      key: getSettingsKey(shard.shard),
       caller: NO_ID,
       consumer: COURIER,
-      cursors: [...courier.cursors(shard.applied)],
+      cursors: [...courier.getCursors(shard.applied)],
     });
     shard.propose(command, {
-      committed: () => undefined,
-      refused: () => courier.publishLater(),
+      onCommit: () => undefined,
+      refused: () => courier.schedulePublish(),
     });
   }
 
-  // ---- FlushedShard
+  // ---- FlushableShard
 
   cut(): FlushCut | undefined {
     const { shard, machine, accounts, courier, log } = this;
@@ -214,7 +214,7 @@ export class ShardUnit implements FlushedShard {
         at: log.snapshotAt(shard.applied, shard.appliedTerm),
         stampMs,
       },
-      couriers: courier.cursors(shard.applied),
+      couriers: courier.getCursors(shard.applied),
       rows: hotTail.cut(number),
       units: machine.takeDirty(),
       pages: accounts.takeDirty(),
@@ -227,16 +227,16 @@ export class ShardUnit implements FlushedShard {
     };
   }
 
-  flushed(cut: FlushCut): void {
+  onFlushed(cut: FlushCut): void {
     const { index } = cut.applied.at;
     this.#flushedIndex = index;
     this.#flushing = undefined;
-    this.machine.flushed();
-    this.accounts.flushed();
-    this.overlays.flushed();
-    this.erasures.flushed();
-    this.held.flushed();
-    this.due.flushed();
+    this.machine.onFlushed();
+    this.accounts.onFlushed();
+    this.overlays.onFlushed();
+    this.erasures.onFlushed();
+    this.held.onFlushed();
+    this.due.onFlushed();
     this.log.trim(index);
   }
 }

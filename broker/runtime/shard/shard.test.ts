@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SILENT } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { RAFT_LIMITS } from '../../consensus/contract.ts';
-import { idOf, sendCommand } from '../../conversation/test-kit.ts';
-import type { Answerer, DueAnswers } from '../commands/answers.ts';
+import { testId, buildSendCommand } from '../../conversation/test-kit.ts';
+import type { Responder, PendingResponses } from '../commands/answers.ts';
 import { StoreBudget } from '../commands/store-budget.ts';
-import type { LoggedEntry, ShardLog } from '../log/shard-log.ts';
-import { COMMAND_BYTES_MAX, Shard, type ShardParts } from './shard.ts';
+import type { ShardLogEntry, ShardLog } from '../log/shard-log.ts';
+import { COMMAND_BYTES_MAX, Shard, type ShardOptions } from './shard.ts';
 
 /** A log whose commits are controlled by the test. */
 class HandLog implements ShardLog {
   readonly isReady = true;
   readonly isFollowing = false;
-  readonly #entries: LoggedEntry[] = [];
+  readonly #entries: ShardLogEntry[] = [];
   committed = 0;
 
   get tail(): number {
@@ -24,10 +24,10 @@ class HandLog implements ShardLog {
       this.#entries.push({ index: this.tail + 1, term: 1, kind: 'command', payload });
     return { ok: true, term: 1, first };
   }
-  entry(index: number): LoggedEntry {
-    return this.#entries[index - 1] as LoggedEntry;
+  getEntry(index: number): ShardLogEntry {
+    return this.#entries[index - 1] as ShardLogEntry;
   }
-  applied(): void {
+  reportApplied(): void {
     // Nothing is trimmed here.
   }
   readIndex(): boolean {
@@ -42,7 +42,7 @@ function shardOf(): {
   readonly budget: StoreBudget;
   readonly machine: { isFaulty: boolean; isFaultyAfter: boolean };
   readonly said: string[];
-  readonly answerer: Answerer;
+  readonly answerer: Responder;
 } {
   const machine = {
     settings: { epoch: 1 },
@@ -54,8 +54,8 @@ function shardOf(): {
     },
   };
   const said: string[] = [];
-  const answerer: Answerer = {
-    committed: (request) => void said.push(`${request} committed`),
+  const answerer: Responder = {
+    onCommit: (request) => void said.push(`${request} committed`),
     refused: (request, { reason }) => void said.push(`${request} ${reason}`),
   };
   const budget = new StoreBudget({
@@ -66,33 +66,33 @@ function shardOf(): {
     unflushedBytesMax: 1,
   });
   const ignore = (): void => undefined;
-  const parts = {
+  const options = {
     shard: 0,
     machine,
     accounts: {},
     owner: { owns: () => true, claim: ignore },
-    needs: { ready: (command: Uint8Array) => command, pin: ignore, unpin: ignore },
+    needs: { tryPrepare: (command: Uint8Array) => command, pin: ignore, unpin: ignore },
     effects: {
-      conversation: (_: number, __: object, due: DueAnswers): void => {
+      applyConversation: (_: number, __: object, due: PendingResponses): void => {
         if (machine.isFaultyAfter) throw new Error('a fault behind the machine');
         const { answerer: waiting } = due;
         due.answerer = undefined;
-        waiting?.committed(due.request, {} as never);
+        waiting?.onCommit(due.request, {} as never);
       },
     },
-    arena: { keep: (bytes: Uint8Array) => bytes.slice() },
+    arena: { copy: (bytes: Uint8Array) => bytes.slice() },
     budget,
-    stamps: { now: () => 1, raise: ignore },
-    log: SILENT,
-    arm: ignore,
+    stamps: { now: () => 1, observe: ignore },
+    log: NOOP_LOGGER,
+    schedule: ignore,
     stopped: ignore,
-    leading: ignore,
-  } as unknown as ShardParts;
-  const shard = new Shard(parts);
+    onLeaderChange: ignore,
+  } as unknown as ShardOptions;
+  const shard = new Shard(options);
   const log = new HandLog();
   shard.start(log, { index: 0, term: 0 });
-  shard.leadershipChanged(1);
-  shard.propose(command(), { committed: ignore, refused: ignore });
+  shard.onLeadershipChange(1);
+  shard.propose(command(), { onCommit: ignore, refused: ignore });
   shard.proposeAll();
   log.committed = 1;
   assert.ok(shard.applyAll());
@@ -115,7 +115,7 @@ describe('a shard', () => {
 });
 
 function command(): Uint8Array {
-  return sendCommand({ to: idOf(1), from: idOf(2), clientSeq: 1 });
+  return buildSendCommand({ to: testId(1), from: testId(2), clientSeq: 1 });
 }
 
 describe('a shard that stops on a fault in apply', () => {
@@ -152,13 +152,13 @@ describe('a shard that stops on a fault in apply', () => {
     shard.receive(command(), answerer, 1);
     shard.proposeAll();
     const early = shard.readIndex();
-    shard.read(1, 2);
+    shard.onRead(1, 2);
     shard.closeRound();
     const late = shard.readIndex();
     machine.isFaulty = true;
     log.committed = log.tail;
     shard.applyAll();
-    shard.read(2, 2);
+    shard.onRead(2, 2);
     await assert.rejects(early, { reason: 'SHARD_UNAVAILABLE' });
     await assert.rejects(late, { reason: 'SHARD_UNAVAILABLE' });
   });

@@ -5,7 +5,7 @@
  * An exception in `apply` permanently stops this shard only, and reports the index. The shard's state may be partially
  * updated, so nothing more is flushed or served from it.
  */
-import { readU53, viewOf } from '../../../core/bytes.ts';
+import { readU53, toDataView } from '../../../core/bytes.ts';
 import { COMMAND_KIND, commandKey, commandKind } from '../../../core/command.ts';
 import type { ParleyError } from '../../../core/errors.ts';
 import { invariant } from '../../../core/invariant.ts';
@@ -13,13 +13,13 @@ import type { Logger } from '../../../core/observe.ts';
 import type { AccountMachine } from '../../account/contract.ts';
 import type { ConversationMachine } from '../../conversation/contract.ts';
 import type { Owner } from '../../placement/owner.ts';
-import type { Answerer } from '../commands/answers.ts';
+import type { Responder } from '../commands/answers.ts';
 import type { CommandArena } from '../commands/command-arena.ts';
-import type { CommandNeeds } from '../commands/command-needs.ts';
-import { CommandsUnderWay } from '../commands/commands-under-way.ts';
-import { REFUSED, refusalError, type RefusalKind } from '../commands/refusals.ts';
+import type { CommandLoader } from '../commands/command-needs.ts';
+import { InFlightCommands } from '../commands/commands-under-way.ts';
+import { REJECTIONS, toRejectionError, type RejectionKind } from '../commands/refusals.ts';
 import type { StoreBudget } from '../commands/store-budget.ts';
-import type { LoggedEntry, ShardLog, ShardLogEvents } from '../log/shard-log.ts';
+import type { ShardLogEntry, ShardLog, ShardLogEvents } from '../log/shard-log.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
 import { AppliedSpans } from './applied-spans.ts';
 import { ReadRounds } from './read-rounds.ts';
@@ -35,29 +35,29 @@ const APPLIED_PER_TURN_MAX = 2048;
 /** The maximum number of committed entries scanned at a time for state that must be loaded first. */
 const LOOK_AHEAD_MAX = 512;
 
-export interface ShardParts {
+export interface ShardOptions {
   readonly shard: number;
   readonly machine: ConversationMachine;
   readonly accounts: AccountMachine;
   readonly owner: Owner;
-  readonly needs: CommandNeeds;
+  readonly needs: CommandLoader;
   readonly effects: ShardEffects;
   readonly arena: CommandArena;
   readonly budget: StoreBudget;
   readonly stamps: StampClock;
   readonly log: Logger;
   /** Schedules the store's next iteration. Called when there is something to propose or apply. */
-  readonly arm: () => void;
+  readonly schedule: () => void;
   readonly stopped: (shard: number, index: number, cause: unknown) => void;
   /** Called when the shard gains or loses leadership. On gaining it, all entries before the shard's claim have been applied. */
-  readonly leading: (shard: number, isLeading: boolean) => void;
+  readonly onLeaderChange: (shard: number, isLeading: boolean) => void;
 }
 
 export class Shard implements ShardLogEvents {
   readonly shard: number;
   readonly spans: AppliedSpans = new AppliedSpans();
-  readonly #parts: ShardParts;
-  readonly #commands: CommandsUnderWay;
+  readonly #options: ShardOptions;
+  readonly #commands: InFlightCommands;
   readonly #reads = new ReadRounds();
   #log: ShardLog | undefined;
   #applied = 0;
@@ -68,13 +68,13 @@ export class Shard implements ShardLogEvents {
   /** The index of the remotely proposed entry whose state is pinned in memory until the entry is applied. */
   #pinned = 0;
   #isLeading = false;
-  #ledSince = 0;
+  #leadingSince = 0;
   #leaderTerm = 0;
 
-  constructor(parts: ShardParts) {
-    this.shard = parts.shard;
-    this.#parts = parts;
-    this.#commands = new CommandsUnderWay(parts);
+  constructor(options: ShardOptions) {
+    this.shard = options.shard;
+    this.#options = options;
+    this.#commands = new InFlightCommands(options);
   }
 
   /** Called once, before any other method. `applied` is the last entry reflected in the state machines. */
@@ -105,14 +105,14 @@ export class Shard implements ShardLogEvents {
   }
   /** True if the shard is the leader and has its settings, so it accepts commands and serves reads. */
   get isServing(): boolean {
-    return this.#isLeading && !this.isStopped && this.#parts.machine.settings.epoch !== 0;
+    return this.#isLeading && !this.isStopped && this.#options.machine.settings.epoch !== 0;
   }
   get isLeading(): boolean {
     return this.#isLeading;
   }
   /** The last committed index when this replica became leader. That entry is from its own term. */
   get ledSince(): number {
-    return this.#ledSince;
+    return this.#leadingSince;
   }
   get hasCommands(): boolean {
     return this.#commands.hasReady;
@@ -123,19 +123,19 @@ export class Shard implements ShardLogEvents {
   }
 
   /** Accepts a command and sends exactly one response, possibly before this method returns. */
-  receive(bytes: Uint8Array, answerer: Answerer, request: number): void {
-    const refusal = this.#mayNotTake(bytes);
-    if (refusal === undefined) {
-      this.#commands.take(bytes, answerer, request);
+  receive(bytes: Uint8Array, answerer: Responder, request: number): void {
+    const rejection = this.#checkAdmission(bytes);
+    if (rejection === undefined) {
+      this.#commands.accept(bytes, answerer, request);
       return;
     }
-    this.#parts.budget.countRefusal(refusal);
-    answerer.refused(request, REFUSED[refusal]);
+    this.#options.budget.countRejection(rejection);
+    answerer.refused(request, REJECTIONS[rejection]);
   }
 
   /** Proposes the shard's own settings command. It counts against the budget but is not rejected under load. */
-  propose(command: Uint8Array, answerer: Answerer): void {
-    this.#parts.budget.charge(this.shard, command.length);
+  propose(command: Uint8Array, answerer: Responder): void {
+    this.#options.budget.charge(this.shard, command.length);
     this.#commands.add(command, answerer, 0, command.length);
   }
 
@@ -150,17 +150,17 @@ export class Shard implements ShardLogEvents {
     const from = this.#applied;
     const last = Math.min(log.committed, from + APPLIED_PER_TURN_MAX);
     while (this.#applied < last) {
-      const entry = log.entry(this.#applied + 1);
+      const entry = log.getEntry(this.#applied + 1);
       const isOurs = this.#commands.isNext(entry.index, entry.term);
-      if (!isOurs && entry.kind === 'command' && !this.#mayApply(entry)) break;
+      if (!isOurs && entry.kind === 'command' && !this.#canApply(entry)) break;
       if (!this.#apply(entry)) return false;
       this.#applied = entry.index;
       this.#appliedTerm = entry.term;
       if (this.spans.isEnd(entry.index))
-        this.spans.ended(entry.index, this.#parts.machine.takeEffectsChecksum());
+        this.spans.endSpan(entry.index, this.#options.machine.takeEffectsChecksum());
     }
-    log.applied(this.#applied);
-    if (this.#applied === last && last < log.committed) this.#parts.arm();
+    log.reportApplied(this.#applied);
+    if (this.#applied === last && last < log.committed) this.#options.schedule();
     this.#checkLeading();
     this.#reads.serve(this.#applied);
     return this.#applied > from;
@@ -170,8 +170,8 @@ export class Shard implements ShardLogEvents {
   readIndex(): Promise<number> {
     const isRefused = this.isStopped || !this.#isLeading;
     const read = isRefused ? undefined : this.#reads.join(this.log);
-    if (read === undefined) return Promise.reject(this.#unavailable());
-    this.#parts.arm();
+    if (read === undefined) return Promise.reject(this.#unavailableError());
+    this.#options.schedule();
     return read;
   }
 
@@ -182,39 +182,39 @@ export class Shard implements ShardLogEvents {
 
   // ---- ShardLogEvents
 
-  read(context: number, index: number | undefined): void {
-    if (index === undefined) this.#reads.refuse(context, this.#unavailable());
+  onRead(context: number, index: number | undefined): void {
+    if (index === undefined) this.#reads.reject(context, this.#unavailableError());
     else {
-      this.#reads.named(context, index);
+      this.#reads.setIndex(context, index);
       this.#reads.serve(this.#applied);
     }
   }
 
-  leadershipChanged(leaderTerm: number): void {
+  onLeadershipChange(leaderTerm: number): void {
     this.#leaderTerm = leaderTerm;
     if (leaderTerm !== 0) return;
-    this.#commands.leadershipLost();
-    this.#reads.refuseAll(this.#unavailable());
+    this.#commands.onLeadershipLost();
+    this.#reads.rejectAll(this.#unavailableError());
     this.#setLeading(false);
   }
 
   // ---- internals
 
-  #mayNotTake(bytes: Uint8Array): RefusalKind | undefined {
+  #checkAdmission(bytes: Uint8Array): RejectionKind | undefined {
     if (this.isStopped) return 'stopped';
-    if (!this.isServing) return this.log.isFollowing ? 'notLeader' : this.#whyUnled;
+    if (!this.isServing) return this.log.isFollowing ? 'notLeader' : this.#noLeaderReason;
     if (bytes.length > COMMAND_BYTES_MAX) return 'tooLarge';
-    if (!this.#parts.owner.owns(commandKey(bytes))) return 'moved';
-    return this.#parts.budget.take(this.shard, bytes);
+    if (!this.#options.owner.owns(commandKey(bytes))) return 'moved';
+    return this.#options.budget.tryAcquire(this.shard, bytes);
   }
 
   /**
    * Checks whether the state is resident for an entry that came from another leader or the WAL. If not, loads it along
    * with the state of the following entries. Applying resumes once this entry's state is loaded.
    */
-  #mayApply(entry: LoggedEntry): boolean {
-    const { needs } = this.#parts;
-    if (needs.mayApply(entry.payload)) {
+  #canApply(entry: ShardLogEntry): boolean {
+    const { needs } = this.#options;
+    if (needs.canApply(entry.payload)) {
       this.#pin(entry);
       return true;
     }
@@ -223,9 +223,9 @@ export class Shard implements ShardLogEvents {
       this.#isLoading = false;
       if (error !== undefined) return this.#stop(entry.index, error);
       this.#pin(entry);
-      this.#parts.arm();
+      this.#options.schedule();
     });
-    needs.prefetch(this.#commandsBehind(entry.index));
+    needs.prefetch(this.#commandsAfter(entry.index));
     return false;
   }
 
@@ -233,25 +233,25 @@ export class Shard implements ShardLogEvents {
    * Pins the entry's state once it is loaded. Otherwise, a store under memory pressure would evict the state and have
    * to reload it before applying the entry.
    */
-  #pin({ index, payload }: LoggedEntry): void {
+  #pin({ index, payload }: ShardLogEntry): void {
     if (this.#pinned === index) return;
     this.#pinned = index;
-    this.#parts.needs.pin(payload);
+    this.#options.needs.pin(payload);
   }
 
-  *#commandsBehind(index: number): Iterable<Uint8Array> {
+  *#commandsAfter(index: number): Iterable<Uint8Array> {
     const { log } = this;
     const last = Math.min(log.committed, index + LOOK_AHEAD_MAX);
     for (let next = index + 1; next <= last; next++) {
-      const { kind, payload } = log.entry(next);
+      const { kind, payload } = log.getEntry(next);
       if (kind === 'command') yield payload;
     }
   }
 
-  #apply(entry: LoggedEntry): boolean {
+  #apply(entry: ShardLogEntry): boolean {
     try {
       if (entry.kind === 'command') this.#applyCommand(entry);
-      else if (entry.kind === 'claim') this.#parts.owner.claim(entry.term);
+      else if (entry.kind === 'claim') this.#options.owner.claim(entry.term);
       return true;
     } catch (thrown) {
       this.#stop(entry.index, thrown);
@@ -259,31 +259,32 @@ export class Shard implements ShardLogEvents {
     }
   }
 
-  #applyCommand({ index, term, payload }: LoggedEntry): void {
-    const { machine, accounts, effects, needs, stamps } = this.#parts;
+  #applyCommand({ index, term, payload }: ShardLogEntry): void {
+    const { machine, accounts, effects, needs, stamps } = this.#options;
     const kind = commandKind(payload);
-    stamps.raise(readU53(viewOf(payload), 8));
+    stamps.observe(readU53(toDataView(payload), 8));
     // Take the pending response only after the state machine has applied the entry. If applying throws, `#stop`
     // responds.
     if (kind >= COMMAND_KIND.accountMembership && kind < COMMAND_KIND.shardSettings) {
       const user = commandKey(payload);
       const applied = accounts.apply(index, payload);
-      if (applied.is !== 'none') this.spans.account(applied.accountSequence);
-      needs.appliedAccount(user);
-      effects.account(index, user, applied);
-      const due = this.#commands.answerFor(index, term);
-      if (due !== undefined) effects.answerAccount(index, user, applied, due);
+      if (applied.is !== 'none') this.spans.addAccountChange(applied.accountSequence);
+      needs.unpinAccount(user);
+      effects.applyAccount(index, user, applied);
+      const due = this.#commands.takeResponse(index, term);
+      if (due !== undefined) effects.respondToAccount(index, user, applied, due);
       return;
     }
     if (kind === COMMAND_KIND.consumed) {
-      effects.consumed(index, payload);
-      const due = this.#commands.answerFor(index, term);
-      if (due !== undefined) effects.answerAccount(index, commandKey(payload), { is: 'none' }, due);
+      effects.applyConsumed(index, payload);
+      const due = this.#commands.takeResponse(index, term);
+      if (due !== undefined)
+        effects.respondToAccount(index, commandKey(payload), { is: 'none' }, due);
       return;
     }
     const applied = machine.apply(index, payload);
-    effects.conversation(index, applied, this.#commands.answerFor(index, term));
-    if (kind === COMMAND_KIND.shardSettings) effects.settled();
+    effects.applyConversation(index, applied, this.#commands.takeResponse(index, term));
+    if (kind === COMMAND_KIND.shardSettings) effects.applySettings();
   }
 
   /** Called when the stored state is being replaced. Nothing more is applied, served or flushed. */
@@ -291,24 +292,24 @@ export class Shard implements ShardLogEvents {
     if (this.isStopped) return;
     this.#stoppedAt = Math.max(this.#applied, 1);
     this.#commands.stop();
-    this.#reads.refuseAll(this.#unavailable());
+    this.#reads.rejectAll(this.#unavailableError());
   }
 
   #stop(index: number, cause: unknown): void {
     if (this.isStopped) return;
     this.#stoppedAt = index;
     this.#hasFailed = true;
-    this.#parts.log.error('a shard stopped after an error while applying an entry', {
+    this.#options.log.error('a shard stopped after an error while applying an entry', {
       shard: this.shard,
       index,
       cause: String(cause),
     });
     this.#commands.stop();
-    this.#reads.refuseAll(this.#unavailable());
-    this.#parts.stopped(this.shard, index, cause);
+    this.#reads.rejectAll(this.#unavailableError());
+    this.#options.stopped(this.shard, index, cause);
   }
 
-  get #whyUnled(): RefusalKind {
+  get #noLeaderReason(): RejectionKind {
     return this.log.isEngineAway === true ? 'engineAway' : 'starting';
   }
 
@@ -319,12 +320,12 @@ export class Shard implements ShardLogEvents {
   #setLeading(isLeading: boolean): void {
     if (this.#isLeading === isLeading) return;
     this.#isLeading = isLeading;
-    if (isLeading) this.#ledSince = this.log.committed;
-    this.#parts.effects.isPlanning = isLeading;
-    this.#parts.leading(this.shard, isLeading);
+    if (isLeading) this.#leadingSince = this.log.committed;
+    this.#options.effects.isPlanning = isLeading;
+    this.#options.onLeaderChange(this.shard, isLeading);
   }
 
-  #unavailable(): ParleyError {
-    return refusalError(this.isStopped ? 'stopped' : 'notLeader', { shard: this.shard });
+  #unavailableError(): ParleyError {
+    return toRejectionError(this.isStopped ? 'stopped' : 'notLeader', { shard: this.shard });
   }
 }

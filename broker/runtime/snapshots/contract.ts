@@ -2,8 +2,8 @@
  * Snapshots of shards whose logs are stored on an engine. A snapshot contains all of a shard's data in the state store
  * after one flush. Together with the records that follow it, it can rebuild the shard on an empty node.
  */
-import type { LogPlace } from '../../consensus/contract.ts';
-import type { Keeper } from '../../consensus/message.ts';
+import type { EntryId } from '../../consensus/contract.ts';
+import type { LogBackend } from '../../consensus/message.ts';
 
 /** A directory or bucket that all nodes can access. Names are relative paths separated by `/`. */
 export interface SnapshotFiles {
@@ -20,7 +20,7 @@ export interface SnapshotFiles {
   list(folder: string): AsyncIterable<{ readonly name: string }>;
 }
 
-export interface SnapshotSeal {
+export interface SnapshotCipher {
   readonly wrap: (bytes: Uint8Array) => Uint8Array;
   /** Throws if the encrypted data was modified in any way. */
   readonly unwrap: (bytes: Uint8Array) => Uint8Array;
@@ -51,11 +51,11 @@ export const SNAPSHOT_LIMITS: SnapshotLimits = {
 
 export interface SnapshotOptions extends SnapshotLimits {
   readonly files: SnapshotFiles;
-  readonly seal: SnapshotSeal;
+  readonly seal: SnapshotCipher;
   /** Whether the stored snapshots belong to this cluster in its current epoch. */
-  readonly areOurs: () => Promise<boolean>;
+  readonly isOwned: () => Promise<boolean>;
   /** Called before the first snapshot is written. Rejects if the existing snapshots belong to another cluster. */
-  readonly makeOurs: () => Promise<void>;
+  readonly claimOwnership: () => Promise<void>;
 }
 
 /** A snapshot whose parts have all been written. */
@@ -64,10 +64,10 @@ export interface Snapshot {
   /** Newer snapshots sort after the snapshots that they replace. */
   readonly name: string;
   /** The last entry in the snapshot, and its stored metadata (flush/shard-meta.ts). */
-  readonly at: LogPlace;
+  readonly at: EntryId;
   readonly applied: Uint8Array;
   /** The engine, and the position up to which its records are included in the snapshot. */
-  readonly keeper: Keeper;
+  readonly keeper: LogBackend;
   /** The time according to the writer's clock. */
   readonly timeMs: number;
   readonly parts: number;

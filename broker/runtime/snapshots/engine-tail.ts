@@ -8,11 +8,11 @@ import type {
   Feed,
   FeedListener,
   LogEngine,
-  RecordSeal,
+  RecordCipher,
 } from '../../../storage-engine/log-engines/contract.ts';
-import { decodeRecord, lastIndexOf, type ChainRecord } from '../../consensus/chain.ts';
-import type { LogPlace } from '../../consensus/contract.ts';
-import { KeeperHistory, eraOf } from '../../consensus/keeper.ts';
+import { decodeRecord, getLastIndex, type ChainRecord } from '../../consensus/chain.ts';
+import type { EntryId } from '../../consensus/contract.ts';
+import { BackendHistory, getEra } from '../../consensus/keeper.ts';
 import { decodeApplied } from '../flush/shard-meta.ts';
 import type { Snapshot } from './contract.ts';
 
@@ -20,24 +20,24 @@ import type { Snapshot } from './contract.ts';
  * kept: the log is still on the engine. left: the log has moved elsewhere. trimmed: records after the snapshot have
  * been removed. lost: the engine is behind the snapshot, so it is unknown whether the log has moved.
  */
-export type Tail = 'kept' | 'left' | 'trimmed' | 'lost';
+export type TailStatus = 'kept' | 'left' | 'trimmed' | 'lost';
 
 /** The result is at least as recent as the start of the call. Rejects if the engine cannot be read. */
-export async function tailBehind(
+export async function scanTail(
   snapshot: Snapshot,
   engine: LogEngine,
-  seal: RecordSeal,
-): Promise<Tail> {
+  seal: RecordCipher,
+): Promise<TailStatus> {
   const { shard, keeper } = snapshot;
-  const { first = 1, last = 0 } = (await engine.bounds())[shard] ?? {};
+  const { first = 1, last = 0 } = (await engine.getBounds())[shard] ?? {};
   if (first > keeper.position + 1) return 'trimmed';
   // At a minimum, the snapshot writer's claim must have been written to the engine.
   if (last < Math.max(1, keeper.position)) return 'lost';
   if (last === keeper.position) return 'kept';
   let feed: Feed | undefined;
   try {
-    return await new Promise<Tail>((resolve, reject) => {
-      feed = engine.feed(listenerOf(snapshot, { seal, last, resolve, reject }));
+    return await new Promise<TailStatus>((resolve, reject) => {
+      feed = engine.createFeed(createListener(snapshot, { seal, last, resolve, reject }));
       feed.follow(shard, keeper.position);
     });
   } finally {
@@ -45,21 +45,24 @@ export async function tailBehind(
   }
 }
 
-interface Listening {
-  readonly seal: RecordSeal;
+interface ListenerOptions {
+  readonly seal: RecordCipher;
   readonly last: number;
-  readonly resolve: (tail: Tail) => void;
+  readonly resolve: (tail: TailStatus) => void;
   readonly reject: (cause: unknown) => void;
 }
 
-function listenerOf(snapshot: Snapshot, { seal, last, resolve, reject }: Listening): FeedListener {
+function createListener(
+  snapshot: Snapshot,
+  { seal, last, resolve, reject }: ListenerOptions,
+): FeedListener {
   const chain = new ChainEnd(snapshot);
   return {
-    records: (records) => {
+    onRecords: (records) => {
       try {
         for (const { shard, position, bytes } of records) {
           const opened = seal.open(shard, bytes);
-          if (opened !== undefined && chain.isLeftBy(decodeRecord(opened))) resolve('left');
+          if (opened !== undefined && chain.detectMove(decodeRecord(opened))) resolve('left');
           if (position >= last) resolve('kept');
         }
       } catch (error) {
@@ -67,7 +70,7 @@ function listenerOf(snapshot: Snapshot, { seal, last, resolve, reject }: Listeni
       }
     },
     trimmed: () => resolve('trimmed'),
-    troubled: (cause) => {
+    onError: (cause) => {
       if (cause !== undefined) reject(cause);
     },
   };
@@ -76,24 +79,24 @@ function listenerOf(snapshot: Snapshot, { seal, last, resolve, reject }: Listeni
 /** Follows a chain (consensus/chain.ts) and tracks only its end. */
 class ChainEnd {
   readonly #era: number;
-  readonly #keepers: KeeperHistory;
-  #end: LogPlace;
+  readonly #keepers: BackendHistory;
+  #end: EntryId;
 
   constructor({ applied, keeper, at }: Snapshot) {
     this.#era = keeper.era;
-    this.#keepers = new KeeperHistory(decodeApplied(applied).at);
+    this.#keepers = new BackendHistory(decodeApplied(applied).at);
     this.#end = at;
   }
 
-  isLeftBy(record: ChainRecord): boolean {
+  detectMove(record: ChainRecord): boolean {
     const { previous, term, entries } = record;
-    if (eraOf(term) > this.#era) return true;
+    if (getEra(term) > this.#era) return true;
     const { index } = this.#end;
     // A snapshot may end in the middle of a record.
     const follows = previous.index === index ? previous.term : term;
-    if (previous.index > index || lastIndexOf(record) <= index || follows !== this.#end.term)
+    if (previous.index > index || getLastIndex(record) <= index || follows !== this.#end.term)
       return false;
-    this.#end = { index: lastIndexOf(record), term };
+    this.#end = { index: getLastIndex(record), term };
     for (const entry of entries) if (entry.kind === 'claim') this.#keepers.append(entry);
     this.#keepers.compact(this.#end.index);
     return this.#keepers.current.era > this.#era;

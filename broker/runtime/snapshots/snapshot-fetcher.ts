@@ -7,12 +7,12 @@
 import { messageOf, ParleyError } from '../../../core/errors.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { Snapshot } from './contract.ts';
-import { tailBehind } from './engine-tail.ts';
-import type { SnapshotParts } from './snapshot-parts.ts';
-import { isDamage, type SnapshotShelf } from './snapshot-shelf.ts';
+import { scanTail } from './engine-tail.ts';
+import type { SnapshotDependencies } from './snapshot-parts.ts';
+import { isCorruptionError, type SnapshotStore } from './snapshot-shelf.ts';
 
 /** Times are monotonic. */
-interface Want {
+interface FetchState {
   againMs: number;
   /** The last reported reason that the shard cannot be restored. */
   told: string;
@@ -27,68 +27,68 @@ const SILENT_MS = 15_000;
 const AGAIN_MS = 3000;
 
 export class SnapshotFetcher {
-  readonly #parts: SnapshotParts;
-  readonly #shelf: SnapshotShelf;
-  readonly #wants = new Map<number, Want>();
+  readonly #deps: SnapshotDependencies;
+  readonly #store: SnapshotStore;
+  readonly #fetches = new Map<number, FetchState>();
   taken = 0;
 
-  constructor(parts: SnapshotParts, shelf: SnapshotShelf) {
-    this.#parts = parts;
-    this.#shelf = shelf;
+  constructor(deps: SnapshotDependencies, store: SnapshotStore) {
+    this.#deps = deps;
+    this.#store = store;
   }
 
   /** Never rejects. Chooses all snapshots before restoring any, because a pause between two restores would restart the store. */
-  async look(): Promise<void> {
-    const chosen: (readonly [ShardUnit, Want, Snapshot])[] = [];
-    const due = this.#parts.units.map((unit) => [unit, this.#due(unit)] as const);
+  async poll(): Promise<void> {
+    const chosen: (readonly [ShardUnit, FetchState, Snapshot])[] = [];
+    const due = this.#deps.units.map((unit) => [unit, this.#findDueFetch(unit)] as const);
     for (const [unit, want] of due)
       if (want !== undefined)
         await this.#attempt(unit, want, async () => {
           chosen.push([unit, want, await this.#choose(unit, want)]);
         });
     for (const [unit, want, snapshot] of chosen)
-      await this.#attempt(unit, want, () => this.#take(unit, want, snapshot));
+      await this.#attempt(unit, want, () => this.#restore(unit, want, snapshot));
   }
 
-  #due(unit: ShardUnit): Want | undefined {
+  #findDueFetch(unit: ShardUnit): FetchState | undefined {
     const { shard } = unit.shard;
-    const { clock, nodes } = this.#parts;
-    if (!this.#isWanted(unit)) {
-      this.#wants.delete(shard);
+    const { clock, nodes } = this.#deps;
+    if (!this.#needsSnapshot(unit)) {
+      this.#fetches.delete(shard);
       return undefined;
     }
     const nowMs = clock.monotonicMs();
-    const want = this.#wants.get(shard) ?? {
+    const want = this.#fetches.get(shard) ?? {
       againMs: nodes.length === 1 ? 0 : nowMs + LEADER_MS,
       told: '',
       damaged: new Map(),
     };
-    this.#wants.set(shard, want);
+    this.#fetches.set(shard, want);
     return nowMs >= want.againMs ? want : undefined;
   }
 
-  #isWanted({ shard, log }: ShardUnit): boolean {
-    const { arrivals, isStopped } = this.#parts;
+  #needsSnapshot({ shard, log }: ShardUnit): boolean {
+    const { arrivals, isStopped } = this.#deps;
     if (isStopped()) return false;
-    if (arrivals.awaits(shard.shard)) return log.leader === 0 || arrivals.silentMs > SILENT_MS;
+    if (arrivals.isAwaiting(shard.shard)) return log.leader === 0 || arrivals.silentMs > SILENT_MS;
     return log.engineState === 'lacking' && !shard.isStopped;
   }
 
   async #attempt(
     { shard: { shard } }: ShardUnit,
-    want: Want,
+    want: FetchState,
     work: () => Promise<void>,
   ): Promise<void> {
-    const { clock, log, isStopped, state, fatal } = this.#parts;
+    const { clock, log, isStopped, state, onFatal } = this.#deps;
     try {
       if (!isStopped()) await work();
     } catch (error) {
-      if (state.health === 'suspect') return fatal(error);
+      if (state.health === 'suspect') return onFatal(error);
       want.againMs = clock.monotonicMs() + AGAIN_MS;
       const cause = messageOf(error);
       if (cause === want.told || isStopped()) return;
       want.told = cause;
-      if (isDamage(error)) log.error(DAMAGED, { shard, cause });
+      if (isCorruptionError(error)) log.error(DAMAGED, { shard, cause });
       else
         log.warn('a shard is waiting for a snapshot or for a node that holds the shard', {
           shard,
@@ -98,10 +98,10 @@ export class SnapshotFetcher {
   }
 
   /** Chooses the latest intact snapshot, provided that the engine has all the records after it. */
-  async #choose(unit: ShardUnit, { damaged }: Want): Promise<Snapshot> {
+  async #choose(unit: ShardUnit, { damaged }: FetchState): Promise<Snapshot> {
     const { shard } = unit.shard;
-    const { engines, recordSeal, snapshots: options, log } = this.#parts;
-    const { snapshots, faults: found } = await this.#shelf.find(shard);
+    const { engines, recordSeal, snapshots: options, log } = this.#deps;
+    const { snapshots, faults: found } = await this.#store.list(shard);
     const faults = [...found, ...damaged.values()];
     const snapshot = snapshots.find(({ name }) => !damaged.has(name));
     const refuse = (why: string): never => {
@@ -115,15 +115,15 @@ export class SnapshotFetcher {
       return refuse(
         `${folder} has no snapshot: check that this node uses the same media storage as the others`,
       );
-    if (!(await options.areOurs()))
+    if (!(await options.isOwned()))
       return refuse(
         `${folder} belongs to another cluster, or to this cluster before it was restored`,
       );
-    const url = engines.urlFor(snapshot.keeper.url);
-    const tail = await engines.using(url, (engine) => tailBehind(snapshot, engine, recordSeal));
+    const url = engines.resolveUrl(snapshot.keeper.url);
+    const tail = await engines.withEngine(url, (engine) => scanTail(snapshot, engine, recordSeal));
     if (tail === 'left') return refuse('its log has moved off the engine since the last snapshot');
     // A single node is exempt: it cannot vote for another replica, and the snapshot lets it recover.
-    if (tail === 'lost' && this.#parts.nodes.length > 1)
+    if (tail === 'lost' && this.#deps.nodes.length > 1)
       return refuse('the engine is behind the last snapshot: it was emptied or has lost records');
     if (tail === 'trimmed')
       return refuse(
@@ -133,17 +133,17 @@ export class SnapshotFetcher {
     return snapshot;
   }
 
-  async #take(unit: ShardUnit, { damaged }: Want, snapshot: Snapshot): Promise<void> {
-    const { arrivals, log, clock } = this.#parts;
+  async #restore(unit: ShardUnit, { damaged }: FetchState, snapshot: Snapshot): Promise<void> {
+    const { arrivals, log, clock } = this.#deps;
     const { shard, at, applied, name, bytes } = snapshot;
     const startedMs = clock.monotonicMs();
     try {
       // The local state is old, but it is the only copy left if the snapshot turns out to be damaged.
-      if (!unit.shard.isStopped) for await (const part of this.#shelf.parts(snapshot)) void part;
-      if (!this.#isWanted(unit) || !(unit.shard.isStopped || unit.log.lacks(at))) return;
-      await arrivals.fill(unit, applied, this.#shelf.parts(snapshot));
+      if (!unit.shard.isStopped) for await (const part of this.#store.parts(snapshot)) void part;
+      if (!this.#needsSnapshot(unit) || !(unit.shard.isStopped || unit.log.isBehind(at))) return;
+      await arrivals.restore(unit, applied, this.#store.parts(snapshot));
     } catch (error) {
-      if (!isDamage(error)) throw error;
+      if (!isCorruptionError(error)) throw error;
       // The next check will fall back to an older snapshot, use a newer one that has just replaced this one, or report
       // the error.
       damaged.set(name, error.message);

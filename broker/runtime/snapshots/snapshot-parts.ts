@@ -3,27 +3,27 @@ import type { Clock, Random, Timers } from '../../../core/clock.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
-import type { RecordSeal } from '../../../storage-engine/log-engines/contract.ts';
+import type { RecordCipher } from '../../../storage-engine/log-engines/contract.ts';
 import type { Flusher } from '../flush/flusher.ts';
-import type { EngineLines } from '../log/engine-lines.ts';
-import type { StateArrivals } from '../peers/state-arrivals.ts';
+import type { EngineManager } from '../log/engine-lines.ts';
+import type { InboundTransfers } from '../peers/state-arrivals.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { SnapshotOptions } from './contract.ts';
 
-export interface SnapshotParts {
+export interface SnapshotDependencies {
   readonly snapshots: SnapshotOptions;
   readonly units: readonly ShardUnit[];
   readonly nodes: readonly ReplicaId[];
   readonly state: StateStore;
   readonly flusher: Flusher;
-  readonly arrivals: StateArrivals;
-  readonly engines: EngineLines;
-  readonly recordSeal: RecordSeal;
+  readonly arrivals: InboundTransfers;
+  readonly engines: EngineManager;
+  readonly recordSeal: RecordCipher;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
   readonly log: Logger;
   readonly isStopped: () => boolean;
   /** Called when the state store or a flush fails. */
-  readonly fatal: (error: unknown) => void;
+  readonly onFatal: (error: unknown) => void;
 }

@@ -13,12 +13,12 @@
  */
 import { ByteReader, ByteWriter, hex } from '../../../core/bytes.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { OWN_REPLICAS } from '../../consensus/keeper.ts';
+import { NATIVE_BACKEND } from '../../consensus/keeper.ts';
 import { decodeApplied } from '../flush/shard-meta.ts';
 import type { Snapshot, SnapshotOptions } from './contract.ts';
 
 /** The stored snapshot files of one shard. */
-export interface Shelved {
+export interface SnapshotListing {
   /** The snapshots that have all their files, newest first. */
   readonly snapshots: readonly Snapshot[];
   /** Errors for snapshots that were completed but are now damaged. */
@@ -33,28 +33,28 @@ const PATH = /^\d+\/((\d{16})-(\d{6})-[0-9a-f]{8})\./;
 /** The number of parts read concurrently. */
 const READ_AHEAD = 4;
 
-export class SnapshotShelf {
+export class SnapshotStore {
   readonly #options: Pick<SnapshotOptions, 'files' | 'seal'>;
 
   constructor(options: Pick<SnapshotOptions, 'files' | 'seal'>) {
     this.#options = options;
   }
 
-  async find(shard: number): Promise<Shelved> {
-    const paths = await this.#paths(shard);
+  async list(shard: number): Promise<SnapshotListing> {
+    const paths = await this.#listPaths(shard);
     const there = new Set(paths);
     const snapshots: Snapshot[] = [];
     const faults: string[] = [];
-    for (const name of new Set(paths.map(nameIn).toSorted().toReversed())) {
-      if (!there.has(pathOf({ shard, name }, WHOLE))) continue;
+    for (const name of new Set(paths.map(parseName).toSorted().toReversed())) {
+      if (!there.has(buildPath({ shard, name }, WHOLE))) continue;
       try {
-        const snapshot = await this.#described(shard, name);
-        const lost = partPaths(snapshot).find((path) => !there.has(path));
+        const snapshot = await this.#readMetadata(shard, name);
+        const lost = getPartPaths(snapshot).find((path) => !there.has(path));
         // A listing taken while files are being written may include a later file but miss an earlier one.
         if (lost !== undefined) await this.#read(lost);
         snapshots.push(snapshot);
       } catch (error) {
-        if (!isDamage(error)) throw error;
+        if (!isCorruptionError(error)) throw error;
         faults.push(error.message);
       }
     }
@@ -62,7 +62,7 @@ export class SnapshotShelf {
   }
 
   /** Returns a name that sorts after every known name with the same or a lower index. */
-  newName({ paths }: Shelved, index: number, chance: Uint8Array): string {
+  createName({ paths }: SnapshotListing, index: number, chance: Uint8Array): string {
     const place = String(index).padStart(16, '0');
     const attempts = paths
       .map((path) => PATH.exec(path))
@@ -72,7 +72,7 @@ export class SnapshotShelf {
   }
 
   writePart(of: Pick<Snapshot, 'shard' | 'name'>, part: number, bytes: Uint8Array): Promise<void> {
-    return this.#write(pathOf(of, part), bytes);
+    return this.#write(buildPath(of, part), bytes);
   }
 
   /** Call this after all parts are written. When it resolves, the snapshot exists and is durable. */
@@ -81,14 +81,14 @@ export class SnapshotShelf {
     const { timeMs, parts, bytes, applied } = snapshot;
     const out = new ByteWriter().u53(timeMs).u32(parts).u53(bytes);
     await files.settle();
-    await this.#write(pathOf(snapshot, WHOLE), out.bytes(applied).finish());
+    await this.#write(buildPath(snapshot, WHOLE), out.bytes(applied).finish());
     await files.settle();
   }
 
   /** Yields the parts in order. Throws CORRUPT_ENTRY with the file name if a part is missing or damaged. */
   async *parts(snapshot: Snapshot): AsyncGenerator<Uint8Array> {
     const reads: Promise<Uint8Array>[] = [];
-    for (const path of partPaths(snapshot)) {
+    for (const path of getPartPaths(snapshot)) {
       const read = this.#read(path);
       // A failure surfaces when this read is awaited, unless an earlier failure has already ended the loop.
       read.catch(() => undefined);
@@ -101,24 +101,24 @@ export class SnapshotShelf {
 
   /** Removes the shard's snapshots whose names match `isChosen`, whether finished or not. */
   async remove(shard: number, isChosen: (name: string) => boolean): Promise<void> {
-    const chosen = (await this.#paths(shard)).filter((path) => isChosen(nameIn(path)));
+    const chosen = (await this.#listPaths(shard)).filter((path) => isChosen(parseName(path)));
     const isWhole = (path: string): number => Number(path.endsWith(WHOLE));
     // If the process crashes here, the remaining files must not look like a complete snapshot with missing parts.
     for (const path of chosen.toSorted((a, b) => isWhole(b) - isWhole(a)))
       await this.#options.files.remove(path);
   }
 
-  async #paths(shard: number): Promise<string[]> {
+  async #listPaths(shard: number): Promise<string[]> {
     const paths: string[] = [];
     for await (const { name } of this.#options.files.list(String(shard)))
       if (PATH.test(name)) paths.push(name);
     return paths;
   }
 
-  async #described(shard: number, name: string): Promise<Snapshot> {
-    const input = new ByteReader(await this.#read(pathOf({ shard, name }, WHOLE)));
+  async #readMetadata(shard: number, name: string): Promise<Snapshot> {
+    const input = new ByteReader(await this.#read(buildPath({ shard, name }, WHOLE)));
     const [timeMs, parts, bytes] = [input.u53(), input.u32(), input.u53()];
-    return { shard, name, timeMs, parts, bytes, ...placeIn(input.bytes()) };
+    return { shard, name, timeMs, parts, bytes, ...decodePosition(input.bytes()) };
   }
 
   #write(path: string, bytes: Uint8Array): Promise<void> {
@@ -146,7 +146,7 @@ export class SnapshotShelf {
 }
 
 /** Whether a snapshot file is missing or corrupt. Any other error means that media storage did not respond. */
-export function isDamage(error: unknown): error is ParleyError {
+export function isCorruptionError(error: unknown): error is ParleyError {
   return (
     error instanceof ParleyError &&
     error.reason === 'CORRUPT_ENTRY' &&
@@ -154,23 +154,26 @@ export function isDamage(error: unknown): error is ParleyError {
   );
 }
 
-export function placeIn(applied: Uint8Array): Pick<Snapshot, 'at' | 'applied' | 'keeper'> {
+export function decodePosition(applied: Uint8Array): Pick<Snapshot, 'at' | 'applied' | 'keeper'> {
   const { at } = decodeApplied(applied);
-  return { at, applied, keeper: at.keeper ?? OWN_REPLICAS };
+  return { at, applied, keeper: at.keeper ?? NATIVE_BACKEND };
 }
 
-function pathOf({ shard, name }: Pick<Snapshot, 'shard' | 'name'>, part: number | string): string {
+function buildPath(
+  { shard, name }: Pick<Snapshot, 'shard' | 'name'>,
+  part: number | string,
+): string {
   return `${shard}/${name}.${part}`;
 }
 
-function partPaths(snapshot: Snapshot): string[] {
-  return Array.from({ length: snapshot.parts }, (_, i) => pathOf(snapshot, i + 1));
+function getPartPaths(snapshot: Snapshot): string[] {
+  return Array.from({ length: snapshot.parts }, (_, i) => buildPath(snapshot, i + 1));
 }
 
-export function indexIn(name: string): number {
+export function parseIndex(name: string): number {
   return Number.parseInt(name, 10);
 }
 
-function nameIn(path: string): string {
+function parseName(path: string): string {
   return PATH.exec(path)?.[1] ?? '';
 }

@@ -2,20 +2,20 @@
 import type { StateEntry, StateView } from '../../../storage-engine/contract.ts';
 import { readShardKey, shardKey } from '../../../storage-engine/keys.ts';
 import { SHARD_PART } from '../flush/shard-meta.ts';
-import { entriesOf, type ShardPlace } from '../peers/shard-content.ts';
+import { scanEntries, type ShardPartition } from '../peers/shard-content.ts';
 import { encodeEntries } from '../peers/state-parts.ts';
 import type { Snapshot } from './contract.ts';
-import { placeIn, type SnapshotShelf } from './snapshot-shelf.ts';
+import { decodePosition, type SnapshotStore } from './snapshot-shelf.ts';
 
-export interface SnapshotWriting extends ShardPlace {
+export interface WriteSnapshotOptions extends ShardPartition {
   readonly view: StateView;
-  readonly shelf: SnapshotShelf;
+  readonly shelf: SnapshotStore;
   readonly partBytes: number;
   readonly timeMs: number;
   readonly chance: Uint8Array;
   readonly era: number;
   /** Called with the bytes written so far. It can throttle the write, or abort it by rejecting. */
-  readonly pace: (bytes: number) => Promise<void>;
+  readonly throttle: (bytes: number) => Promise<void>;
 }
 
 /** The number of parts written concurrently. */
@@ -29,45 +29,45 @@ const OWN_MARKS: ReadonlySet<number> = new Set([
 ]);
 
 /** When this resolves, the snapshot is complete and durable. Returns undefined if the stored state is from a different era. */
-export async function writeSnapshot(writing: SnapshotWriting): Promise<Snapshot | undefined> {
-  const { shard, view, shelf, timeMs, chance, pace } = writing;
+export async function writeSnapshot(writing: WriteSnapshotOptions): Promise<Snapshot | undefined> {
+  const { shard, view, shelf: store, timeMs, chance, throttle } = writing;
   const stored = await view.range({ gte: shardKey(shard, 0), lt: shardKey(shard + 1, 0) });
   const applied = stored.find(({ key }) => readShardKey(key).part === SHARD_PART.applied);
-  const place = applied && placeIn(applied.value);
+  const place = applied && decodePosition(applied.value);
   if (place?.keeper.era !== writing.era) return undefined;
-  const name = shelf.newName(await shelf.find(shard), place.at.index, chance);
+  const name = store.createName(await store.list(shard), place.at.index, chance);
   const carried = stored.filter(({ key }) => !OWN_MARKS.has(readShardKey(key).part));
   const writes: Promise<void>[] = [];
   let [parts, bytes] = [0, 0];
   try {
-    for await (const part of partsOf(writing, carried)) {
-      const written = shelf.writePart({ shard, name }, ++parts, part);
+    for await (const part of encodeParts(writing, carried)) {
+      const written = store.writePart({ shard, name }, ++parts, part);
       // A failure surfaces when this write is awaited.
       written.catch(() => undefined);
       writes.push(written);
       bytes += part.length;
       if (writes.length === WINDOW) await writes.shift();
-      await pace(bytes);
+      await throttle(bytes);
     }
     await Promise.all(writes);
   } catch (error) {
     // Repeated failures must not fill media storage. Any leftovers are removed with the next snapshot.
     await Promise.allSettled(writes);
-    await shelf.remove(shard, (other) => other === name).catch(() => undefined);
+    await store.remove(shard, (other) => other === name).catch(() => undefined);
     throw error;
   }
   const snapshot = { ...place, shard, name, timeMs, parts, bytes };
-  await shelf.finish(snapshot);
+  await store.finish(snapshot);
   return snapshot;
 }
 
-async function* partsOf(
-  writing: SnapshotWriting,
+async function* encodeParts(
+  writing: WriteSnapshotOptions,
   first: readonly StateEntry[],
 ): AsyncGenerator<Uint8Array> {
   let waiting = [...first];
   let bytes = 0;
-  for await (const entries of entriesOf(writing.view, writing))
+  for await (const entries of scanEntries(writing.view, writing))
     for (const entry of entries) {
       waiting.push(entry);
       bytes += entry.key.length + entry.value.length;

@@ -4,9 +4,9 @@ import type { Tasks } from '../../../core/tasks.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { StoreOptions } from '../store-options.ts';
 import { SnapshotFetcher } from './snapshot-fetcher.ts';
-import { SnapshotKeeper } from './snapshot-keeper.ts';
-import type { SnapshotParts } from './snapshot-parts.ts';
-import { SnapshotShelf } from './snapshot-shelf.ts';
+import { SnapshotManager } from './snapshot-keeper.ts';
+import type { SnapshotDependencies } from './snapshot-parts.ts';
+import { SnapshotStore } from './snapshot-shelf.ts';
 
 export interface SnapshotCounts {
   readonly written: number;
@@ -16,55 +16,59 @@ export interface SnapshotCounts {
 }
 
 /** Returns undefined if this store does not keep snapshots. */
-export function snapshotsOf(
+export function createSnapshots(
   options: StoreOptions,
   {
     tasks,
     ...parts
-  }: Pick<SnapshotParts, 'units' | 'flusher' | 'arrivals' | 'engines'> & { readonly tasks: Tasks },
+  }: Pick<SnapshotDependencies, 'units' | 'flusher' | 'arrivals' | 'engines'> & {
+    readonly tasks: Tasks;
+  },
 ): Snapshots | undefined {
   const { engines, storage } = options;
   if (engines?.snapshots === undefined) return undefined;
   // A failed task shuts down the store.
-  const fatal = (error: unknown): void => tasks.run('store.snapshots', () => Promise.reject(error));
+  const onFatal = (error: unknown): void =>
+    tasks.run('store.snapshots', () => Promise.reject(error));
   const own = {
     snapshots: engines.snapshots,
     recordSeal: engines.seal,
     state: storage.state,
-    fatal,
+    onFatal,
   };
   return new Snapshots({ ...options, ...parts, ...own }, engines.url !== undefined);
 }
 
 export class Snapshots {
-  readonly #parts: Omit<SnapshotParts, 'isStopped'>;
-  readonly #keeper: SnapshotKeeper;
+  readonly #deps: Omit<SnapshotDependencies, 'isStopped'>;
+  readonly #manager: SnapshotManager;
   readonly #fetcher: SnapshotFetcher;
   /** True if the operator has configured an engine. */
-  readonly #isNamed: boolean;
-  readonly #timers = new Map<SnapshotKeeper | SnapshotFetcher, Timer>();
+  readonly #hasEngine: boolean;
+  readonly #timers = new Map<SnapshotManager | SnapshotFetcher, Timer>();
   #isStopped = false;
 
-  constructor(parts: Omit<SnapshotParts, 'isStopped'>, isNamed: boolean) {
-    const all = { ...parts, isStopped: () => this.#isStopped };
-    const shelf = new SnapshotShelf(parts.snapshots);
-    this.#parts = parts;
-    this.#isNamed = isNamed;
-    this.#keeper = new SnapshotKeeper(all, shelf);
-    this.#fetcher = new SnapshotFetcher(all, shelf);
+  constructor(deps: Omit<SnapshotDependencies, 'isStopped'>, isNamed: boolean) {
+    const all = { ...deps, isStopped: () => this.#isStopped };
+    const store = new SnapshotStore(deps.snapshots);
+    this.#deps = deps;
+    this.#hasEngine = isNamed;
+    this.#manager = new SnapshotManager(all, store);
+    this.#fetcher = new SnapshotFetcher(all, store);
   }
 
   get counts(): SnapshotCounts {
-    const { written, failing } = this.#keeper;
+    const { written, failing } = this.#manager;
     return { written, failing, taken: this.#fetcher.taken };
   }
 
   hasSnapshot(unit: ShardUnit): boolean {
-    return this.#keeper.hasSnapshot(unit);
+    return this.#manager.hasSnapshot(unit);
   }
 
   start(): void {
-    if (this.#timers.size === 0) for (const one of [this.#keeper, this.#fetcher]) this.#later(one);
+    if (this.#timers.size === 0)
+      for (const one of [this.#manager, this.#fetcher]) this.#schedule(one);
   }
 
   /** Any work in progress stops before its next part. */
@@ -73,13 +77,14 @@ export class Snapshots {
     for (const timer of this.#timers.values()) timer.cancel();
   }
 
-  #later(one: SnapshotKeeper | SnapshotFetcher): void {
+  #schedule(one: SnapshotManager | SnapshotFetcher): void {
     if (this.#isStopped) return;
-    const { timers, snapshots, units, fatal } = this.#parts;
-    const look = (): void => {
-      if (!this.#isNamed && units.every(({ log }) => log.keeper.era === 0)) return this.#later(one);
-      one.look().then(() => this.#later(one), fatal);
+    const { timers, snapshots, units, onFatal } = this.#deps;
+    const poll = (): void => {
+      if (!this.#hasEngine && units.every(({ log }) => log.keeper.era === 0))
+        return this.#schedule(one);
+      one.poll().then(() => this.#schedule(one), onFatal);
     };
-    this.#timers.set(one, timers.after(snapshots.lookMs, look));
+    this.#timers.set(one, timers.after(snapshots.lookMs, poll));
   }
 }

@@ -7,10 +7,10 @@ import {
   MemoryLogs,
   type MemoryLogEngine,
 } from '../../../storage-engine/log-engines/memory-log-engine.ts';
-import { recordSeal } from '../../../storage-engine/log-engines/record-seal.ts';
+import { createRecordCipher } from '../../../storage-engine/log-engines/record-seal.ts';
 import { isEngineEra } from '../../consensus/keeper.ts';
 import type { EngineOptions } from '../log/engine-lines.ts';
-import { DIRECT, hello } from './talk.ts';
+import { DIRECT, buildMessage } from './talk.ts';
 import { TestCluster } from './test-cluster.ts';
 import type { TestNode, TestNodeOptions } from './test-node.ts';
 
@@ -21,7 +21,7 @@ interface EngineClusterOptions extends Omit<TestNodeOptions, 'cluster' | 'engine
   /** If true, behaves as if the setting were configured. Otherwise the shards start on their own logs. */
   readonly beginsOnEngine: boolean;
   readonly isWeak?: boolean;
-  readonly more?: (node: TestNode) => Partial<EngineOptions>;
+  readonly getEngineOptions?: (node: TestNode) => Partial<EngineOptions>;
 }
 
 export class EngineCluster {
@@ -41,7 +41,7 @@ export class EngineCluster {
       ...options,
       engines: (node) => ({
         ...this.#enginesOf(node, options.beginsOnEngine),
-        ...options.more?.(node),
+        ...options.getEngineOptions?.(node),
       }),
     });
     this.cluster.times.push(time);
@@ -57,25 +57,25 @@ export class EngineCluster {
         this.ends.set(node, end);
         return end;
       },
-      seal: recordSeal(new Uint8Array(32).fill(3), new Uint8Array(16).fill(5)),
+      seal: createRecordCipher(new Uint8Array(32).fill(3), new Uint8Array(16).fill(5)),
     };
   }
 
-  static async started(replicas: number, options: EngineClusterOptions): Promise<EngineCluster> {
+  static async create(replicas: number, options: EngineClusterOptions): Promise<EngineCluster> {
     const started = new EngineCluster(replicas, options);
     const { cluster } = started;
     await Promise.all(cluster.nodes.map((node) => node.until(node.store.recover())));
-    await started.led();
+    await started.waitForLeaders();
     return started;
   }
 
   get shard(): number {
-    return this.cluster.node(1).store.map.shardOf(DIRECT);
+    return this.cluster.node(1).store.map.getShard(DIRECT);
   }
 
   /** The replica that leads Ana's direct conversation. */
   get leader(): number {
-    return this.cluster.leaders()[this.shard] ?? 0;
+    return this.cluster.getLeaders()[this.shard] ?? 0;
   }
 
   get present(): readonly TestNode[] {
@@ -83,32 +83,37 @@ export class EngineCluster {
   }
 
   /** Waits until every shard has a leader, and returns how long that took. */
-  led(): Promise<number> {
+  waitForLeaders(): Promise<number> {
     const { cluster } = this;
-    return cluster.until(() => cluster.leaders().every((one) => one !== undefined), PATIENCE_MS);
+    return cluster.until(() => cluster.getLeaders().every((one) => one !== undefined), PATIENCE_MS);
   }
 
   /** Each message's sequence must equal its number, which proves that no earlier message was lost or duplicated. */
-  async say(count: number, more?: Parameters<typeof hello>[1]): Promise<void> {
+  async sendMessages(count: number, more?: Parameters<typeof buildMessage>[1]): Promise<void> {
     const { cluster } = this;
     for (const last = this.said + count; this.said < last; ) {
       await cluster.until(() => this.leader !== 0, PATIENCE_MS);
       const node = cluster.node(this.leader);
       const { store } = node;
-      const gateway = node.gateway();
-      const request = gateway.command(hello(this.said + 1, more));
-      const isOver = (): boolean => gateway.answer(request) !== undefined || node.store !== store;
+      const gateway = node.connectGateway();
+      const request = gateway.command(buildMessage(this.said + 1, more));
+      const isOver = (): boolean =>
+        gateway.findResponse(request) !== undefined || node.store !== store;
       await cluster.until(isOver, PATIENCE_MS);
       gateway.link.close();
-      const answer = gateway.answer(request);
+      const answer = gateway.findResponse(request);
       if (answer?.kind === RECORD.error)
-        assert.match(gateway.refused(request).reason, /NOT_LEADER|UNKNOWN|SHARD_UNAVAILABLE/);
-      else if (answer !== undefined) assert.equal(gateway.committed(request).sequence, ++this.said);
+        assert.match(
+          gateway.expectRejection(request).reason,
+          /NOT_LEADER|UNKNOWN|SHARD_UNAVAILABLE/,
+        );
+      else if (answer !== undefined)
+        assert.equal(gateway.expectCommit(request).sequence, ++this.said);
     }
   }
 
   /** Runs one iteration of the `parley log move` loop. */
-  askToMove(url: string | undefined): void {
+  requestMove(url: string | undefined): void {
     for (const { store } of this.present) store.engines.move(url).catch(() => undefined);
   }
 
@@ -118,16 +123,16 @@ export class EngineCluster {
       store.units.every(({ log }) => isEngineEra(log.keeper.era) === (url !== undefined));
     for (let round = 0; !this.present.every(hasArrived); round++) {
       assert.ok(round < 600, 'the move ends');
-      this.askToMove(url);
+      this.requestMove(url);
       await this.cluster.advance(100);
     }
-    await this.led();
+    await this.waitForLeaders();
   }
 
   /** Checks that all acknowledged messages are present, no node has failed, and all nodes have converged. */
-  async agree(): Promise<void> {
+  async assertConverged(): Promise<void> {
     const { cluster } = this;
-    await this.say(1);
+    await this.sendMessages(1);
     const states = (): Set<string> =>
       new Set(this.present.map(({ store }) => store.units.map((u) => u.shard.applied).join()));
     await cluster.until(() => states().size === 1, PATIENCE_MS);

@@ -5,8 +5,8 @@ import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { FrameWriter } from '../../../storage-engine/wal/frame.ts';
 import type { Message } from '../../consensus/message.ts';
 import type { RaftShardLog, RaftShardLogOptions } from '../log/raft-shard-log.ts';
-import type { LoggedEntry } from '../log/shard-log.ts';
-import { KEPT_LOG_BYTES, LAN_TICKS } from '../store-options.ts';
+import type { ShardLogEntry } from '../log/shard-log.ts';
+import { RETAINED_LOG_BYTES, LAN_TICKS } from '../store-options.ts';
 
 export const UNCOMMITTED_BYTES_MAX: number = 4 * 1024 * 1024;
 const STEP_MS = 5;
@@ -14,10 +14,10 @@ const STEP_MS = 5;
 export interface GroupMember {
   readonly id: ReplicaId;
   readonly log: RaftShardLog;
-  readonly applied: LoggedEntry[];
+  readonly applied: ShardLogEntry[];
   /** Read results by context. Undefined means that the read was rejected. */
   readonly reads: Map<number, number | undefined>;
-  /** The terms reported by `leadershipChanged`. */
+  /** The terms reported by `onLeadershipChange`. */
   readonly terms: number[];
   isApplying: boolean;
 }
@@ -30,7 +30,7 @@ export class LogGroup {
   readonly members: GroupMember[] = [];
   /** These replicas are partitioned from all others in both directions. */
   readonly deaf: Set<ReplicaId> = new Set();
-  readonly #underWay: Message[] = [];
+  readonly #inFlight: Message[] = [];
 
   start(replicas: number, newLog: NewLog): this {
     const voters = Array.from({ length: replicas }, (_, i) => (i + 1) as ReplicaId);
@@ -49,7 +49,7 @@ export class LogGroup {
   }
 
   /** Returns the owner among the replicas that are not partitioned. */
-  async owner(): Promise<GroupMember> {
+  async waitForOwner(): Promise<GroupMember> {
     for (;;) {
       const owner = this.members.find(({ id, log }) => log.isReady && !this.deaf.has(id));
       if (owner !== undefined) return owner;
@@ -68,7 +68,7 @@ export class LogGroup {
       id,
       random: () => random.unit(),
       uncommittedBytesMax: UNCOMMITTED_BYTES_MAX,
-      keptBytes: KEPT_LOG_BYTES,
+      keptBytes: RETAINED_LOG_BYTES,
       restored: {
         hard: { term, vote: 0 as ReplicaId, commit: index },
         snapshot: { index, term, configuration: { voters, outgoing: [], learners: [] } },
@@ -77,29 +77,29 @@ export class LogGroup {
         isSuspect: false,
       },
       events: {
-        read: (context, at) => void reads.set(context, at),
-        leadershipChanged: (leaderTerm) => void terms.push(leaderTerm),
+        onRead: (context, at) => void reads.set(context, at),
+        onLeadershipChange: (leaderTerm) => void terms.push(leaderTerm),
       },
-      send: (_, messages) => void this.#underWay.push(...messages),
+      send: (_, messages) => void this.#inFlight.push(...messages),
       sendState: () => undefined,
-      became: () => undefined,
+      onTransition: () => undefined,
     };
     const log = newLog(options, () => this.deaf.has(id));
     return { id, log, applied: [], reads, terms, isApplying: true };
   }
 
   #turn(): void {
-    for (const message of this.#underWay.splice(0))
+    for (const message of this.#inFlight.splice(0))
       if (!this.deaf.has(message.from) && !this.deaf.has(message.to))
         this.members[message.to - 1]?.log.step(message);
     for (const { log, applied, isApplying } of this.members) {
       if (log.hasEffects()) log.collect(new FrameWriter());
-      log.submitted();
-      log.landed();
-      log.persisted();
+      log.onSubmitted();
+      log.onDurable();
+      log.notifyPersisted();
       while (isApplying && applied.length < log.committed)
-        applied.push(log.entry(applied.length + 1));
-      log.applied(applied.length);
+        applied.push(log.getEntry(applied.length + 1));
+      log.reportApplied(applied.length);
     }
   }
 }

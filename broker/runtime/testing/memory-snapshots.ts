@@ -7,13 +7,13 @@ import {
   type SnapshotFiles,
   type SnapshotLimits,
   type SnapshotOptions,
-  type SnapshotSeal,
+  type SnapshotCipher,
 } from '../snapshots/contract.ts';
 
 type Later = (run: () => void) => void;
 
 /** Detects corruption like the real implementation, but does not use randomness, so a seed always yields the same history. */
-export const CHECKSUM_SEAL: SnapshotSeal = {
+export const CHECKSUM_SEAL: SnapshotCipher = {
   wrap: (bytes) => new ByteWriter(4 + bytes.length).u32(crc32(bytes)).raw(bytes).finish(),
   unwrap: (sealed) => {
     if (u32At(sealed, 0) !== crc32(sealed.subarray(4)))
@@ -31,7 +31,10 @@ export class MemorySnapshots {
   readonly #unsettled = new Set<string>();
 
   /** Returns a node's view of the storage. `later` schedules both the execution of each call and its response. */
-  options(limits: Partial<SnapshotLimits> = {}, later: Later = queueMicrotask): SnapshotOptions {
+  createOptions(
+    limits: Partial<SnapshotLimits> = {},
+    later: Later = queueMicrotask,
+  ): SnapshotOptions {
     const call = async <T>(work: () => T): Promise<T> => {
       this.calls++;
       await new Promise<void>((done) => later(done));
@@ -61,7 +64,7 @@ export class MemorySnapshots {
         for (const name of await call(names)) if (name.startsWith(`${folder}/`)) yield { name };
       },
     };
-    const ours = { areOurs: () => call(() => true), makeOurs: () => call(() => undefined) };
+    const ours = { isOwned: () => call(() => true), claimOwnership: () => call(() => undefined) };
     return { ...SNAPSHOT_LIMITS, ...limits, ...ours, files, seal: CHECKSUM_SEAL };
   }
 

@@ -38,7 +38,7 @@ export function shardLogContract(start: (replicas: number) => LogGroup): void {
   for (const replicas of [1, 3]) {
     it(`commits appended entries once, in order, at the reported indexes (${replicas})`, async () => {
       const group = start(replicas);
-      const owner = await group.owner();
+      const owner = await group.waitForOwner();
       for (let from = 1; from < 200; from += 2) await commit(group, owner, payloads(from, 2));
       assert.deepEqual(
         commandsOf(owner),
@@ -53,13 +53,13 @@ export function shardLogContract(start: (replicas: number) => LogGroup): void {
       await group.until(() => group.members.some(({ log }) => log.committed > 0));
       assert.ok(group.members.every(({ log }) => !log.isReady && !log.readIndex(1)));
       for (const member of group.members) member.isApplying = true;
-      const { applied, terms } = await group.owner();
+      const { applied, terms } = await group.waitForOwner();
       assert.ok(applied.some(({ kind, term }) => kind === 'claim' && term === terms.at(-1)));
     });
 
     it(`returns a read index that covers all earlier commits (${replicas})`, async () => {
       const group = start(replicas);
-      const owner = await group.owner();
+      const owner = await group.waitForOwner();
       const last = await commit(group, owner, payloads(1, 3));
       assert.ok(owner.log.readIndex(7));
       assert.equal(owner.reads.size, 0);
@@ -74,7 +74,7 @@ export function shardLogContract(start: (replicas: number) => LogGroup): void {
 function ofSeveral(start: (replicas: number) => LogGroup): void {
   it('accepts neither entries nor reads when another replica owns it', async () => {
     const group = start(3);
-    const owner = await group.owner();
+    const owner = await group.waitForOwner();
     const others = group.members.filter((member) => member !== owner);
     await group.until(() => others.every(({ log }) => log.isFollowing));
     for (const { log } of others) {
@@ -85,10 +85,10 @@ function ofSeveral(start: (replicas: number) => LogGroup): void {
 
   it('keeps committed entries under the next owner, and none that the previous owner added later', async () => {
     const group = start(3);
-    const old = await group.owner();
+    const old = await group.waitForOwner();
     await commit(group, old, payloads(1, 3));
     group.deaf.add(old.id);
-    const next = await group.owner();
+    const next = await group.waitForOwner();
     assert.ok((next.terms.at(-1) ?? 0) > (old.applied.at(-1)?.term ?? Infinity));
     old.log.append(payloads(99, 1));
     await commit(group, next, payloads(4, 2));
@@ -101,13 +101,13 @@ function ofSeveral(start: (replicas: number) => LogGroup): void {
 
   it('serves no reads from an owner that has not yet learned of its successor', async () => {
     const group = start(3);
-    const old = await group.owner();
+    const old = await group.waitForOwner();
     await commit(group, old, payloads(1, 1));
     // Freeze the old leader's process, so that it does not step down on its own.
     const tick = old.log.tick.bind(old.log);
     old.log.tick = () => undefined;
     group.deaf.add(old.id);
-    await commit(group, await group.owner(), payloads(2, 1));
+    await commit(group, await group.waitForOwner(), payloads(2, 1));
     assert.ok(old.log.readIndex(7));
     await group.time.advance(1000);
     assert.equal(old.reads.has(7), false);
@@ -121,7 +121,7 @@ function ofSeveral(start: (replicas: number) => LogGroup): void {
 function ofMuch(start: (replicas: number) => LogGroup): void {
   it('accepts a large batch in full, and rejects an oversized batch in full', async () => {
     const group = start(1);
-    const owner = await group.owner();
+    const owner = await group.waitForOwner();
     const bytes = UNCOMMITTED_BYTES_MAX / 16;
     const taken = commit(group, owner, payloads(1, 14, bytes));
     assert.deepEqual(owner.log.append(payloads(50, 3, bytes)), { ok: false, why: 'overloaded' });

@@ -2,26 +2,31 @@
 import { encodeCommand } from '../../../core/command-codec.ts';
 import { COMMAND_KIND } from '../../../core/command.ts';
 import { directConversationRaw, groupConversationRaw } from '../../../core/ids.ts';
-import { OPEN_GROUP, type SendOptions, idOf, sendCommand } from '../../conversation/test-kit.ts';
+import {
+  OPEN_GROUP,
+  type SendOptions,
+  testId,
+  buildSendCommand,
+} from '../../conversation/test-kit.ts';
 import type { TestGateway } from './test-gateway.ts';
 
-export const ANA: Uint8Array = idOf(1);
-export const BO: Uint8Array = idOf(2);
-export const CEM: Uint8Array = idOf(3);
+export const ANA: Uint8Array = testId(1);
+export const BO: Uint8Array = testId(2);
+export const CEM: Uint8Array = testId(3);
 export const DIRECT: Uint8Array = directConversationRaw(ANA, BO);
 /** A range that covers all rows of a conversation. */
-export const ALL = { from: 1, through: 1e9, limit: 1e9, newest: false } as const;
+export const ALL_ROWS = { from: 1, through: 1e9, limit: 1e9, newest: false } as const;
 
 /** Builds Ana's message number `clientSeq` in the direct conversation. */
-export function hello(clientSeq: number, more: Partial<SendOptions> = {}): Uint8Array {
-  return sendCommand({
+export function buildMessage(clientSeq: number, more: Partial<SendOptions> = {}): Uint8Array {
+  return buildSendCommand({
     to: DIRECT,
     from: ANA,
     peer: BO,
-    outbox: idOf(1, 7),
+    outbox: testId(1, 7),
     clientSeq,
     after: clientSeq - 1,
-    clientMessageId: idOf(clientSeq, 9),
+    clientMessageId: testId(clientSeq, 9),
     text: `hello ${clientSeq}`,
     ...more,
   });
@@ -34,7 +39,7 @@ export function setBlock(blocked: boolean): Uint8Array {
 }
 
 export function sendMany(gateway: TestGateway, from: number, count: number): number[] {
-  return Array.from({ length: count }, (_, i) => gateway.command(hello(from + i)));
+  return Array.from({ length: count }, (_, i) => gateway.command(buildMessage(from + i)));
 }
 
 /** Ana creates a group. Its id is derived from `requestId`. */

@@ -5,7 +5,7 @@
 import { ParleyError } from '../../../core/errors.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
 import type { Link, LinkEvents } from '../../../core/link.ts';
-import { RECORD, eachRecord, kindAt, type Slab } from '../../../core/record.ts';
+import { RECORD, forEachRecord, kindAt, type Slab } from '../../../core/record.ts';
 import { MemoryLink } from '../../../core/testing/memory-link.ts';
 import type { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { PeerLane } from '../peers/peer-links.ts';
@@ -23,7 +23,7 @@ export class TestCluster {
   readonly times: VirtualTime[] = [];
   /** The number of store restarts caused by state transfers. */
   restarts = 0;
-  readonly #underWay: (() => void)[] = [];
+  readonly #inFlight: (() => void)[] = [];
   /** Paths (one direction of one lane) on which all traffic is dropped or delayed. */
   readonly #lost = new Set<string>();
   readonly #held = new Map<string, (() => void)[]>();
@@ -46,15 +46,15 @@ export class TestCluster {
   }
 
   /** Starts a cluster and waits until every shard has a leader. */
-  static async started(replicas: number, options?: TestNodeOptions): Promise<TestCluster> {
+  static async create(replicas: number, options?: TestNodeOptions): Promise<TestCluster> {
     const cluster = new TestCluster(replicas, options);
     await Promise.all(cluster.nodes.map((node) => node.until(node.store.recover())));
-    await cluster.until(() => cluster.leaders().every((leader) => leader !== undefined));
+    await cluster.until(() => cluster.getLeaders().every((leader) => leader !== undefined));
     return cluster;
   }
 
   /** Returns the replica that serves each shard. A partitioned replica may still believe that it is the leader. */
-  leaders(): (number | undefined)[] {
+  getLeaders(): (number | undefined)[] {
     const [{ store }] = this.nodes as readonly [TestNode];
     return Array.from({ length: store.map.shards }, (_, shard) => {
       const termOf = (replica: number): number => {
@@ -89,27 +89,30 @@ export class TestCluster {
   }
 
   /** Drops messages from `from` to `to` until the returned function is called. */
-  lose(from: number, to: number, lane: PeerLane = 'raft'): () => void {
+  dropMessages(from: number, to: number, lane: PeerLane = 'raft'): () => void {
     const way = wayOf(from, to, lane);
     this.#lost.add(way);
     return () => void this.#lost.delete(way);
   }
 
   /** Holds messages from `from` to `to` and delivers them in order when the returned function is called. */
-  delay(from: number, to: number, lane: PeerLane = 'raft'): () => void {
+  delayMessages(from: number, to: number, lane: PeerLane = 'raft'): () => void {
     const way = wayOf(from, to, lane);
     const held: (() => void)[] = [];
     this.#held.set(way, held);
     return () => {
       this.#held.delete(way);
-      this.#underWay.unshift(...held);
+      this.#inFlight.unshift(...held);
     };
   }
 
   /** Partitions the replica from the others in both directions. */
   isolate(replica: number): () => void {
     const others = this.nodes.map((_, i) => i + 1).filter((other) => other !== replica);
-    const ends = others.flatMap((other) => [this.lose(replica, other), this.lose(other, replica)]);
+    const ends = others.flatMap((other) => [
+      this.dropMessages(replica, other),
+      this.dropMessages(other, replica),
+    ]);
     return () => {
       for (const end of ends) end();
     };
@@ -142,7 +145,7 @@ export class TestCluster {
   }
 
   /** Advances time until the promise settles. */
-  async settled<T>(promise: Promise<T>): Promise<T> {
+  async settle<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false;
     const settled = (): void => {
       isSettled = true;
@@ -155,20 +158,20 @@ export class TestCluster {
   /** Restarts a store after a state transfer, as a real process does. */
   async #restart(replica: number): Promise<void> {
     this.restarts++;
-    await this.renew(replica);
+    await this.restartStore(replica);
   }
 
   /** Stops the store and all of its Links, then starts a new store in the same process. */
-  async renew(replica: number): Promise<void> {
-    await this.node(replica).renew();
+  async restartStore(replica: number): Promise<void> {
+    await this.node(replica).restartStore();
     await this.revive(replica);
   }
 
   #connect(from: number, to: ReplicaId, lane: PeerLane): Link {
     if (this.away.has(to)) throw new ParleyError('SHARD_UNAVAILABLE', 'not there');
-    const [ours, theirs] = MemoryLink.pair({
+    const [ours, theirs] = MemoryLink.createPair({
       soon: (deliver) =>
-        this.#underWay.push(() =>
+        this.#inFlight.push(() =>
           this.#carry(wayOf(from, to, lane), () => {
             if (!this.away.has(from) && !this.away.has(to)) deliver();
           }),
@@ -188,7 +191,7 @@ export class TestCluster {
   }
 
   #deliver(): void {
-    for (const deliver of this.#underWay.splice(0)) deliver();
+    for (const deliver of this.#inFlight.splice(0)) deliver();
   }
 }
 
@@ -198,7 +201,7 @@ function wayOf(from: number, to: number, lane: PeerLane): string {
 
 /** Changes the kind of a record to an unknown value if the first multi-node version does not send or understand that kind. */
 function dropNewKinds(slab: Slab): void {
-  eachRecord(slab, (at) => {
+  forEachRecord(slab, (at) => {
     if (NEW_KINDS.has(kindAt(slab, at))) slab.view.setUint16(at + 4, 0xffff, true);
   });
 }
@@ -237,8 +240,8 @@ class BreakingLink implements Link {
     this.#sending(slab);
     this.#link.send(slab);
   }
-  giveBack(slab: Slab): void {
-    this.#link.giveBack(slab);
+  recycle(slab: Slab): void {
+    this.#link.recycle(slab);
   }
   close(): void {
     this.#link.close();

@@ -1,5 +1,5 @@
 /** The gateway side of a Link, for store tests. */
-import { type ByteReader, readU53, viewOf } from '../../../core/bytes.ts';
+import { type ByteReader, readU53, toDataView } from '../../../core/bytes.ts';
 import type { Timers } from '../../../core/clock.ts';
 import type { ParleyError } from '../../../core/errors.ts';
 import { invariant } from '../../../core/invariant.ts';
@@ -10,7 +10,7 @@ import {
   type Slab,
   SlabWriter,
   countAt,
-  eachRecord,
+  forEachRecord,
   extraAt,
   flagsAt,
   handleAt,
@@ -61,8 +61,8 @@ export class TestGateway {
       (flush) => time.soon(flush),
     );
     link.listen({
-      slab: (slab) => eachRecord(slab, (at) => this.got.push(recordAt(slab, at))),
-      writable: () => undefined,
+      onSlab: (slab) => forEachRecord(slab, (at) => this.got.push(recordAt(slab, at))),
+      onWritable: () => undefined,
       closed: () => {
         this.isClosed = true;
       },
@@ -84,39 +84,39 @@ export class TestGateway {
     return request;
   }
 
-  routes(users: readonly (readonly [handle: number, user: Uint8Array])[], isAll = false): void {
+  addRoutes(users: readonly (readonly [handle: number, user: Uint8Array])[], isAll = false): void {
     const payload = new Uint8Array(users.length * 20);
     for (const [i, [handle, user]] of users.entries()) {
-      viewOf(payload).setUint32(i * 20, handle, true);
+      toDataView(payload).setUint32(i * 20, handle, true);
       payload.set(user, i * 20 + 4);
     }
     this.out.write({ kind: RECORD.routes, flags: isAll ? ROUTES_FLAG.all : 0 }, payload);
   }
 
-  unroutes(handles: readonly number[]): void {
+  removeRoutes(handles: readonly number[]): void {
     this.out.write({ kind: RECORD.unroutes }, new Uint8Array(Uint32Array.from(handles).buffer));
   }
 
-  typing(conversation: Uint8Array, user: Uint8Array, state: number): void {
+  sendTyping(conversation: Uint8Array, user: Uint8Array, state: number): void {
     const payload = new Uint8Array(17);
     payload.set(user);
     payload[16] = state;
     this.out.write({ kind: RECORD.typing, id: conversation }, payload);
   }
 
-  of(kind: number): GotRecord[] {
+  getRecords(kind: number): GotRecord[] {
     return this.got.filter((record) => record.kind === kind);
   }
 
-  answer(request: number): GotRecord | undefined {
+  findResponse(request: number): GotRecord | undefined {
     return this.got.find((record) => record.request === request);
   }
 
-  committed(request: number): Commit {
-    const record = this.answer(request);
+  expectCommit(request: number): Commit {
+    const record = this.findResponse(request);
     invariant(record !== undefined, 'test.answered', { request });
     if (record.kind === RECORD.error) throw decodeError(record.payload);
-    const view = viewOf(record.payload);
+    const view = toDataView(record.payload);
     return {
       sequence: record.position,
       queued: record.count,
@@ -127,19 +127,19 @@ export class TestGateway {
     };
   }
 
-  refused(request: number): ParleyError {
-    const record = this.answer(request);
+  expectRejection(request: number): ParleyError {
+    const record = this.findResponse(request);
     invariant(record?.kind === RECORD.error, 'test.refused', { request });
     return decodeError(record.payload);
   }
 }
 
 /** Returns the handles and the row of a `row` record. */
-export function rowOfRecord(record: GotRecord): {
+export function decodeRowRecord(record: GotRecord): {
   readonly handles: number[];
   readonly row: Uint8Array;
 } {
-  const view = viewOf(record.payload);
+  const view = toDataView(record.payload);
   const count = view.getUint32(0, true);
   const handles = Array.from({ length: count }, (_, i) => view.getUint32(4 + 4 * i, true));
   return { handles, row: record.payload.subarray(4 + 4 * count) };

@@ -1,10 +1,10 @@
 /** A single node on in-memory fakes that can be crashed and restarted. */
-import { sharedChunk, utf8 } from '../../../core/bytes.ts';
+import { allocateSharedChunk, utf8 } from '../../../core/bytes.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { SILENT } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { MemoryLink } from '../../../core/testing/memory-link.ts';
 import { seededRandom } from '../../../core/testing/seeded-random.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
@@ -20,9 +20,9 @@ import { DirectoryMachine } from '../../account/account-machine.ts';
 import { FEATURE_LEVEL_MAX } from '../../conversation/features.ts';
 import { createConversationMachine } from '../../conversation/test-kit.ts';
 import type { QueryHandler } from '../contract.ts';
-import { beginEpoch, type NewEpoch } from '../new-epoch.ts';
+import { beginEpoch, type NewEpochResult } from '../new-epoch.ts';
 import {
-  KEPT_LOG_BYTES,
+  RETAINED_LOG_BYTES,
   LAN_TICKS,
   type StoreLimits,
   type StoreOptions,
@@ -41,7 +41,7 @@ export const TEST_LIMITS: StoreLimits = {
   blockCacheBytesMax: 16 * 1024 * 1024,
   uncommittedShardBytesMax: 16 * 1024 * 1024,
   uncommittedStoreBytesMax: 256 * 1024 * 1024,
-  keptLogBytes: KEPT_LOG_BYTES,
+  keptLogBytes: RETAINED_LOG_BYTES,
   groupHeadsMembersMin: 100,
   historyMs: 0,
   undeliveredMs: 0,
@@ -51,8 +51,8 @@ export const TEST_LIMITS: StoreLimits = {
 export interface TestNodeOptions {
   readonly limits?: Partial<StoreLimits>;
   readonly seed?: number;
-  readonly queries?: StoreOptions['queries'];
-  readonly machine?: StoreOptions['machine'];
+  readonly queries?: StoreOptions['createQueryHandler'];
+  readonly machine?: StoreOptions['createMachine'];
   readonly log?: StoreOptions['log'];
   readonly render?: StoreOptions['render'];
   /** Called each time the node starts. */
@@ -112,7 +112,7 @@ export class TestNode {
     this.store = this.#make();
   }
 
-  static async started(options: TestNodeOptions = {}): Promise<TestNode> {
+  static async create(options: TestNodeOptions = {}): Promise<TestNode> {
     const node = new TestNode(options);
     await node.start();
     return node;
@@ -137,8 +137,8 @@ export class TestNode {
     return promise;
   }
 
-  gateway(): TestGateway {
-    const [ours, theirs] = MemoryLink.pair(this.time);
+  connectGateway(): TestGateway {
+    const [ours, theirs] = MemoryLink.createPair(this.time);
     this.#links.push(theirs);
     this.store.attach(theirs);
     return new TestGateway(ours, this.time);
@@ -153,11 +153,11 @@ export class TestNode {
   }
 
   /** Prevents frames from becoming durable until the returned function is called. */
-  holdSyncs(): { readonly held: () => number; readonly release: () => void } {
+  holdSyncs(): { readonly countHeld: () => number; readonly release: () => void } {
     const held: (() => void)[] = [];
     this.#later = held;
     return {
-      held: () => held.length,
+      countHeld: () => held.length,
       release: () => {
         this.#later = undefined;
         for (const run of held.splice(0)) run();
@@ -177,7 +177,7 @@ export class TestNode {
 
   /** Simulates a power failure. Unsynced data may be lost. `start` brings the node back. */
   crash(): void {
-    this.time.drop();
+    this.time.clear();
     this.disk.crash();
     this.medium.crash(this.#random);
     this.#later = undefined;
@@ -199,9 +199,9 @@ export class TestNode {
   }
 
   /** Shuts down cleanly and creates a new store on the same storage. */
-  async renew(): Promise<void> {
+  async restartStore(): Promise<void> {
     await this.stop();
-    this.time.drop();
+    this.time.clear();
     this.wantsRestart = false;
     this.store = this.#make();
   }
@@ -211,7 +211,7 @@ export class TestNode {
     epoch: number,
     isForced: boolean,
     beginners?: readonly ReplicaId[],
-  ): Promise<NewEpoch> {
+  ): Promise<NewEpochResult> {
     const replica = (this.options.cluster?.replica ?? 1) as ReplicaId;
     const { shards = TEST_LIMITS.shards } = this.options.limits ?? {};
     return this.until(
@@ -221,14 +221,14 @@ export class TestNode {
         replica,
         epoch,
         isForced,
-        machine: () => createConversationMachine({ newChunk: sharedChunk }),
-        begins: () => undefined,
+        createMachine: () => createConversationMachine({ newChunk: allocateSharedChunk }),
+        onBegin: () => undefined,
       }),
     );
   }
 
   /** Advances time until everything applied has been flushed. */
-  async flushed(): Promise<void> {
+  async waitForFlush(): Promise<void> {
     await this.time.advance(1500);
     await this.time.settle();
   }
@@ -245,12 +245,12 @@ export class TestNode {
     const random = this.#random;
     return new Store({
       limits: { ...TEST_LIMITS, ...options.limits },
-      newChunk: sharedChunk,
+      newChunk: allocateSharedChunk,
       storage: this.#storage(),
       clock: time,
       timers: time,
       random,
-      log: options.log ?? SILENT,
+      log: options.log ?? NOOP_LOGGER,
       replica: (cluster?.replica ?? 1) as ReplicaId,
       isJoining: options.isJoining ?? false,
       nodes: Array.from({ length: cluster?.replicas ?? 1 }, (_, i) => (i + 1) as ReplicaId),
@@ -265,14 +265,15 @@ export class TestNode {
         featureLevel: FEATURE_LEVEL_MAX,
         hashKey: new Uint8Array(32).fill(7),
       },
-      machine: options.machine ?? (() => createConversationMachine({ newChunk: sharedChunk })),
-      accounts: () => new DirectoryMachine(),
+      createMachine:
+        options.machine ?? (() => createConversationMachine({ newChunk: allocateSharedChunk })),
+      createAccounts: () => new DirectoryMachine(),
       render: options.render ?? renderShortly,
-      queries: options.queries ?? (() => NO_QUERIES),
+      createQueryHandler: options.queries ?? (() => NO_QUERIES),
       restart: () => {
         if (life === this.#life) this.wantsRestart = true;
       },
-      fatal: (error) => {
+      onFatal: (error) => {
         // Ignore errors from callbacks left over from a crashed process.
         if (life === this.#life) this.fatal = error;
       },
@@ -285,7 +286,7 @@ export class TestNode {
     return {
       state: new MemoryStateStore({
         medium,
-        later: (run) =>
+        defer: (run) =>
           this.#stateLater === undefined ? time.soon(run) : this.#stateLater.push(run),
       }),
       recover: (applied, replaced) => recoverWal({ disk, keys: TEST_KEYS, applied, replaced }),
@@ -312,7 +313,7 @@ export class TestNode {
     this.wal = new LocalWal({
       writer,
       listener,
-      later: (run) => (this.#later === undefined ? time.soon(run) : this.#later.push(run)),
+      defer: (run) => (this.#later === undefined ? time.soon(run) : this.#later.push(run)),
     });
     return this.wal;
   }

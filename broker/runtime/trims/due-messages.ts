@@ -6,14 +6,14 @@ import { hex } from '../../../core/bytes.ts';
 import type { StateBatch } from '../../../storage-engine/contract.ts';
 import { dueKey, dueRange, type KeyRange } from '../../../storage-engine/keys.ts';
 
-export interface DueMessage {
+export interface ExpiringMessage {
   readonly conversation: Uint8Array;
   readonly sequence: number;
   readonly dueMs: number;
 }
 
-export interface DueChange {
-  readonly message: DueMessage;
+export interface ExpiryChange {
+  readonly message: ExpiringMessage;
   readonly key: Uint8Array;
   /** False if the message has since been deleted. */
   readonly isDue: boolean;
@@ -27,16 +27,16 @@ const OWN_TIME_MS = 1;
  * Conversations with their own retention period are stored in the same index. Each is represented by a placeholder
  * message that has no sequence number and is always due.
  */
-export function ownTime(conversation: Uint8Array): DueMessage {
+export function toRetentionEntry(conversation: Uint8Array): ExpiringMessage {
   return { conversation, sequence: 0, dueMs: OWN_TIME_MS };
 }
 
-export function isOwnTime({ dueMs }: Pick<DueMessage, 'dueMs'>): boolean {
+export function isRetentionEntry({ dueMs }: Pick<ExpiringMessage, 'dueMs'>): boolean {
   return dueMs === OWN_TIME_MS;
 }
 
-/** Returns two key ranges: the shard's `ownTime` entries, and the messages that are due before the given time. */
-export function rangesOfDue(
+/** Returns two key ranges: the shard's `toRetentionEntry` entries, and the messages that are due before the given time. */
+export function getExpiryRanges(
   shard: number,
   beforeMs: number,
 ): { readonly own: KeyRange; readonly messages: KeyRange } {
@@ -44,38 +44,38 @@ export function rangesOfDue(
   return { own, messages: { gte: own.lt, lt: dueRange(shard, beforeMs).lt } };
 }
 
-export class DueMessages {
+export class ExpiryIndex {
   readonly #shard: number;
-  #fresh = new Map<string, DueChange>();
-  #flushing = new Map<string, DueChange>();
+  #queued = new Map<string, ExpiryChange>();
+  #flushing = new Map<string, ExpiryChange>();
 
   constructor(shard: number) {
     this.#shard = shard;
   }
 
-  set(message: DueMessage, isDue: boolean): void {
+  set(message: ExpiringMessage, isDue: boolean): void {
     const key = dueKey(this.#shard, message);
-    this.#fresh.set(hex(key), { message, key, isDue });
+    this.#queued.set(hex(key), { message, key, isDue });
   }
 
   /** Returns the entries that are not stored yet, or that are stored but no longer valid. */
-  pending(): ReadonlyMap<string, DueChange> {
-    return new Map([...this.#flushing, ...this.#fresh]);
+  getPending(): ReadonlyMap<string, ExpiryChange> {
+    return new Map([...this.#flushing, ...this.#queued]);
   }
 
   /** Takes the changes for the next flush. */
-  cut(): readonly DueChange[] {
-    this.#flushing = this.#fresh;
-    this.#fresh = new Map();
+  cut(): readonly ExpiryChange[] {
+    this.#flushing = this.#queued;
+    this.#queued = new Map();
     return [...this.#flushing.values()];
   }
 
-  flushed(): void {
+  onFlushed(): void {
     this.#flushing = new Map();
   }
 }
 
-export function putDue(changes: readonly DueChange[], batch: StateBatch): void {
+export function putExpiryChanges(changes: readonly ExpiryChange[], batch: StateBatch): void {
   for (const { key, isDue } of changes)
     if (isDue) batch.put(key, NOTHING);
     else batch.del(key);

@@ -6,11 +6,11 @@
  */
 import { isMessage, ROW_FLAG, RowView } from '../../../core/row.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
-import { bucketOf } from '../../../storage-engine/keys.ts';
+import { getBucket } from '../../../storage-engine/keys.ts';
 import type { ConversationView } from '../../conversation/contract.ts';
 import { decodeOverlay } from '../../conversation/overlay.ts';
-import type { StandingRow, StoreReads } from '../contract.ts';
-import { conversationsUpTo } from '../peers/shard-content.ts';
+import type { CurrentRow, StoreReads } from '../contract.ts';
+import { scanConversations } from '../peers/shard-content.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { StoreLimits } from '../store-options.ts';
 
@@ -28,100 +28,100 @@ export interface Trim {
   readonly dueMs: number;
 }
 
-interface OldMessagesParts {
+interface RetentionScannerOptions {
   readonly state: StateStore;
   readonly reads: StoreReads;
   /** The retention periods may change while the store is running. */
   readonly limits: Pick<StoreLimits, 'shards' | 'historyMs' | 'undeliveredMs'>;
 }
 
-export class OldMessages {
-  readonly #parts: OldMessagesParts;
+export class RetentionScanner {
+  readonly #options: RetentionScannerOptions;
 
-  constructor(parts: OldMessagesParts) {
-    this.#parts = parts;
+  constructor(options: RetentionScannerOptions) {
+    this.#options = options;
   }
 
   /** Yields the trims for one conversation that has, or had, its own retention period. */
-  own(raw: Uint8Array, nowMs: number): AsyncGenerator<readonly Trim[]> {
-    return this.#history(raw, nowMs);
+  scanConversation(raw: Uint8Array, nowMs: number): AsyncGenerator<readonly Trim[]> {
+    return this.#scanHistory(raw, nowMs);
   }
 
   get isAsked(): boolean {
-    const { historyMs, undeliveredMs } = this.#parts.limits;
+    const { historyMs, undeliveredMs } = this.#options.limits;
     return historyMs > 0 || undeliveredMs > 0;
   }
 
   /** Yields the trims for a shard that this node leads, in the order in which they must be proposed. */
-  async *in({ shard }: ShardUnit, nowMs: number): AsyncGenerator<readonly Trim[]> {
-    const { state, limits } = this.#parts;
+  async *scanShard({ shard }: ShardUnit, nowMs: number): AsyncGenerator<readonly Trim[]> {
+    const { state, limits } = this.#options;
     const { shards, historyMs, undeliveredMs } = limits;
     const ages = [historyMs, undeliveredMs].filter((ms) => ms > 0);
     const newestMs = nowMs - Math.min(...ages);
     if (newestMs < 0 || !shard.isServing) return;
     const place = { shard: shard.shard, shards };
-    for await (const raw of conversationsUpTo(state, place, bucketOf(newestMs))) {
+    for await (const raw of scanConversations(state, place, getBucket(newestMs))) {
       if (!shard.isServing) return;
-      if (historyMs > 0) yield* this.#history(raw, nowMs);
-      if (undeliveredMs > 0) yield* this.#undelivered(raw, nowMs - undeliveredMs);
+      if (historyMs > 0) yield* this.#scanHistory(raw, nowMs);
+      if (undeliveredMs > 0) yield* this.#scanUndelivered(raw, nowMs - undeliveredMs);
     }
   }
 
   /** Rows that all members have read are trimmed in bulk. The rest are deleted one message at a time. */
-  async *#history(raw: Uint8Array, nowMs: number): AsyncGenerator<readonly Trim[]> {
-    const { reads } = this.#parts;
-    const keptMs = this.#keptMs((await reads.conversation(raw))?.keeping);
+  async *#scanHistory(raw: Uint8Array, nowMs: number): AsyncGenerator<readonly Trim[]> {
+    const { reads } = this.#options;
+    const keptMs = this.#getRetentionMs((await reads.loadConversation(raw))?.keeping);
     if (keptMs === 0 || keptMs > nowMs) return;
-    const last = await reads.sequenceAt(raw, nowMs - keptMs);
-    const view = await reads.conversation(raw);
+    const last = await reads.findSequenceAt(raw, nowMs - keptMs);
+    const view = await reads.loadConversation(raw);
     if (view === undefined) return;
-    const readByAll = Math.min(last, ...marksOf(view).map(({ read }) => read));
+    const readByAll = Math.min(last, ...listMarkers(view).map(({ read }) => read));
     const { firstKept } = view;
     for (let from = firstKept; from <= readByAll; from += ROWS_AT_ONCE) {
       const through = Math.min(readByAll, from + ROWS_AT_ONCE - 1);
       yield [{ conversation: raw, deletes: false, from, through, dueMs: 0 }];
     }
-    yield* this.#each(raw, Math.max(firstKept, readByAll + 1), last, () => true);
+    yield* this.#scanRows(raw, Math.max(firstKept, readByAll + 1), last, () => true);
   }
 
   /** The operator's setting for the conversation takes precedence. Owners can only shorten the global retention period. */
-  #keptMs({ keepMs, byOperator }: ConversationView['keeping'] = EVERYWHERE): number {
-    const { historyMs } = this.#parts.limits;
+  #getRetentionMs({ keepMs, byOperator }: ConversationView['keeping'] = EVERYWHERE): number {
+    const { historyMs } = this.#options.limits;
     if (keepMs === 0 || (historyMs > 0 && historyMs < keepMs && !byOperator)) return historyMs;
     return keepMs;
   }
 
-  async *#undelivered(raw: Uint8Array, beforeMs: number): AsyncGenerator<readonly Trim[]> {
-    const { reads } = this.#parts;
-    const last = await reads.sequenceAt(raw, beforeMs);
-    const view = await reads.conversation(raw);
+  async *#scanUndelivered(raw: Uint8Array, beforeMs: number): AsyncGenerator<readonly Trim[]> {
+    const { reads } = this.#options;
+    const last = await reads.findSequenceAt(raw, beforeMs);
+    const view = await reads.loadConversation(raw);
     if (view === undefined) return;
     // If two members have received a message, at least one of them is not its sender.
-    const [, second = 0] = marksOf(view)
+    const [, second = 0] = listMarkers(view)
       .map(({ delivered }) => delivered)
       .sort((a, b) => b - a);
     const from = Math.max(view.firstKept, second + 1);
-    yield* this.#each(raw, from, last, ({ sequence, row }, now) => {
+    yield* this.#scanRows(raw, from, last, ({ sequence, row }, now) => {
       const { sender } = new RowView(row);
-      const counter = now.receipts({ from: sequence, through: sequence });
+      const counter = now.computeReceipts({ from: sequence, through: sequence });
       const { of, delivered } = counter.counts(sequence, sender, sender);
       return of > 0 && delivered === 0;
     });
   }
 
-  async *#each(
+  async *#scanRows(
     raw: Uint8Array,
     first: number,
     last: number,
-    isOver: (row: StandingRow, view: ConversationView) => boolean,
+    isOver: (row: CurrentRow, view: ConversationView) => boolean,
   ): AsyncGenerator<readonly Trim[]> {
-    const { reads } = this.#parts;
+    const { reads } = this.#options;
     for (let from = first; from <= last; from += ROWS_AT_ONCE) {
       const through = Math.min(last, from + ROWS_AT_ONCE - 1);
-      const rows = await reads.rows(raw, { from, through, limit: ROWS_AT_ONCE, newest: false });
-      const view = await reads.conversation(raw);
+      const rows = await reads.readRows(raw, { from, through, limit: ROWS_AT_ONCE, newest: false });
+      const view = await reads.loadConversation(raw);
       if (view === undefined) return;
-      const over = rows.filter((row) => isStanding(row) && isOver(row, view));
+      const over = rows.filter((row) => isLiveMessage(row) && isOver(row, view));
       yield over.map(({ sequence, row }) => ({
         conversation: raw,
         deletes: true,
@@ -133,9 +133,11 @@ export class OldMessages {
   }
 }
 
-function marksOf(view: ConversationView): { readonly read: number; readonly delivered: number }[] {
+function listMarkers(
+  view: ConversationView,
+): { readonly read: number; readonly delivered: number }[] {
   const users: Uint8Array[] = [];
-  view.eachMember((user) => {
+  view.forEachMember((user) => {
     users.push(user.slice());
     return undefined;
   });
@@ -146,7 +148,7 @@ function marksOf(view: ConversationView): { readonly read: number; readonly deli
 }
 
 /** Whether the row is a message that still has content. */
-function isStanding({ row, overlay }: StandingRow): boolean {
+function isLiveMessage({ row, overlay }: CurrentRow): boolean {
   const read = new RowView(row);
   const isGone =
     read.has(ROW_FLAG.redacted) || (overlay.length > 0 && decodeOverlay(overlay).deleted);

@@ -14,8 +14,8 @@ import { keyAfter, readDueKey, type KeyRange } from '../../../storage-engine/key
 import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
-import { isOwnTime, rangesOfDue, type DueMessage } from './due-messages.ts';
-import type { OldMessages, Trim } from './old-messages.ts';
+import { isRetentionEntry, getExpiryRanges, type ExpiringMessage } from './due-messages.ts';
+import type { RetentionScanner, Trim } from './old-messages.ts';
 
 const ROUND_MS = 10_000;
 const OWN_EVERY_MS: number = 60 * 60 * 1000;
@@ -25,10 +25,10 @@ const OLD_AFTER_START_MS = 60_000;
 /** The maximum number of trims in flight. */
 const AT_ONCE = 256;
 
-interface TrimmerParts {
+interface TrimmerDependencies {
   readonly units: readonly ShardUnit[];
   readonly state: StateStore;
-  readonly old: OldMessages;
+  readonly old: RetentionScanner;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly tasks: Tasks;
@@ -36,21 +36,21 @@ interface TrimmerParts {
 }
 
 export class Trimmer {
-  readonly #parts: TrimmerParts;
+  readonly #deps: TrimmerDependencies;
   #timer: Timer | undefined;
   #isRunning = false;
   #isStopped = false;
-  #oldDueMs: number;
-  #ownDueMs: number;
+  #nextShardScanMs: number;
+  #nextRetentionMs: number;
 
-  constructor(parts: TrimmerParts) {
-    this.#parts = parts;
-    this.#oldDueMs = parts.clock.monotonicMs() + OLD_AFTER_START_MS;
-    this.#ownDueMs = this.#oldDueMs;
+  constructor(deps: TrimmerDependencies) {
+    this.#deps = deps;
+    this.#nextShardScanMs = deps.clock.monotonicMs() + OLD_AFTER_START_MS;
+    this.#nextRetentionMs = this.#nextShardScanMs;
   }
 
   start(): void {
-    this.#timer = this.#parts.timers.every(ROUND_MS, () => this.#begin());
+    this.#timer = this.#deps.timers.every(ROUND_MS, () => this.#startRound());
   }
 
   stop(): void {
@@ -58,13 +58,13 @@ export class Trimmer {
     this.#timer?.cancel();
   }
 
-  #begin(): void {
+  #startRound(): void {
     if (this.#isRunning) return;
     this.#isRunning = true;
     try {
-      this.#parts.tasks.run('store.trim', async () => {
+      this.#deps.tasks.run('store.trim', async () => {
         try {
-          await this.#round();
+          await this.#runRound();
         } finally {
           this.#isRunning = false;
         }
@@ -75,57 +75,60 @@ export class Trimmer {
     }
   }
 
-  async #round(): Promise<void> {
-    const { units, old, clock, stamps } = this.#parts;
-    for (const unit of units) if (this.#mayGoOn(unit)) await this.#endDue(unit, stamps.now());
-    if (clock.monotonicMs() >= this.#ownDueMs && stamps.isConfirmed) {
-      this.#ownDueMs = clock.monotonicMs() + OWN_EVERY_MS;
-      for (const unit of units) await this.#endOwn(unit, stamps.now());
-    }
-    if (!old.isAsked || clock.monotonicMs() < this.#oldDueMs || !stamps.isConfirmed) return;
-    // During an upgrade, the daily scan waits until all replicas support trims.
-    if (units.some((unit) => unit.shard.isServing && !knowsTrims(unit))) return;
-    this.#oldDueMs = clock.monotonicMs() + OLD_EVERY_MS;
+  async #runRound(): Promise<void> {
+    const { units, old, clock, stamps } = this.#deps;
     for (const unit of units)
-      for await (const trims of old.in(unit, stamps.now())) {
-        if (!this.#mayGoOn(unit)) break;
+      if (this.#canContinue(unit)) await this.#trimExpired(unit, stamps.now());
+    if (clock.monotonicMs() >= this.#nextRetentionMs && stamps.isConfirmed) {
+      this.#nextRetentionMs = clock.monotonicMs() + OWN_EVERY_MS;
+      for (const unit of units) await this.#trimByRetention(unit, stamps.now());
+    }
+    if (!old.isAsked || clock.monotonicMs() < this.#nextShardScanMs || !stamps.isConfirmed) return;
+    // During an upgrade, the daily scan waits until all replicas support trims.
+    if (units.some((unit) => unit.shard.isServing && !supportsTrims(unit))) return;
+    this.#nextShardScanMs = clock.monotonicMs() + OLD_EVERY_MS;
+    for (const unit of units)
+      for await (const trims of old.scanShard(unit, stamps.now())) {
+        if (!this.#canContinue(unit)) break;
         await this.#propose(unit, trims);
       }
   }
 
-  #mayGoOn(unit: ShardUnit): boolean {
-    return !this.#isStopped && unit.shard.isServing && knowsTrims(unit);
+  #canContinue(unit: ShardUnit): boolean {
+    return !this.#isStopped && unit.shard.isServing && supportsTrims(unit);
   }
 
-  async #endDue(unit: ShardUnit, nowMs: number): Promise<void> {
-    const isDue = (message: DueMessage): boolean => !isOwnTime(message) && message.dueMs < nowMs;
-    const { messages } = rangesOfDue(unit.shard.shard, nowMs);
-    for await (const due of this.#listed(unit, messages, isDue)) await this.#end(unit, due);
+  async #trimExpired(unit: ShardUnit, nowMs: number): Promise<void> {
+    const isDue = (message: ExpiringMessage): boolean =>
+      !isRetentionEntry(message) && message.dueMs < nowMs;
+    const { messages } = getExpiryRanges(unit.shard.shard, nowMs);
+    for await (const due of this.#scanIndex(unit, messages, isDue))
+      await this.#trimMessages(unit, due);
   }
 
   /** Trims the messages that are past their conversation's own retention period. */
-  async #endOwn(unit: ShardUnit, nowMs: number): Promise<void> {
-    const { own } = rangesOfDue(unit.shard.shard, nowMs);
-    for await (const conversations of this.#listed(unit, own, isOwnTime))
+  async #trimByRetention(unit: ShardUnit, nowMs: number): Promise<void> {
+    const { own } = getExpiryRanges(unit.shard.shard, nowMs);
+    for await (const conversations of this.#scanIndex(unit, own, isRetentionEntry))
       for (const { conversation } of conversations)
-        for await (const trims of this.#parts.old.own(conversation, nowMs)) {
-          if (!this.#mayGoOn(unit)) return;
+        for await (const trims of this.#deps.old.scanConversation(conversation, nowMs)) {
+          if (!this.#canContinue(unit)) return;
           await this.#propose(unit, trims);
         }
   }
 
   /** Yields unflushed messages first. Skips stored messages that have since been deleted. */
-  async *#listed(
+  async *#scanIndex(
     unit: ShardUnit,
     { gte, lt }: KeyRange,
-    isWanted: (message: DueMessage) => boolean,
-  ): AsyncGenerator<readonly DueMessage[]> {
-    const pending = unit.due.pending();
+    isWanted: (message: ExpiringMessage) => boolean,
+  ): AsyncGenerator<readonly ExpiringMessage[]> {
+    const pending = unit.due.getPending();
     const fresh = [...pending.values()].filter(({ isDue, message }) => isDue && isWanted(message));
     for (let at = 0; at < fresh.length; at += AT_ONCE)
       yield fresh.slice(at, at + AT_ONCE).map(({ message }) => message);
-    for (let from = gte; this.#mayGoOn(unit); ) {
-      const entries = await this.#parts.state.range({ gte: from, lt, limit: AT_ONCE });
+    for (let from = gte; this.#canContinue(unit); ) {
+      const entries = await this.#deps.state.range({ gte: from, lt, limit: AT_ONCE });
       yield entries.filter(({ key }) => !pending.has(hex(key))).map(({ key }) => readDueKey(key));
       const last = entries.at(-1);
       if (last === undefined || entries.length < AT_ONCE) return;
@@ -133,7 +136,7 @@ export class Trimmer {
     }
   }
 
-  #end(unit: ShardUnit, messages: readonly DueMessage[]): Promise<void> {
+  #trimMessages(unit: ShardUnit, messages: readonly ExpiringMessage[]): Promise<void> {
     const trims = messages.map(({ conversation, sequence, dueMs }) => ({
       conversation,
       deletes: true,
@@ -150,7 +153,7 @@ export class Trimmer {
       const kind = COMMAND_KIND.trim;
       const command = encodeCommand({ kind, timeMs: 0, key, caller: NO_ID, ...trim });
       return new Promise<void>((done) =>
-        shard.receive(command, { committed: () => done(), refused: () => done() }, 0),
+        shard.receive(command, { onCommit: () => done(), refused: () => done() }, 0),
       );
     });
     await Promise.all(answered);
@@ -158,6 +161,6 @@ export class Trimmer {
 }
 
 /** A replica running an older version cannot parse a trim and would stop. Two such replicas would stop the shard. */
-function knowsTrims({ machine }: ShardUnit): boolean {
+function supportsTrims({ machine }: ShardUnit): boolean {
   return machine.settings.featureLevel >= FEATURE_LEVEL.rows;
 }

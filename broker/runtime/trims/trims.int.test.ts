@@ -5,9 +5,9 @@ import { encodeCommand } from '../../../core/command-codec.ts';
 import { RowView } from '../../../core/row.ts';
 import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import { decodeOverlay } from '../../conversation/overlay.ts';
-import { idOf, markCommand } from '../../conversation/test-kit.ts';
-import type { StandingRow } from '../contract.ts';
-import { ALL, ANA, BO, DIRECT, hello } from '../testing/talk.ts';
+import { testId, buildMarkCommand } from '../../conversation/test-kit.ts';
+import type { CurrentRow } from '../contract.ts';
+import { ALL_ROWS, ANA, BO, DIRECT, buildMessage } from '../testing/talk.ts';
 import { TestNode } from '../testing/test-node.ts';
 
 /** A store scans for old messages one minute after startup. */
@@ -15,17 +15,17 @@ const KEPT_MS = 30_000;
 const HOUR_MS = 3_600_000;
 const SECRET = 'the-secret-one';
 
-async function rowsOf(node: TestNode): Promise<readonly StandingRow[]> {
-  return node.until(node.store.reads.rows(DIRECT, ALL));
+async function rowsOf(node: TestNode): Promise<readonly CurrentRow[]> {
+  return node.until(node.store.reads.readRows(DIRECT, ALL_ROWS));
 }
 
-function isDeleted({ overlay }: StandingRow): boolean {
+function isDeleted({ overlay }: CurrentRow): boolean {
   return overlay.length > 0 && decodeOverlay(overlay).deleted;
 }
 
 /** Returns true if the state store contains the bytes anywhere. */
 function isStored(node: TestNode, text: string): boolean {
-  return [...node.medium.contents().values()].some((value) => Buffer.from(value).includes(text));
+  return [...node.medium.getContents().values()].some((value) => Buffer.from(value).includes(text));
 }
 
 async function pass(node: TestNode, ms: number): Promise<void> {
@@ -37,11 +37,11 @@ async function pass(node: TestNode, ms: number): Promise<void> {
 
 describe('expiring messages', () => {
   it('are deleted within a minute of expiry, leaving no text in the state store', async () => {
-    const node = await TestNode.started();
-    const gateway = node.gateway();
-    gateway.command(hello(1));
-    gateway.command(hello(2, { text: SECRET, expireAfterS: 30 }));
-    await node.flushed();
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    gateway.command(buildMessage(1));
+    gateway.command(buildMessage(2, { text: SECRET, expireAfterS: 30 }));
+    await node.waitForFlush();
     assert.ok(isStored(node, SECRET));
     await pass(node, 25_000);
     assert.equal((await rowsOf(node)).some(isDeleted), false);
@@ -54,13 +54,13 @@ describe('expiring messages', () => {
   });
 
   it('are also deleted after a restart, even if they were never flushed', async () => {
-    const node = await TestNode.started({ limits: { flushIntervalMs: 600_000 } });
-    const gateway = node.gateway();
-    gateway.command(hello(1, { text: SECRET, expireAfterS: 1 }));
+    const node = await TestNode.create({ limits: { flushIntervalMs: 600_000 } });
+    const gateway = node.connectGateway();
+    gateway.command(buildMessage(1, { text: SECRET, expireAfterS: 1 }));
     await node.time.settle();
     await pass(node, 15_000);
     assert.deepEqual((await rowsOf(node)).map(isDeleted), [true, false]);
-    node.gateway().command(hello(2, { expireAfterS: 60 }));
+    node.connectGateway().command(buildMessage(2, { expireAfterS: 60 }));
     await node.time.settle();
     await node.restart();
     await pass(node, 90_000);
@@ -70,34 +70,34 @@ describe('expiring messages', () => {
 
 describe('history past its retention period', () => {
   it('is trimmed if all members have read it, and deleted if some have not', async () => {
-    const node = await TestNode.started({ limits: { historyMs: KEPT_MS } });
-    const gateway = node.gateway();
-    for (const n of [1, 2, 3]) gateway.command(hello(n, { text: `${SECRET} ${n}` }));
+    const node = await TestNode.create({ limits: { historyMs: KEPT_MS } });
+    const gateway = node.connectGateway();
+    for (const n of [1, 2, 3]) gateway.command(buildMessage(n, { text: `${SECRET} ${n}` }));
     await node.time.settle();
-    gateway.command(markCommand(DIRECT, BO, { read: 2 }));
-    gateway.command(markCommand(DIRECT, ANA, { read: 3 }));
+    gateway.command(buildMarkCommand(DIRECT, BO, { read: 2 }));
+    gateway.command(buildMarkCommand(DIRECT, ANA, { read: 3 }));
     await pass(node, 45_000);
     assert.equal((await rowsOf(node)).length, 3);
-    gateway.command(hello(4));
+    gateway.command(buildMessage(4));
     await pass(node, 40_000);
-    const view = await node.until(node.store.reads.conversation(DIRECT));
+    const view = await node.until(node.store.reads.loadConversation(DIRECT));
     assert.equal(view?.firstKept, 3);
     assert.equal(view.me(BO)?.unreadCount, 1, 'the new one');
     const rows = await rowsOf(node);
     assert.deepEqual(rows.slice(2, 4).map(isDeleted), [true, false]);
     assert.ok(rows.slice(0, 3).every(({ row }) => new RowView(row).body.length === 0));
-    await node.flushed();
+    await node.waitForFlush();
     assert.equal(isStored(node, SECRET), false);
   });
 
   it('is kept while a replica runs a version that cannot read trims, and is then removed immediately', async () => {
-    const node = await TestNode.started({ limits: { historyMs: KEPT_MS } });
+    const node = await TestNode.create({ limits: { historyMs: KEPT_MS } });
     const machines = node.store.units.map(({ machine }) => machine);
     for (const machine of machines) {
       const settings = { ...machine.settings, featureLevel: FEATURE_LEVEL.first };
       Object.defineProperty(machine, 'settings', { value: settings, configurable: true });
     }
-    node.gateway().command(hello(1));
+    node.connectGateway().command(buildMessage(1));
     await pass(node, 120_000);
     assert.deepEqual((await rowsOf(node)).map(isDeleted), [false]);
     for (const machine of machines) Reflect.deleteProperty(machine, 'settings');
@@ -106,22 +106,22 @@ describe('history past its retention period', () => {
   });
 
   it('follows a conversation’s shorter retention or the operator’s override, regardless of the default', async () => {
-    const node = await TestNode.started({ limits: { historyMs: 10 * HOUR_MS } });
-    node.gateway().command(hello(1, { text: SECRET }));
+    const node = await TestNode.create({ limits: { historyMs: 10 * HOUR_MS } });
+    node.connectGateway().command(buildMessage(1, { text: SECRET }));
     await node.time.settle();
     const keep = async (keepMs: number): Promise<void> => {
       const kind = COMMAND_KIND.updateConversation;
       const change = { kind, timeMs: 0, key: DIRECT, caller: NO_ID, ifVersion: 0, keepMs };
-      node.gateway().command(encodeCommand(change));
+      node.connectGateway().command(encodeCommand(change));
       await node.time.settle();
     };
     await keep(KEPT_MS);
     await node.restart();
     await pass(node, 75_000);
     assert.equal((await rowsOf(node)).map(isDeleted)[0], true);
-    await node.flushed();
+    await node.waitForFlush();
     assert.equal(isStored(node, SECRET), false);
-    node.gateway().command(hello(2));
+    node.connectGateway().command(buildMessage(2));
     await keep(0);
     await node.restart();
     await pass(node, 75_000);
@@ -129,15 +129,15 @@ describe('history past its retention period', () => {
   });
 
   it('is deleted if it stayed undelivered for too long, and kept if someone received it', async () => {
-    const node = await TestNode.started({ limits: { undeliveredMs: KEPT_MS } });
-    const gateway = node.gateway();
-    for (const n of [1, 2]) gateway.command(hello(n));
+    const node = await TestNode.create({ limits: { undeliveredMs: KEPT_MS } });
+    const gateway = node.connectGateway();
+    for (const n of [1, 2]) gateway.command(buildMessage(n));
     await node.time.settle();
-    gateway.command(markCommand(DIRECT, BO, { delivered: 1 }));
+    gateway.command(buildMarkCommand(DIRECT, BO, { delivered: 1 }));
     await pass(node, 45_000);
-    gateway.command(hello(3));
+    gateway.command(buildMessage(3));
     await pass(node, 40_000);
     assert.deepEqual((await rowsOf(node)).map(isDeleted).slice(0, 3), [false, true, false]);
-    assert.deepEqual((await rowsOf(node)).map(({ row }) => new RowView(row).sender)[0], idOf(1));
+    assert.deepEqual((await rowsOf(node)).map(({ row }) => new RowView(row).sender)[0], testId(1));
   });
 });

@@ -2,11 +2,11 @@
 import type { Message } from '@bufbuild/protobuf';
 import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
 import { ParleyError } from '../../../core/errors.ts';
-import { SILENT } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { QUERY, type QueryMethod } from '../../../core/query.ts';
-import { codecOf, type Plain, type Sparse } from '../../../proto/codec.ts';
+import { getCodec, type Plain, type Sparse } from '../../../proto/codec.ts';
 import type { TestNode } from '../../runtime/testing/test-node.ts';
-import { queryHandlerOf } from '../query-service.ts';
+import { createQueryHandler } from '../query-service.ts';
 
 export interface Form<Req extends Message, Res extends Message> {
   readonly method: QueryMethod;
@@ -15,23 +15,23 @@ export interface Form<Req extends Message, Res extends Message> {
 }
 
 /** Rejects with the store's error. */
-export function ask<Req extends Message, Res extends Message>(
+export function queryStore<Req extends Message, Res extends Message>(
   node: TestNode,
   user: Uint8Array,
   form: Form<Req, Res>,
   request: Sparse<Req>,
 ): Promise<Plain<Res>> {
-  const handler = queryHandlerOf(node.store.reads, SILENT, node.time);
+  const handler = createQueryHandler(node.store.reads, NOOP_LOGGER, node.time);
   const answer = new Promise<Plain<Res>>((resolve, reject) =>
     handler.query(
       {
         method: QUERY[form.method],
         caller: user,
         device: new Uint8Array(16),
-        request: codecOf(form.request).encode(request),
+        request: getCodec(form.request).encode(request),
       },
       {
-        result: (bytes) => resolve(codecOf(form.response).decode(bytes)),
+        result: (bytes) => resolve(getCodec(form.response).decode(bytes)),
         error: ({ reason, message }) => reject(new ParleyError(reason, message)),
       },
     ),

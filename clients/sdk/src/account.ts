@@ -6,7 +6,7 @@ import type { Credential, CredentialWhy } from './account-interface.ts';
 import type { ClientOptions } from './client-interface.ts';
 import type { DeviceId, Ready, User, UserId } from './protocol/contract.ts';
 import { ClientError } from './protocol/errors.ts';
-import type { OwnState } from './own/own-state.ts';
+import type { LocalState } from './own/own-state.ts';
 import { Cell } from './store.ts';
 
 export class Account {
@@ -14,18 +14,18 @@ export class Account {
   readonly features: Cell<ReadonlySet<string> | undefined> = new Cell<
     ReadonlySet<string> | undefined
   >(undefined, isSameSet);
-  readonly #own: OwnState;
+  readonly #state: LocalState;
   readonly #options: Pick<ClientOptions, 'credential'>;
   #deviceId: DeviceId = '';
 
-  constructor(own: OwnState, options: Pick<ClientOptions, 'credential'>) {
-    this.#own = own;
+  constructor(own: LocalState, options: Pick<ClientOptions, 'credential'>) {
+    this.#state = own;
     this.#options = options;
   }
 
   /** Empty until the client has been started and has obtained its first credential. */
   get userId(): UserId {
-    return this.#own.identity?.userId ?? '';
+    return this.#state.identity?.userId ?? '';
   }
 
   /** The device ID most recently reported by the server. Empty until one has been reported. */

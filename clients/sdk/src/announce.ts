@@ -6,7 +6,7 @@ import type { Emitter } from './emitter.ts';
 import { isCountable } from './log/message-merge.ts';
 
 export interface Announcer {
-  log(id: ConversationId): ConversationLog | undefined;
+  getLog(id: ConversationId): ConversationLog | undefined;
   conversation(id: ConversationId): LiveConversation;
 }
 
@@ -17,9 +17,9 @@ export function announce(
   arrived: { readonly conversationId: ConversationId; readonly message: Message },
 ): void {
   const { conversationId, message } = arrived;
-  const readThrough = client.log(conversationId)?.unread.readThrough ?? 0;
-  const isNews = isCountable(message.content) && message.sequence > readThrough;
-  if (!isNews || !events.has('message')) return;
-  const row = client.conversation(conversationId).rowOf(message);
+  const readThrough = client.getLog(conversationId)?.unread.readThrough ?? 0;
+  const isUnread = isCountable(message.content) && message.sequence > readThrough;
+  if (!isUnread || !events.has('message')) return;
+  const row = client.conversation(conversationId).getRow(message);
   if (row !== undefined) events.emit('message', { conversationId, row });
 }

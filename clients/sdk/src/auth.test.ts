@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { createAuth, memorySessions } from './auth.ts';
 import { ClientError } from './protocol/errors.ts';
 
-interface Asked {
+interface RecordedRequest {
   readonly method: string;
   readonly path: string;
   readonly body: Record<string, unknown>;
@@ -11,7 +11,7 @@ interface Asked {
 
 /** A fake token server. Each refresh token works only once. */
 class TokenServer {
-  readonly asked: Asked[] = [];
+  readonly asked: RecordedRequest[] = [];
   isUp = true;
   refusal: string | undefined;
   /** Access tokens that the server rejects. */

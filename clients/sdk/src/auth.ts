@@ -5,10 +5,10 @@
 import type { Credential, CredentialWhy } from './account-interface.ts';
 import { platformHost } from './host.ts';
 import type { DeviceId, InvitePreview, Tokens, User, WireError } from './protocol/contract.ts';
-import { ClientError, errorOf, reasonOf } from './protocol/errors.ts';
-import { inviteCodeOf } from './protocol/invite-code.ts';
+import { ClientError, toClientError, getReason } from './protocol/errors.ts';
+import { parseInviteCode } from './protocol/invite-code.ts';
 import { newUuid } from './protocol/uuid.ts';
-import type { AuthAnswer, Entered } from './wanted-step.ts';
+import type { AuthResponse, Entered } from './wanted-step.ts';
 
 export {
   type Factor,
@@ -146,18 +146,18 @@ export function botCredential(o: {
 }): () => Promise<Credential> {
   let userId: string | undefined;
   return async () => {
-    userId ??= await userOf(o);
+    userId ??= await fetchUserId(o);
     return { token: o.token, userId };
   };
 }
 
-async function userOf({ url, token }: { url: string; token: string }): Promise<string> {
+async function fetchUserId({ url, token }: { url: string; token: string }): Promise<string> {
   const response = await fetch(`${url.replace(/\/$/, '')}/v1/users/me`, {
     headers: { authorization: `Bearer ${token}` },
     signal: AbortSignal.timeout(REQUEST_MS),
   });
   const answer = (await response.json()) as WireError & Pick<User, 'userId'>;
-  if (!response.ok) throw errorOf(answer);
+  if (!response.ok) throw toClientError(answer);
   return answer.userId;
 }
 
@@ -176,7 +176,7 @@ class RestAuth implements Auth {
   readonly #sessions: SessionStore;
   #refreshing: Promise<StoredSession> | undefined;
   /** The tail of the queue that is used when there is no `exclusive` option. */
-  #last: Promise<unknown> = Promise.resolve();
+  #queueTail: Promise<unknown> = Promise.resolve();
   /** The most recently used device ID. Signing in again reuses it, so that the device keeps its outbox. */
   #deviceId: DeviceId | undefined;
   #guest: { readonly inviteCode: string; readonly requestId: string } | undefined;
@@ -187,11 +187,11 @@ class RestAuth implements Auth {
   }
 
   async signUp(o: SignUp): Promise<User> {
-    return this.#enter('/v1/auth/signup', o);
+    return this.#authenticate('/v1/auth/signup', o);
   }
 
   async logIn(o: { readonly username: string; readonly password: string }): Promise<User> {
-    return this.#enter('/v1/auth/login', o);
+    return this.#authenticate('/v1/auth/login', o);
   }
 
   async beginProvider(returnUrl: string): Promise<ProviderPage> {
@@ -205,7 +205,7 @@ class RestAuth implements Auth {
   }
 
   async continueSignIn(step: NextStep): Promise<Entered> {
-    return this.#enter('/v1/auth/continue', step);
+    return this.#authenticate('/v1/auth/continue', step);
   }
 
   async forgotPassword(o: { readonly account: string; readonly language?: string }): Promise<void> {
@@ -213,7 +213,7 @@ class RestAuth implements Auth {
   }
 
   async resetPassword(o: { readonly ticket: string; readonly newPassword: string }): Promise<User> {
-    return this.#enter('/v1/auth/reset', o);
+    return this.#authenticate('/v1/auth/reset', o);
   }
 
   async askSignedIn(method: string, path: string, body?: object): Promise<unknown> {
@@ -222,18 +222,18 @@ class RestAuth implements Auth {
   }
 
   async invitation(invitation: string): Promise<InvitePreview> {
-    const path = `/v1/invites/${encodeURIComponent(inviteCodeOf(invitation))}`;
+    const path = `/v1/invites/${encodeURIComponent(parseInviteCode(invitation))}`;
     const answer = (await this.#request('GET', path, {})) as Partial<InvitePreview>;
     return { name: '', memberCount: 0, ...answer };
   }
 
   async joinAsGuest({ invitation, displayName }: GuestEntry): Promise<User> {
-    const inviteCode = inviteCodeOf(invitation);
+    const inviteCode = parseInviteCode(invitation);
     const host = platformHost();
     // Reuse the request ID, so that a retry after a lost response returns the same guest.
     if (this.#guest?.inviteCode !== inviteCode)
       this.#guest = { inviteCode, requestId: newUuid(host) };
-    const user = await this.#enter('/v1/auth/guest', { ...this.#guest, displayName });
+    const user = await this.#authenticate('/v1/auth/guest', { ...this.#guest, displayName });
     this.#guest = undefined;
     return user;
   }
@@ -253,7 +253,7 @@ class RestAuth implements Auth {
         if (error instanceof ClientError && error.reason === 'BACKEND_UNAVAILABLE') return change();
         throw error;
       });
-      await this.#keep((answer as AuthAnswer).tokens);
+      await this.#save((answer as AuthResponse).tokens);
     });
   }
 
@@ -270,21 +270,21 @@ class RestAuth implements Auth {
     await this.#sessions.save(undefined);
     if (session === undefined) return;
     try {
-      await this.#end(session);
+      await this.#revoke(session);
     } catch {
       // The server is unreachable or has already revoked the session. The server-side session will expire on its own.
     }
   }
 
   /** The access token may have expired while the device was asleep, even though the session is still valid. */
-  async #end({ accessToken, refreshToken }: StoredSession): Promise<void> {
+  async #revoke({ accessToken, refreshToken }: StoredSession): Promise<void> {
     const end = (token: string): Promise<unknown> =>
       this.#request('DELETE', '/v1/auth/sessions/current', { token });
     try {
       await end(accessToken);
     } catch (error) {
-      if (reasonOf(error) !== 'TOKEN_EXPIRED') throw error;
-      await end((await this.#renew(refreshToken)).accessToken);
+      if (getReason(error) !== 'TOKEN_EXPIRED') throw error;
+      await end((await this.#fetchTokens(refreshToken)).accessToken);
     }
   }
 
@@ -295,8 +295,8 @@ class RestAuth implements Auth {
 
   /** Defined as a property so that it can be passed to createClient without binding. */
   readonly credential = async (why: CredentialWhy, url?: string): Promise<Credential> => {
-    const held = await this.#current();
-    const isFresh = held.expireTimeMs - this.#now() > freshMs(held);
+    const held = await this.#requireSession();
+    const isFresh = held.expireTimeMs - this.#now() > getRefreshMarginMs(held);
     const session = why === 'start' && isFresh ? held : await this.#refreshOnce(held, url);
     return {
       token: session.accessToken,
@@ -306,13 +306,13 @@ class RestAuth implements Auth {
     };
   };
 
-  async #enter(path: string, fields: object): Promise<Entered> {
+  async #authenticate(path: string, fields: object): Promise<Entered> {
     const deviceId = this.#deviceId ?? (await this.current())?.deviceId;
     const device = { ...this.#options.device, ...(deviceId === undefined ? {} : { deviceId }) };
     const answer = (await this.#request('POST', path, {
       body: { ...fields, device },
-    })) as AuthAnswer;
-    await this.#keep(answer.tokens);
+    })) as AuthResponse;
+    await this.#save(answer.tokens);
     const { recoveryCodes = [], user = { userId: answer.tokens.userId } } = answer;
     return recoveryCodes.length === 0 ? user : { ...user, recoveryCodes };
   }
@@ -326,28 +326,32 @@ class RestAuth implements Auth {
 
   async #refresh(held: StoredSession, url?: string): Promise<StoredSession> {
     // Another tab may have refreshed the session or signed out while this tab was waiting.
-    const now = await this.#current();
-    if (now.accessToken !== held.accessToken && now.expireTimeMs - this.#now() > freshMs(now))
+    const now = await this.#requireSession();
+    if (
+      now.accessToken !== held.accessToken &&
+      now.expireTimeMs - this.#now() > getRefreshMarginMs(now)
+    )
       return now;
-    const tokens = await this.#renew(now.refreshToken, url);
+    const tokens = await this.#fetchTokens(now.refreshToken, url);
     // If the user signed out in the meantime, do not sign them back in.
-    await this.#current();
-    return this.#keep(tokens);
+    await this.#requireSession();
+    return this.#save(tokens);
   }
 
   /** If the response is lost, the same refresh token can be used again. The server accepts it until the replacement token is used. */
-  async #renew(refreshToken: string, url?: string): Promise<Tokens> {
+  async #fetchTokens(refreshToken: string, url?: string): Promise<Tokens> {
     const body = { refreshToken };
-    return ((await this.#request('POST', '/v1/auth/refresh', { body, url })) as AuthAnswer).tokens;
+    return ((await this.#request('POST', '/v1/auth/refresh', { body, url })) as AuthResponse)
+      .tokens;
   }
 
-  async #current(): Promise<StoredSession> {
+  async #requireSession(): Promise<StoredSession> {
     const held = await this.current();
     if (held === undefined) throw new ClientError('TOKEN_INVALID', 'not signed in');
     return held;
   }
 
-  async #keep(tokens: Tokens): Promise<StoredSession> {
+  async #save(tokens: Tokens): Promise<StoredSession> {
     const session: StoredSession = {
       refreshToken: tokens.refreshToken,
       accessToken: tokens.accessToken,
@@ -364,8 +368,8 @@ class RestAuth implements Auth {
 
   #exclusive<T>(fn: () => Promise<T>): Promise<T> {
     if (this.#options.exclusive !== undefined) return this.#options.exclusive(fn);
-    const result = this.#last.then(fn, fn);
-    this.#last = result;
+    const result = this.#queueTail.then(fn, fn);
+    this.#queueTail = result;
     return result;
   }
 
@@ -391,16 +395,16 @@ class RestAuth implements Auth {
       response = await call(url.replace(/\/$/, '') + path, init);
       text = await response.text();
     } catch (cause) {
-      throw new ClientError('BACKEND_UNAVAILABLE', unreachable(url), { cause });
+      throw new ClientError('BACKEND_UNAVAILABLE', describeUnreachable(url), { cause });
     }
     const answer = text === '' ? {} : (parse(text) ?? {});
-    if (!response.ok) throw errorOf(answer as WireError);
+    if (!response.ok) throw toClientError(answer as WireError);
     return answer;
   }
 }
 
 /** Browsers do not expose CORS rejections to scripts, so a rejection looks like an unreachable server. */
-function unreachable(url: string): string {
+function describeUnreachable(url: string): string {
   const { location } = globalThis as { readonly location?: { readonly origin?: string } };
   const origin = location?.origin;
   const text = `the server cannot be reached at ${url}`;
@@ -409,7 +413,7 @@ function unreachable(url: string): string {
   return `${text}; if it is running, it may not allow the origin ${origin} (CORS): start it with PARLEY_ALLOWED_ORIGINS=${origin}`;
 }
 
-function freshMs(session: StoredSession): number {
+function getRefreshMarginMs(session: StoredSession): number {
   return Math.min(FRESH_MS, (session.lifeMs ?? Number.POSITIVE_INFINITY) / 4);
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { collectGarbage } from '../test/garbage.ts';
-import { ANA, BO, messages, say, texts, World } from '../test/world.ts';
+import { ANA, BO, messages, textContent, getTexts, ClientFixture } from '../test/world.ts';
 
 /** Dereferencing a weak reference keeps its target alive until the current task ends. */
 async function takeTheUnheld(): Promise<void> {
@@ -11,56 +11,56 @@ async function takeTheUnheld(): Promise<void> {
 
 describe('client', () => {
   it('keeps updating a send’s state when nothing else in the conversation is referenced (S6)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    const bo = await world.started(BO);
-    const ref = ana.client.direct(BO).send(say('hi'));
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    const bo = await fixture.startDevice(BO);
+    const ref = ana.client.direct(BO).send(textContent('hi'));
     const seen: string[] = [];
     ref.state.subscribe(() => seen.push(ref.state.get().is));
     await takeTheUnheld();
-    await world.advance(200);
+    await fixture.advance(200);
     await takeTheUnheld();
     bo.client.direct(ANA).markRead(1);
-    await world.advance(300);
+    await fixture.advance(300);
     assert.equal(seen.at(-1), 'READ');
   });
 
   it('keeps updating the state of a send that was queued offline (S6)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    const bo = await world.started(BO);
-    world.server.isUp = false;
-    world.server.cut();
-    const ref = ana.client.direct(BO).send(say('hi'));
-    await world.advance(100);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    const bo = await fixture.startDevice(BO);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    const ref = ana.client.direct(BO).send(textContent('hi'));
+    await fixture.advance(100);
     await takeTheUnheld();
-    world.server.isUp = true;
-    ana.host.signal('online');
-    bo.host.signal('online');
-    await world.advance(5_000);
+    fixture.server.isUp = true;
+    ana.host.emitSignal('online');
+    bo.host.emitSignal('online');
+    await fixture.advance(5_000);
     bo.client.direct(ANA).markRead(1);
-    await world.advance(1_000);
+    await fixture.advance(1_000);
     assert.equal(ref.state.get().is, 'READ');
   });
 
   it('keeps updating observed receipts, however many others were requested', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    const bo = await world.started(BO);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    const bo = await fixture.startDevice(BO);
     const chat = ana.client.direct(BO);
-    chat.send(say('hi'));
-    await world.advance(300);
+    chat.send(textContent('hi'));
+    await fixture.advance(300);
     const watched = chat.receipts(1);
     watched.subscribe(() => undefined);
     for (let sequence = 2; sequence < 100; sequence++) chat.receipts(sequence);
     bo.client.direct(ANA).markRead(1);
-    await world.advance(300);
+    await fixture.advance(300);
     assert.equal(watched.get().read, 1);
   });
 
   it('keeps updating a subscription when nothing else in the conversation is referenced', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     let heard = 0;
     ana.client.direct(BO).info.subscribe(() => heard++);
     await takeTheUnheld();
@@ -69,27 +69,27 @@ describe('client', () => {
   });
 
   it('keeps a referenced value attached to its conversation, even without subscribers', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const { typing } = ana.client.direct(BO);
     await takeTheUnheld();
     assert.equal(ana.client.direct(BO).typing, typing);
   });
 
   it('shows a sent message as a row immediately, then as SENT under the same key, then as read by the recipient', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    const bo = await world.started(BO);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    const bo = await fixture.startDevice(BO);
     assert.equal(ana.client.connection.get().phase, 'live');
     const toBo = ana.client.direct(BO);
     const timeline = toBo.timeline();
-    const ref = toBo.send(say('hi'));
-    assert.deepEqual(texts(timeline), ['hi']);
+    const ref = toBo.send(textContent('hi'));
+    assert.deepEqual(getTexts(timeline), ['hi']);
     assert.equal(ref.state.get().is, 'SENDING');
-    await world.advance(200);
+    await fixture.advance(200);
     const accepted = await ref.accepted;
     assert.equal(accepted.sequence, 1);
-    assert.deepEqual(texts(timeline), ['hi']);
+    assert.deepEqual(getTexts(timeline), ['hi']);
     assert.equal(messages(timeline)[0]?.key, ref.key);
     assert.equal(messages(timeline)[0]?.sequence, 1);
     const list = bo.client.conversations({ filter: 'all' });
@@ -98,10 +98,10 @@ describe('client', () => {
     assert.equal(list.get().rows[0]?.unread, 1);
     assert.equal(ref.state.get().is, 'DELIVERED');
     const theirs = bo.client.direct(ANA).timeline();
-    await world.advance(200);
-    assert.deepEqual(texts(theirs), ['hi']);
+    await fixture.advance(200);
+    assert.deepEqual(getTexts(theirs), ['hi']);
     bo.client.direct(ANA).markRead(1);
-    await world.advance(300);
+    await fixture.advance(300);
     assert.equal(ref.state.get().is, 'READ');
     assert.equal(bo.client.unread.get().messages, 0);
     assert.equal(bo.client.conversations({ filter: 'all' }).get().rows[0]?.name, 'Ana');

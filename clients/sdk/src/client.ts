@@ -16,7 +16,7 @@ import type { OwnStatus, Presence } from './own/presence.ts';
 import { Engine } from './engine.ts';
 import { DevicePush } from './own/push.ts';
 import { MessageSearch } from './views/message-search.ts';
-import type { PeopleStore } from './views/people.ts';
+import type { UserStore } from './views/people.ts';
 
 interface OwnPresence {
   readonly status?: OwnStatus;
@@ -30,7 +30,7 @@ class LiveClient implements Client {
   readonly connection: Store<ConnectionState>;
   readonly me: Me;
   readonly devices: Devices;
-  readonly people: PeopleStore;
+  readonly people: UserStore;
   readonly unread: Store<{ readonly messages: number; readonly mentions: number }>;
   readonly push: Push;
   readonly features: Store<ReadonlySet<string> | undefined>;
@@ -52,37 +52,43 @@ class LiveClient implements Client {
         const { privacy, ...others } = change;
         const parts = Object.keys(privacy ?? {}).map((part) => `privacy.${part}`);
         const request = { user: change, updateMask: [...Object.keys(others), ...parts] };
-        engine.myself.learn(await engine.ask<User>('Users.UpdateMe', request));
+        engine.myself.setUser(await engine.callWhenReady<User>('Users.UpdateMe', request));
       },
       status: async () => {
         const request = { userIds: [engine.me()] };
-        const { users = [] } = await engine.ask<{ users?: OwnPresence[] }>('Presence.Get', request);
+        const { users = [] } = await engine.callWhenReady<{ users?: OwnPresence[] }>(
+          'Presence.Get',
+          request,
+        );
         return users[0]?.status ?? 'online';
       },
       setStatus: async (status) => {
-        await engine.ask('Presence.Set', { status });
+        await engine.callWhenReady('Presence.Set', { status });
       },
     };
     this.devices = {
       sessions: async () => {
-        const answer = await engine.ask<{ sessions?: Session[] }>('Auth.ListSessions', {});
+        const answer = await engine.callWhenReady<{ sessions?: Session[] }>(
+          'Auth.ListSessions',
+          {},
+        );
         return answer.sessions ?? [];
       },
       revoke: async (sessionId) => {
-        await engine.ask('Auth.RevokeSession', { sessionId });
+        await engine.callWhenReady('Auth.RevokeSession', { sessionId });
       },
       list: async () => {
-        const answer = await engine.ask<{ devices?: Device[] }>('Devices.List', {});
+        const answer = await engine.callWhenReady<{ devices?: Device[] }>('Devices.List', {});
         return answer.devices ?? [];
       },
       remove: async (deviceId) => {
-        await engine.ask('Devices.Remove', { deviceId });
+        await engine.callWhenReady('Devices.Remove', { deviceId });
       },
     };
     this.push = new DevicePush({
       url: options.url,
       deviceId: () => engine.account.deviceId,
-      ask: (method, request) => engine.ask(method, request),
+      ask: (method, request) => engine.callWhenReady(method, request),
     });
   }
 

@@ -1,6 +1,6 @@
 /** Manages the `client.on` listeners, which are used for side effects. */
 import type { Events } from './client-interface.ts';
-import { guarded } from './store.ts';
+import { callSafely } from './store.ts';
 
 type Listeners = { [E in keyof Events]: Set<(x: Events[E]) => void> };
 
@@ -20,7 +20,7 @@ export class Emitter {
   }
 
   emit<E extends keyof Events>(event: E, value: Events[E]): void {
-    for (const fn of [...this.#listeners[event]]) guarded(() => fn(value));
+    for (const fn of [...this.#listeners[event]]) callSafely(() => fn(value));
   }
 
   has(event: keyof Events): boolean {

@@ -6,254 +6,254 @@ import type { ClientOptions, Events } from './client-interface.ts';
 import type { Filter } from './conversation-interface.ts';
 import { Connection } from './connection/connection.ts';
 import type { Derived } from './store.ts';
-import { inClear } from './protocol/content-port.ts';
+import { createPlaintextPort } from './protocol/content-port.ts';
 import type { ConversationId, Ready, Sequence, UserId } from './protocol/contract.ts';
 import { LiveConversation } from './views/conversation.ts';
 import type { ConversationLog } from './log/conversation-log.ts';
-import type { ViewContext, MyPatch, OpenTimeline } from './views/view-context.ts';
-import { Directs } from './own/directs.ts';
+import type { ViewContext, SettingsPatch, OpenTimeline } from './views/view-context.ts';
+import { LocalDirects } from './own/directs.ts';
 import { SavedDraft } from './own/draft.ts';
 import { Emitter } from './emitter.ts';
 import { ClientError } from './protocol/errors.ts';
 import { Focus } from './own/focus.ts';
-import { GroupMaker } from './own/group-maker.ts';
+import { GroupCreator } from './own/group-maker.ts';
 import { History } from './sync/history.ts';
 import { type HostPort, platformHost } from './host.ts';
 import { directConversationId } from './protocol/ids.ts';
 import type { LocalGroup } from './views/info.ts';
-import { Life } from './tabs/life.ts';
-import type { FirstScreen, Loaded } from './storage/load.ts';
-import { type LiveListWindow, listSource } from './views/list-window.ts';
+import { Lifecycle } from './tabs/life.ts';
+import type { FirstScreen, LoadedCache } from './storage/load.ts';
+import { type LiveListWindow, createListSource } from './views/list-window.ts';
 import { LostMessages } from './outbox/lost-messages.ts';
-import { Marks } from './own/marks.ts';
+import { Markers } from './own/marks.ts';
 import type { MessageBatch } from './sync/message-batch.ts';
 import { MySettings } from './own/my-settings.ts';
 import { Outbox } from './outbox/outbox.ts';
-import { Myself } from './own/myself.ts';
-import { OwnState } from './own/own-state.ts';
-import { PeopleStore } from './views/people.ts';
+import { CurrentUser } from './own/myself.ts';
+import { LocalState } from './own/own-state.ts';
+import { UserStore } from './views/people.ts';
 import type { Reason } from './protocol/reasons.ts';
-import { SavedStore } from './storage/saved-store.ts';
-import { Shelf } from './storage/shelf.ts';
+import { ResilientStore } from './storage/saved-store.ts';
+import { FirstScreenCache } from './storage/shelf.ts';
 import { memoryStore } from './storage/memory.ts';
 import { Sync } from './sync/sync.ts';
 import type { SyncOutcome } from './sync/sync-machine.ts';
-import { transmitter } from './outbox/transmit.ts';
-import { transportsOf } from './connection/transports.ts';
+import { createTransmitter } from './outbox/transmit.ts';
+import { resolveTransports } from './connection/transports.ts';
 import { type UnreadCounts, Views } from './views/views.ts';
 
 export class Engine implements ViewContext {
   readonly host: HostPort;
   readonly url: string;
   readonly connection: Connection;
-  readonly people: PeopleStore;
-  readonly myself: Myself;
+  readonly people: UserStore;
+  readonly myself: CurrentUser;
   readonly history: History;
   readonly unread: Derived<UnreadCounts>;
   readonly sealed: ViewContext['sealed'];
   outbox: Outbox;
   readonly #options: ClientOptions;
-  readonly #store: SavedStore;
-  readonly #own: OwnState;
+  readonly #store: ResilientStore;
+  readonly #own: LocalState;
   readonly account: Account;
-  readonly #marks: Marks;
+  readonly #markers: Markers;
   readonly focus: Focus;
-  readonly groups: GroupMaker;
-  readonly #directs: Directs;
+  readonly groups: GroupCreator;
+  readonly #directs: LocalDirects;
   readonly #settings: MySettings;
   readonly #views: Views;
   readonly #lostMessages: LostMessages;
   readonly #events = new Emitter();
-  readonly #plain = inClear((id) => this.log(id)?.resource.encryption === 'mls');
-  readonly #shelf: Shelf;
-  readonly #life: Life;
+  readonly #plain = createPlaintextPort((id) => this.getLog(id)?.resource.encryption === 'mls');
+  readonly #cache: FirstScreenCache;
+  readonly #lifecycle: Lifecycle;
   #sync: Sync;
 
   constructor(options: ClientOptions) {
     this.#options = options;
     this.url = options.url;
     this.host = options.host ?? platformHost();
-    this.#store = new SavedStore(options.store ?? memoryStore(), {
-      unsaved: () => this.#unsaved(),
-      fenced: () => this.#life.becomePassive(),
+    this.#store = new ResilientStore(options.store ?? memoryStore(), {
+      onLost: () => this.#onStorageLost(),
+      onFenced: () => this.#lifecycle.becomePassive(),
     });
-    this.#own = new OwnState(this.#store);
+    this.#own = new LocalState(this.#store);
     this.account = new Account(this.#own, options);
-    this.connection = this.#newConnection();
-    this.people = new PeopleStore({
+    this.connection = this.#createConnection();
+    this.people = new UserStore({
       store: this.#store,
       host: this.host,
       server: this,
       onScreen: () => this.#views.people(this.account.user.isWatched ? [this.me()] : []),
-      changed: (id) => this.#personChanged(id),
+      changed: (id) => this.#onUserChange(id),
     });
-    this.myself = new Myself(this.account.user, this.people, this);
-    this.#marks = new Marks(this.host, {
-      log: (id) => this.log(id),
-      logs: () => this.#sync.machine.logs.values(),
-      tell: (frame) => this.connection.tell(frame),
+    this.myself = new CurrentUser(this.account.user, this.people, this);
+    this.#markers = new Markers(this.host, {
+      getLog: (id) => this.getLog(id),
+      getLogs: () => this.#sync.machine.logs.values(),
+      notify: (frame) => this.connection.notify(frame),
     });
-    this.focus = new Focus(this.host, (frame) => this.connection.tell(frame));
-    this.groups = this.#newGroupMaker();
-    this.#directs = new Directs(this.host, this.#own, {
+    this.focus = new Focus(this.host, (frame) => this.connection.notify(frame));
+    this.groups = this.#createGroupCreator();
+    this.#directs = new LocalDirects(this.host, this.#own, {
       client: this,
       adopt: (log) => this.#sync.machine.adopt(log),
     });
     this.#settings = new MySettings(this.host, this.#own, {
       client: this,
-      answered: (resource) => this.#sync.push({ is: 'resource', resource }),
-      unmuted: (id) => this.#views.changed(id),
+      onResponse: (resource) => this.#sync.push({ is: 'resource', resource }),
+      onUnmuted: (id) => this.#views.changed(id),
       hidden: (conversationId, hiding) => this.#sync.push({ is: 'hidden', conversationId, hiding }),
     });
     this.#views = new Views(
-      (id) => this.#newConversation(id),
+      (id) => this.#createConversation(id),
       () => this.#sync.machine.unread(this.host.nowMs()),
     );
-    this.#lostMessages = new LostMessages(this, this.#own, this.#marks, this.#views);
+    this.#lostMessages = new LostMessages(this, this.#own, this.#markers, this.#views);
     this.unread = this.#views.unread;
     this.sealed = options.e2ee?.conversations(options.e2ee, {
       client: this,
       store: this.#store,
-      sync: () => this.#sync,
-      arrived: (arrived) => announce(this, this.#events, arrived),
+      getSync: () => this.#sync,
+      onArrived: (arrived) => announce(this, this.#events, arrived),
     });
-    this.#shelf = new Shelf(this.#store, this);
-    this.outbox = this.#newOutbox(undefined);
-    this.#sync = this.#newSync();
+    this.#cache = new FirstScreenCache(this.#store, this);
+    this.outbox = this.#createOutbox(undefined);
+    this.#sync = this.#createSync();
     this.history = new History(this.#store, {
       client: this,
       sync: () => this.#sync,
       entry: (key) => this.outbox.machine.entry(key),
-      seen: (row) => {
+      onRow: (row) => {
         if (row.senderUserId === this.me()) this.outbox.appeared(row);
       },
     });
-    this.#life = this.#newLife();
-    this.connection.state.subscribe(() => this.#views.listsChanged());
+    this.#lifecycle = this.#createLifecycle();
+    this.connection.state.subscribe(() => this.#views.refreshLists());
   }
 
-  #newConnection(): Connection {
+  #createConnection(): Connection {
     return new Connection(
       {
         url: this.#options.url,
-        transports: transportsOf(this.#options.transports),
+        transports: resolveTransports(this.#options.transports),
         host: this.host,
         store: this.#store,
         credential: (why, url) => this.account.credential(why, url),
       },
       {
         resume: () => this.#sync.machine.resume(new Set(this.#views.open())),
-        ready: (ready) => this.#ready(ready),
-        pushed: (frames) => {
-          for (const frame of this.focus.heard(this.people.heard(frames)))
+        ready: (ready) => this.#onReady(ready),
+        onPush: (frames) => {
+          for (const frame of this.focus.consumePresence(this.people.onFrames(frames)))
             this.#sync.push({ is: 'frame', frame });
         },
-        lost: () => this.#lost(),
+        lost: () => this.#onDisconnect(),
         signedOut: (reason) => this.#events.emit('signedOut', { reason }),
-        replaced: () => this.#life.becomePassive(),
+        replaced: () => this.#lifecycle.becomePassive(),
       },
     );
   }
 
   start(): Promise<void> {
-    return this.#life.start();
+    return this.#lifecycle.start();
   }
 
   stop(): Promise<void> {
     this.#views.stop();
-    return this.#life.stop();
+    return this.#lifecycle.stop();
   }
 
   async takeOver(): Promise<void> {
-    await this.#life.takeOver(this.me());
+    await this.#lifecycle.takeOver(this.me());
   }
 
   async signOut(wipe: boolean): Promise<void> {
     if (this.isReady())
       await this.call('Auth.RevokeSession', { sessionId: 'current' }).catch(() => undefined);
     this.#views.stop();
-    await (wipe ? this.#life.stopAndWipe(this.me()) : this.#life.stop());
+    await (wipe ? this.#lifecycle.stopAndWipe(this.me()) : this.#lifecycle.stop());
     if (wipe) await this.#options.media?.wipe();
-    if (wipe) this.#views.allChanged();
+    if (wipe) this.#views.refreshAll();
   }
 
-  #newLife(): Life {
+  #createLifecycle(): Lifecycle {
     const { url, locks } = this.#options;
-    return new Life({
+    return new Lifecycle({
       store: this.#store,
       own: this.#own,
       credential: () => this.#options.credential('start'),
       host: this.host,
       locks,
-      lockOf: (userId) => `parley:${url}:${userId}`,
+      lockName: (userId) => `parley:${url}:${userId}`,
       hooks: {
-        identified: (userId) => this.account.user.set({ userId }),
-        shelf: (first) => this.#shown(first),
+        onIdentified: (userId) => this.account.user.set({ userId }),
+        shelf: (first) => this.#onFirstScreen(first),
         loadOutbox: () => this.outbox.load(),
-        running: () => this.#running(),
-        logs: (logs) => this.#took(logs),
-        loaded: (loaded) => this.#loaded(loaded),
-        becamePassive: () => this.#becamePassive(),
+        onRunning: () => this.#onRunning(),
+        onLogs: (logs) => this.#loadLogs(logs),
+        onLoaded: (loaded) => this.#onLoaded(loaded),
+        onPassive: () => this.#onPassive(),
         halt: () => this.#halt(undefined),
-        over: () => {
-          this.outbox = this.#newOutbox(this.outbox);
-          this.#sync = this.#newSync();
+        onReset: () => {
+          this.outbox = this.#createOutbox(this.outbox);
+          this.#sync = this.#createSync();
         },
-        tookOver: () => this.#views.online(),
-        signedOut: () => this.#signedOutElsewhere(),
+        onTakeover: () => this.#views.onOnline(),
+        signedOut: () => this.#onRemoteSignOut(),
       },
     });
   }
 
-  #shown(first: FirstScreen | undefined): void {
+  #onFirstScreen(first: FirstScreen | undefined): void {
     if (first === undefined) return;
     this.account.user.set(first.user);
-    this.people.recall(first.people ?? []);
-    this.#took(first.logs);
+    this.people.restore(first.people ?? []);
+    this.#loadLogs(first.logs);
   }
 
-  #running(): void {
+  #onRunning(): void {
     // This must run after the outbox is loaded, because holding a group's sends creates lanes, which need the outbox
     // ID.
     this.groups.adoptAll();
     this.#directs.adoptAll();
     this.sealed?.start();
-    this.connection.note({ saved: this.#store.isSaved, readOnly: false, passive: false });
-    this.#views.allChanged();
+    this.connection.patchState({ saved: this.#store.isSaved, readOnly: false, passive: false });
+    this.#views.refreshAll();
   }
 
-  #took(logs: readonly ConversationLog[]): void {
+  #loadLogs(logs: readonly ConversationLog[]): void {
     this.#sync.machine.load(logs);
     for (const { id } of logs) {
       const read = this.#own.reads.get(id);
-      if (read !== undefined) this.log(id)?.read(read);
+      if (read !== undefined) this.getLog(id)?.read(read);
       this.#settings.apply(id);
       this.#directs.changed(id);
     }
   }
 
-  #loaded(loaded: Loaded): void {
+  #onLoaded(loaded: LoadedCache): void {
     this.people.load(loaded.users, loaded.contacts);
     for (const id of this.outbox.machine.conversations())
-      this.#directs.adoptFrom(this.outbox.machine.entriesOf(id)[0]);
+      this.#directs.adoptFrom(this.outbox.machine.getEntries(id)[0]);
     this.#sync.machine.resumeFrom(loaded.syncToken);
-    this.#views.allChanged();
-    this.connection.recall(loaded.transports);
-    if (this.mayWrite()) this.connection.start();
+    this.#views.refreshAll();
+    this.connection.restore(loaded.transports);
+    if (this.canWrite()) this.connection.start();
   }
 
-  #becamePassive(): Promise<void> {
-    this.connection.note({ readOnly: true, passive: true });
+  #onPassive(): Promise<void> {
+    this.connection.patchState({ readOnly: true, passive: true });
     const halted = this.#halt('REPLACED');
     this.#events.emit('replaced', {});
     return halted;
   }
 
   /** Called when the user has signed out in another tab and removed the local data. This tab stops showing that data. */
-  #signedOutElsewhere(): void {
+  #onRemoteSignOut(): void {
     this.connection.stop('SESSION_REVOKED');
-    this.connection.note({ readOnly: false, passive: false });
-    this.#views.allChanged();
+    this.connection.patchState({ readOnly: false, passive: false });
+    this.#views.refreshAll();
     this.#events.emit('signedOut', { reason: 'SESSION_REVOKED' });
   }
 
@@ -268,16 +268,16 @@ export class Engine implements ViewContext {
     await this.sealed?.stop();
     await this.#sync.stop();
     // Stop the markers after stopping the sync, because the sync reports its last batch to them.
-    this.#marks.stop();
-    await this.#shelf.flush();
-    await this.#own.settled();
+    this.#markers.stop();
+    await this.#cache.flush();
+    await this.#own.waitForWrites();
   }
 
-  #unsaved(): void {
+  #onStorageLost(): void {
     // The stored data is no longer readable, so mark all of it as holes to be refetched from the server.
-    this.#sync.unsaved();
-    this.connection.note({ saved: false });
-    this.#views.allChanged();
+    this.#sync.onStorageLost();
+    this.connection.patchState({ saved: false });
+    this.#views.refreshAll();
   }
 
   conversation(id: ConversationId): LiveConversation {
@@ -285,22 +285,22 @@ export class Engine implements ViewContext {
   }
 
   direct(peer: UserId): LiveConversation {
-    this.#mustBeStarted();
+    this.#assertStarted();
     return this.conversation(this.#directs.open(peer));
   }
 
-  createGroup(group: Parameters<GroupMaker['create']>[0]): LiveConversation {
-    this.#mustBeStarted();
-    if (!this.mayWrite()) throw new ClientError('REPLACED', 'another client instance took over');
+  createGroup(group: Parameters<GroupCreator['create']>[0]): LiveConversation {
+    this.#assertStarted();
+    if (!this.canWrite()) throw new ClientError('REPLACED', 'another client instance took over');
     return this.conversation(this.groups.create(group));
   }
 
-  #mustBeStarted(): void {
+  #assertStarted(): void {
     if (this.me() === '') throw new ClientError('TOKEN_INVALID', 'start the client first');
   }
 
   list(query: { readonly filter: Filter; readonly text?: string }): LiveListWindow {
-    const source = listSource({
+    const source = createListSource({
       own: this.#own,
       people: this.people,
       connection: this.connection.state,
@@ -318,7 +318,7 @@ export class Engine implements ViewContext {
     return this.account.userId;
   }
 
-  log(id: ConversationId): ConversationLog | undefined {
+  getLog(id: ConversationId): ConversationLog | undefined {
     return this.#sync.machine.logs.get(id);
   }
 
@@ -326,8 +326,8 @@ export class Engine implements ViewContext {
     return this.#own.groups.get(id);
   }
 
-  mayWrite(): boolean {
-    return !this.#life.isPassive;
+  canWrite(): boolean {
+    return !this.#lifecycle.isPassive;
   }
 
   isReady(): boolean {
@@ -338,23 +338,23 @@ export class Engine implements ViewContext {
     return this.connection.call<T>(method, request);
   }
 
-  ask<T>(method: string, request: unknown): Promise<T> {
-    const answer = (this.sealed ?? this.#plain).answer<T>(method, request);
-    return answer ?? this.connection.ask<T>(method, request);
+  callWhenReady<T>(method: string, request: unknown): Promise<T> {
+    const answer = (this.sealed ?? this.#plain).intercept<T>(method, request);
+    return answer ?? this.connection.callWhenReady<T>(method, request);
   }
 
-  wantSync(id: ConversationId): void {
-    if (this.log(id)?.owesSync === true) this.#sync.want(id);
+  syncNow(id: ConversationId): void {
+    if (this.getLog(id)?.owesSync === true) this.#sync.syncNow(id);
   }
 
   markRead(id: ConversationId, sequence: Sequence): void {
-    const log = this.log(id);
-    if (log === undefined || !this.mayWrite()) return;
-    if (log.resource.me?.markedUnread === true) this.setMine(id, { markedUnread: false });
+    const log = this.getLog(id);
+    if (log === undefined || !this.canWrite()) return;
+    if (log.resource.me?.markedUnread === true) this.setSettings(id, { markedUnread: false });
     const clamped = Math.min(sequence, log.head);
     if (clamped <= log.unread.readThrough) return;
     this.#own.setRead(id, clamped);
-    this.#marks.read(id, clamped);
+    this.#markers.read(id, clamped);
     log.read(clamped);
     this.#sync.push({ is: 'read', conversationId: id, sequence: clamped });
     this.#views.changed(id);
@@ -364,90 +364,90 @@ export class Engine implements ViewContext {
     this.focus.typing(id);
   }
 
-  setMine(id: ConversationId, patch: MyPatch): void {
-    if (!this.mayWrite()) return;
+  setSettings(id: ConversationId, patch: SettingsPatch): void {
+    if (!this.canWrite()) return;
     this.#settings.set(id, patch);
     this.#views.changed(id);
   }
 
-  timelineOpened(timeline: OpenTimeline, id: ConversationId): void {
+  onTimelineOpen(timeline: OpenTimeline, id: ConversationId): void {
     this.#views.opened(timeline, id);
     this.focus.set(this.#views.open());
   }
 
-  timelineClosed(timeline: OpenTimeline): void {
+  onTimelineClose(timeline: OpenTimeline): void {
     this.#views.closed(timeline);
     this.focus.set(this.#views.open());
   }
 
-  #ready(ready: Ready): void {
+  #onReady(ready: Ready): void {
     this.account.ready(ready);
     this.#sync.push({ is: 'ready', ready });
-    this.sealed?.online();
+    this.sealed?.onOnline();
     this.outbox.connected(ready.serverTimeMs);
-    this.groups.online();
-    this.people.online(ready.features);
+    this.groups.onOnline();
+    this.people.onOnline(ready.features);
     this.focus.ready();
-    this.#settings.online();
+    this.#settings.onOnline();
     this.myself.read();
   }
 
-  #lost(): void {
+  #onDisconnect(): void {
     this.outbox.disconnected();
     this.#sync.lost();
-    this.#marks.lost();
+    this.#markers.lost();
     this.groups.stop();
     this.focus.stop();
     this.#settings.lost();
   }
 
-  #newSync(): Sync {
+  #createSync(): Sync {
     return new Sync({
       store: this.#store,
       host: this.host,
-      ports: { me: () => this.me(), ownBody: (key) => this.outbox.bodyOf(key) },
+      ports: { me: () => this.me(), getOwnBody: (key) => this.outbox.getBody(key) },
       hooks: {
         client: this,
-        changed: (outcome, messages) => this.#syncChanged(outcome, messages),
-        stored: (outcome) => this.#syncStored(outcome),
-        listed: () => this.#isLive(),
-        flooded: () => this.connection.reconnect(),
+        changed: (outcome, messages) => this.#onSyncChange(outcome, messages),
+        onStored: (outcome) => this.#onSyncStored(outcome),
+        listed: () => this.#onLive(),
+        onOverflow: () => this.connection.reconnect(),
         isShown: (page) => this.#views.isShown(page),
       },
       cacheBytesMax: this.#options.cacheBytesMax ?? CACHE_BYTES_MAX,
     });
   }
 
-  #syncChanged(outcome: SyncOutcome, messages: MessageBatch): void {
+  #onSyncChange(outcome: SyncOutcome, messages: MessageBatch): void {
     for (const id of outcome.touched) {
       this.#settings.apply(id);
       this.#directs.changed(id);
-      const log = this.log(id);
+      const log = this.getLog(id);
       if (log !== undefined) this.#own.confirmRead(id, log.receipts.reported.read);
     }
-    this.#views.synced(outcome, messages);
+    this.#views.onSynced(outcome, messages);
   }
 
-  #syncStored(outcome: SyncOutcome): void {
+  #onSyncStored(outcome: SyncOutcome): void {
     this.#lostMessages.take(outcome.begunAnew);
     for (const { row } of outcome.own) this.outbox.appeared(row);
-    for (const id of outcome.touched) this.#marks.stored(id, this.#own.reads.get(id));
+    for (const id of outcome.touched) this.#markers.onStored(id, this.#own.reads.get(id));
     for (const conversationId of outcome.removed) this.#events.emit('removed', { conversationId });
     if (this.connection.state.get().phase === 'live')
       for (const arrived of outcome.arrived) announce(this, this.#events, arrived);
-    if (outcome.isCaughtUp && !this.#sync.isListing) this.#isLive();
-    this.#shelf.changed();
+    if (outcome.isCaughtUp && !this.#sync.isListing) this.#onLive();
+    this.#cache.changed();
   }
 
-  #isLive(): void {
+  #onLive(): void {
     this.connection.caughtUp();
     this.outbox.listed();
-    this.#marks.live(this.#own.reads);
+    this.#markers.live(this.#own.reads);
     this.#lostMessages.compare().catch(() => undefined);
-    this.#views.online();
+    this.#views.onOnline();
   }
 
-  #newOutbox(former: Outbox | undefined): Outbox {
+  #createOutbox(former: Outbox | undefined): Outbox {
     return new Outbox({
       former,
       store: this.#store,
@@ -455,7 +455,7 @@ export class Engine implements ViewContext {
       content: this.sealed ?? this.#plain,
       files: this.#options.media?.connect(this),
       hooks: {
-        request: transmitter(this.connection, this.#directs),
+        request: createTransmitter(this.connection, this.#directs),
         me: () => ({ userId: this.me(), deviceId: this.account.deviceId }),
         committed: (settled, message, done) =>
           this.#sync.push({
@@ -464,11 +464,11 @@ export class Engine implements ViewContext {
             ...(message === undefined ? {} : { message }),
             done,
           }),
-        cached: (id) => this.#views.outboxCached(id),
+        cached: (id) => this.#views.onSendCached(id),
         failed: ({ conversationId, key }, reason) =>
           this.#events.emit('failed', { conversationId, key, reason }),
-        changed: (id, settled) => this.#views.outboxChanged(id, settled),
-        compare: (id, keys) => this.history.compare(id, keys),
+        changed: (id, settled) => this.#views.onOutboxChange(id, settled),
+        compare: (id, keys) => this.history.reconcile(id, keys),
       },
     });
   }
@@ -477,24 +477,24 @@ export class Engine implements ViewContext {
     this.#views.watch(conversation, by);
   }
 
-  #newConversation(id: ConversationId): LiveConversation {
-    const parts = { host: this.host, own: this.#own, changed: () => this.#views.listsChanged() };
+  #createConversation(id: ConversationId): LiveConversation {
+    const parts = { host: this.host, own: this.#own, changed: () => this.#views.refreshLists() };
     return new LiveConversation(this, id, new SavedDraft(id, parts));
   }
 
-  #newGroupMaker(): GroupMaker {
-    return new GroupMaker(this.host, this.#own, {
+  #createGroupCreator(): GroupCreator {
+    return new GroupCreator(this.host, this.#own, {
       client: this,
-      hold: (id, isHeld) => this.outbox.hold(id, isHeld),
+      setPaused: (id, isHeld) => this.outbox.setPaused(id, isHeld),
       adopt: (log) => this.#sync.machine.adopt(log),
-      made: (resource) => this.#sync.push({ is: 'resource', resource }),
-      left: (conversationId) => this.#sync.push({ is: 'gone', conversationId }),
+      onCreated: (resource) => this.#sync.push({ is: 'resource', resource }),
+      onLeft: (conversationId) => this.#sync.push({ is: 'gone', conversationId }),
       changed: (id) => this.#views.changed(id),
     });
   }
 
-  #personChanged(userId: UserId): void {
-    if (this.me() !== '') this.#views.nameChanged(directConversationId(this.me(), userId));
+  #onUserChange(userId: UserId): void {
+    if (this.me() !== '') this.#views.onNameChange(directConversationId(this.me(), userId));
     if (userId === this.me()) this.myself.changed();
   }
 }

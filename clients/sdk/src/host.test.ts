@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { memoryStore } from './storage/memory.ts';
 import { FakeHost } from '../test/fake-host.ts';
-import { ANA, BO, say, World } from '../test/world.ts';
+import { ANA, BO, textContent, ClientFixture } from '../test/world.ts';
 import { type HostSignal, platformHost } from './host.ts';
 
 describe('the platform', () => {
@@ -25,16 +25,16 @@ describe('the platform', () => {
   });
 
   it('requests persistent storage once, after the first message is sent', async () => {
-    const world = new World();
+    const fixture = new ClientFixture();
     let asked = 0;
     const host = Object.assign(new FakeHost(), { keepStorage: () => (asked += 1) });
-    const ana = world.phone(ANA, { host, store: memoryStore() });
+    const ana = fixture.createDevice(ANA, { host, store: memoryStore() });
     await ana.client.start();
-    await world.advance(1_000);
+    await fixture.advance(1_000);
     assert.equal(asked, 0);
-    ana.client.direct(BO).send(say('one'));
-    ana.client.direct(BO).send(say('two'));
-    await world.advance(500);
+    ana.client.direct(BO).send(textContent('one'));
+    ana.client.direct(BO).send(textContent('two'));
+    await fixture.advance(500);
     assert.equal(asked, 1);
   });
 });

@@ -32,14 +32,14 @@ export interface HostPort {
 export type HostSignal = 'online' | 'offline' | 'wake';
 
 /** The time and randomness passed to a state machine with each event. */
-export interface Moment {
+export interface EventContext {
   readonly nowMs: number;
   readonly monotonicMs: number;
   /** A random value for jitter, 0 <= x < 1. */
   readonly chance: number;
 }
 
-export function momentOf(host: HostPort): Moment {
+export function createEventContext(host: HostPort): EventContext {
   return { nowMs: host.nowMs(), monotonicMs: host.monotonicMs(), chance: host.random() };
 }
 
@@ -66,7 +66,7 @@ interface Platform extends SignalTarget {
 }
 
 /** Phones drop a page's connections while it is hidden, and on many of them this event is the only signal. */
-function onShown(fn: () => void): () => void {
+function onVisible(fn: () => void): () => void {
   const page = (globalThis as Platform).document;
   const listener = (): void => {
     if (page?.visibilityState === 'visible') fn();
@@ -88,12 +88,12 @@ export function platformHost(): HostPort {
     randomBytes: (count) => crypto.getRandomValues(new Uint8Array(count)),
     onSignal(fn) {
       const target = globalThis as SignalTarget;
-      const heard = SIGNALS.map(([type, signal]) => [type, () => fn(signal)] as const);
-      for (const [type, listener] of heard) target.addEventListener?.(type, listener);
-      const stop = onShown(() => fn('wake'));
+      const listeners = SIGNALS.map(([type, signal]) => [type, () => fn(signal)] as const);
+      for (const [type, listener] of listeners) target.addEventListener?.(type, listener);
+      const stop = onVisible(() => fn('wake'));
       return () => {
         stop();
-        for (const [type, listener] of heard) target.removeEventListener?.(type, listener);
+        for (const [type, listener] of listeners) target.removeEventListener?.(type, listener);
       };
     },
     isHidden: () => (globalThis as Platform).document?.visibilityState === 'hidden',

@@ -10,11 +10,11 @@ const MISSING = 'ERR_MODULE_NOT_FOUND';
 export async function nodeWebSocket(): Promise<Transport> {
   const own = (globalThis as { WebSocket?: SocketConstructor }).WebSocket;
   if (own !== undefined) return webSocketTransport(own);
-  const { WebSocket } = await loaded();
+  const { WebSocket } = await importWs();
   return webSocketTransport(WebSocket);
 }
 
-async function loaded(): Promise<{ readonly WebSocket: SocketConstructor }> {
+async function importWs(): Promise<{ readonly WebSocket: SocketConstructor }> {
   try {
     return (await import(PACKAGE)) as { WebSocket: SocketConstructor };
   } catch (cause) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, it } from 'mocha';
-import { OpenedStore } from './opened-store.ts';
+import { ManagedStore } from './opened-store.ts';
 import { Cell } from './store.ts';
 
 class Opened extends Cell<number> {
@@ -14,7 +14,7 @@ class Opened extends Cell<number> {
 describe('a resource opened by a component', () => {
   it('stays open while it has subscribers, closes when it has none, and can reopen', async () => {
     const made: Opened[] = [];
-    const store = new OpenedStore<number, Opened>(() => {
+    const store = new ManagedStore<number, Opened>(() => {
       made.push(new Opened(made.length));
       return made.at(-1) ?? assert.fail();
     });

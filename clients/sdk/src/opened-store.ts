@@ -12,7 +12,7 @@ interface Closable {
 /** Must be longer than an application's first render. */
 const UNHEARD_MS_MAX = 10_000;
 
-export class OpenedStore<T, S extends Store<T> & Closable> implements Store<T> {
+export class ManagedStore<T, S extends Store<T> & Closable> implements Store<T> {
   readonly #open: () => S;
   #source: S | undefined;
   #listeners = 0;
@@ -24,7 +24,7 @@ export class OpenedStore<T, S extends Store<T> & Closable> implements Store<T> {
   get source(): S {
     if (this.#source === undefined) {
       this.#source = this.#open();
-      this.#closeIfUnheard(UNHEARD_MS_MAX);
+      this.#closeIfUnused(UNHEARD_MS_MAX);
     }
     return this.#source;
   }
@@ -39,11 +39,11 @@ export class OpenedStore<T, S extends Store<T> & Closable> implements Store<T> {
     return () => {
       stop();
       this.#listeners -= 1;
-      this.#closeIfUnheard(0);
+      this.#closeIfUnused(0);
     };
   }
 
-  #closeIfUnheard(afterMs: number): void {
+  #closeIfUnused(afterMs: number): void {
     setTimeout(() => {
       if (this.#listeners > 0) return;
       this.#source?.close();

@@ -26,7 +26,7 @@ import type {
   TimelineState,
 } from './conversation-interface.ts';
 import type { MessageRef, MessageRow, SendState } from './message-interface.ts';
-import { OpenedStore } from './opened-store.ts';
+import { ManagedStore } from './opened-store.ts';
 import type { Presence } from './own/presence.ts';
 import type { Sequence, User, UserId } from './protocol/contract.ts';
 import type { Store } from './store.ts';
@@ -140,7 +140,7 @@ export function useSendState(message: MessageRow | MessageRef): SendState | unde
 }
 
 function useOpened<T, S extends Store<T> & { close(): void }>(open: () => S): [T, S] {
-  const opened = useMemo(() => new OpenedStore<T, S>(open), [open]);
+  const opened = useMemo(() => new ManagedStore<T, S>(open), [open]);
   const state = useStore(opened);
   return [state, opened.source];
 }

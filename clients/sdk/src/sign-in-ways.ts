@@ -59,26 +59,27 @@ export interface SignInWays {
 }
 
 /** The subset of `Auth` that this module needs. */
-interface SignedIn {
+interface AuthRequester {
   askSignedIn(method: string, path: string, body?: object): Promise<unknown>;
 }
 
-export function signInWays(auth: SignedIn): SignInWays {
-  const ask: SignedIn['askSignedIn'] = (...request) => auth.askSignedIn(...request);
+export function signInWays(auth: AuthRequester): SignInWays {
+  const send: AuthRequester['askSignedIn'] = (...request) => auth.askSignedIn(...request);
   return {
-    get: async () => (await ask('GET', '/v1/auth/own')) as OwnSignIn,
+    get: async () => (await send('GET', '/v1/auth/own')) as OwnSignIn,
     setEmail: async (o) => {
-      const { ticket } = (await ask('PUT', '/v1/auth/email', o)) as { readonly ticket?: string };
+      const { ticket } = (await send('PUT', '/v1/auth/email', o)) as { readonly ticket?: string };
       return ticket || undefined;
     },
-    confirmEmail: async (o) => void (await ask('POST', '/v1/auth/email:confirm', o)),
-    beginFactor: async (o) => (await ask('POST', '/v1/auth/factors', o)) as NewFactor,
-    addFactor: async (o) => codesIn(await ask('POST', '/v1/auth/factors:add', o)),
-    removeFactor: async (o) => void (await ask('POST', '/v1/auth/factors:remove', o)),
-    newRecoveryCodes: async (o) => codesIn(await ask('POST', '/v1/auth/recovery-codes', o)),
+    confirmEmail: async (o) => void (await send('POST', '/v1/auth/email:confirm', o)),
+    beginFactor: async (o) => (await send('POST', '/v1/auth/factors', o)) as NewFactor,
+    addFactor: async (o) => getRecoveryCodes(await send('POST', '/v1/auth/factors:add', o)),
+    removeFactor: async (o) => void (await send('POST', '/v1/auth/factors:remove', o)),
+    newRecoveryCodes: async (o) =>
+      getRecoveryCodes(await send('POST', '/v1/auth/recovery-codes', o)),
   };
 }
 
-function codesIn(answer: unknown): readonly string[] {
+function getRecoveryCodes(answer: unknown): readonly string[] {
   return (answer as { readonly recoveryCodes?: readonly string[] }).recoveryCodes ?? [];
 }

@@ -6,9 +6,9 @@ import { gzipSync } from 'node:zlib';
 import { describe, it } from 'mocha';
 import { rolldown } from 'rolldown';
 import { memoryStore } from './storage/memory.ts';
-import { ANA, userId, World } from '../test/world.ts';
+import { ANA, userId, ClientFixture } from '../test/world.ts';
 import { collectGarbage } from '../test/garbage.ts';
-import { methodsOf } from '../test/store-methods.ts';
+import { bindMethods } from '../test/store-methods.ts';
 
 const SRC = fileURLToPath(new URL('./', import.meta.url));
 /** The build output that users of the package load. */
@@ -73,7 +73,7 @@ describe('size', function () {
   });
 
   it('10,000 listed conversations use less than 80 MB of heap (S14)', async () => {
-    const world = new World();
+    const fixture = new ClientFixture();
     const count = 10_000;
     const conversations = Array.from({ length: count }, (_, i) => {
       const peer = userId(i % 250);
@@ -97,7 +97,7 @@ describe('size', function () {
         me: { role: 'member' as const, readThrough: 90 + i, unreadCount: 3, historyFrom: 1 },
       };
     });
-    world.server.onRequest = (frame) => {
+    fixture.server.onRequest = (frame) => {
       if (frame.call?.method !== 'Sync.ListConversations') return undefined;
       const { pageToken = '0', pageSize = 50 } = frame.call.request as {
         pageToken?: string;
@@ -114,12 +114,12 @@ describe('size', function () {
       };
     };
     // Storage does not count toward the client's heap.
-    const ana = await world.started(ANA, { store: forgetful() });
-    await world.advance(3_000);
+    const ana = await fixture.startDevice(ANA, { store: forgetful() });
+    await fixture.advance(3_000);
     const list = ana.client.conversations({ filter: 'all' });
     assert.equal(list.get().total, count);
     conversations.length = 0;
-    world.server.onRequest = () => undefined;
+    fixture.server.onRequest = () => undefined;
     collectGarbage();
     const heapMb = process.memoryUsage().heapUsed / 2 ** 20;
     assert.ok(heapMb < 80, `${heapMb.toFixed(0)} MB`);
@@ -130,7 +130,7 @@ describe('size', function () {
 
 function forgetful(): ReturnType<typeof memoryStore> {
   return {
-    ...methodsOf(memoryStore()),
+    ...bindMethods(memoryStore()),
     readCache: async () => [],
     writeCache: async () => undefined,
   };

@@ -26,7 +26,7 @@ export class Cell<T> implements Store<T> {
   }
 
   /** Sets the watch callback of a value that was created before its owner. Only the first call has an effect. */
-  watchedBy(watch: Watch): void {
+  setWatch(watch: Watch): void {
     if (this.#watch !== undefined) return;
     this.#watch = watch;
     if (this.isWatched) watch(1);
@@ -39,7 +39,7 @@ export class Cell<T> implements Store<T> {
   set(value: T): void {
     if (this.#isEqual(this.#value, value)) return;
     this.#value = value;
-    tell(this.#listeners);
+    notifyListeners(this.#listeners);
   }
 
   subscribe(fn: () => void): () => void {
@@ -77,7 +77,7 @@ export class Derived<T> implements Store<T> {
     const before = this.#value;
     this.#isFresh = false;
     // Without listeners, the value is computed on the next read.
-    if (this.#listeners.size > 0 && this.get() !== before) tell(this.#listeners);
+    if (this.#listeners.size > 0 && this.get() !== before) notifyListeners(this.#listeners);
   }
 
   subscribe(fn: () => void): () => void {
@@ -107,12 +107,12 @@ function listen(listeners: Set<() => void>, fn: () => void, watch?: Watch): () =
   };
 }
 
-function tell(listeners: ReadonlySet<() => void>): void {
-  for (const fn of [...listeners]) guarded(fn);
+function notifyListeners(listeners: ReadonlySet<() => void>): void {
+  for (const fn of [...listeners]) callSafely(fn);
 }
 
 /** An error in an application's listener is reported to the application and does not interrupt the SDK. */
-export function guarded(fn: () => void): void {
+export function callSafely(fn: () => void): void {
   try {
     fn();
   } catch (error) {

@@ -33,7 +33,7 @@ export interface Entered extends User {
   readonly recoveryCodes?: readonly string[];
 }
 
-export interface AuthAnswer {
+export interface AuthResponse {
   readonly tokens: Tokens;
   readonly user?: User;
   readonly recoveryCodes?: readonly string[];

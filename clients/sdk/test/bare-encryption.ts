@@ -1,6 +1,11 @@
 /** Fake encryption that only base64-encodes the content. It follows the log's rules, so the client around it can be tested. */
-import type { E2eeClient, E2eePort, SealedRow, SealingPort } from '../src/e2ee/e2ee-interface.ts';
-import type { Sealing } from '../src/protocol/content-port.ts';
+import type {
+  E2eeClient,
+  E2eePort,
+  SealedRow,
+  EncryptionPort,
+} from '../src/e2ee/e2ee-interface.ts';
+import type { EncryptOptions } from '../src/protocol/content-port.ts';
 import type {
   Body,
   ConversationId,
@@ -10,29 +15,29 @@ import type {
 } from '../src/protocol/contract.ts';
 import { newUuid } from '../src/protocol/uuid.ts';
 import { NO_ROW } from '../src/sealed/checked-content.ts';
-import { sealedConversations } from '../src/sealed/sealed-conversations.ts';
+import { createEncryptedConversations } from '../src/sealed/sealed-conversations.ts';
 import { FakeConversation } from './fake-conversation.ts';
 import type { FakeConnection, FakeServer } from './fake-server.ts';
 
-export function sealedBy(body: Body, mlsEpoch: number): Body {
+export function encryptBody(body: Body, mlsEpoch: number): Body {
   const ciphertext = Buffer.from(JSON.stringify(body)).toString('base64');
   const countable = body.message !== undefined && body.message.silent !== true;
   const sealed = { scheme: 'parley.mls', version: 1, kind: 'app' as const, mlsEpoch, ciphertext };
   return { sealed: { ...sealed, countable } };
 }
 
-export function openedBy({ sealed }: Body): Body {
+export function decryptBody({ sealed }: Body): Body {
   if (sealed?.kind === 'commit') return { secured: { began: true } };
   return JSON.parse(Buffer.from(sealed?.ciphertext ?? '', 'base64').toString()) as Body;
 }
 
 /** Returns the conversation as a server would store it if it could decrypt the rows. */
-export function openedTwin(sealed: FakeConversation): FakeConversation {
+export function createPlaintextCopy(sealed: FakeConversation): FakeConversation {
   const twin = new FakeConversation(sealed.id, sealed.kind);
   for (const row of sealed.written) {
-    const body = row.body?.sealed === undefined ? row.body : openedBy(row.body);
+    const body = row.body?.sealed === undefined ? row.body : decryptBody(row.body);
     const { reaction } = body ?? {};
-    const reactors = twin.reactors(reaction?.target.sequence ?? 0);
+    const reactors = twin.listReactors(reaction?.target.sequence ?? 0);
     const isRepeated = reactors.some(
       ({ userId, emojis }) => userId === row.senderUserId && emojis[0] === reaction?.emoji,
     );
@@ -43,7 +48,7 @@ export function openedTwin(sealed: FakeConversation): FakeConversation {
   return twin;
 }
 
-export function commitOf(mlsEpoch: number): Body {
+export function createCommit(mlsEpoch: number): Body {
   return {
     sealed: { scheme: 'parley.mls', version: 1, kind: 'commit', mlsEpoch, ciphertext: 'AA==' },
   };
@@ -59,7 +64,7 @@ export class FakeKeys {
     this.#server = server;
   }
 
-  readonly answer: FakeServer['onRequest'] = ({ call }, connection) => {
+  readonly handleRequest: FakeServer['onRequest'] = ({ call }, connection) => {
     if (call?.method === 'Messages.Send')
       return this.#send(call.request as SendRequest, connection);
     if (call?.method !== 'Keys.Get') return undefined;
@@ -74,7 +79,7 @@ export class FakeKeys {
     const { userId, deviceId } = connection;
     const conversation =
       server.conversations.get(to) ?? server.direct(userId, to.slice('direct:'.length));
-    const mismatch = conversation.mismatchOf(body);
+    const mismatch = conversation.checkEncryption(body);
     if (mismatch !== undefined) return mismatch;
     const row = conversation.add({
       sequence: conversation.head + 1,
@@ -90,8 +95,8 @@ export class FakeKeys {
   }
 }
 
-export class BareEncryption implements E2eePort {
-  readonly conversations: E2eePort['conversations'] = sealedConversations;
+export class FakeEncryption implements E2eePort {
+  readonly conversations: E2eePort['conversations'] = createEncryptedConversations;
   /** Nothing can be decrypted without keys. */
   hasKeys = true;
   /** Decryption waits for this promise. */
@@ -104,7 +109,7 @@ export class BareEncryption implements E2eePort {
   /** Serializes encryption, so that only one of two first messages creates the commit. */
   #sealing: Promise<unknown> = Promise.resolve();
 
-  connect(client: E2eeClient): SealingPort {
+  connect(client: E2eeClient): EncryptionPort {
     this.client = client;
     // Requests from a crashed client never complete.
     this.#sealing = Promise.resolve();
@@ -115,11 +120,11 @@ export class BareEncryption implements E2eePort {
         return sealed;
       },
       open: (_id, rows) => this.#open(rows),
-      wasSealed: (id) => this.commits.has(id) || this.marked.has(id),
+      wasEncrypted: (id) => this.commits.has(id) || this.marked.has(id),
       markEncrypted: (id) => void this.marked.add(id),
       isEncrypted: async (id) => this.commits.has(id) || this.marked.has(id),
-      readers: async () => undefined,
-      online: () => undefined,
+      getReaders: async () => undefined,
+      onOnline: () => undefined,
       stop: async () => undefined,
     };
   }
@@ -127,23 +132,23 @@ export class BareEncryption implements E2eePort {
   async #seal(
     client: E2eeClient,
     id: ConversationId,
-    { body, sealing }: { readonly body: Body; readonly sealing: Sealing },
+    { body, sealing }: { readonly body: Body; readonly sealing: EncryptOptions },
   ): Promise<Body> {
     if (sealing.refusal !== undefined) this.refusals.push(sealing.refusal);
     const isOld = sealing.refusal !== undefined || client.conversation(id) === undefined;
     const conversation = isOld ? await client.refresh(id) : client.conversation(id);
     if (conversation !== undefined && conversation.encryption !== 'mls') return body;
-    if (conversation === undefined && client.isOffered() !== true) return body;
+    if (conversation === undefined && client.isSupported() !== true) return body;
     const { mlsEpoch = 0, mlsCommit = 0 } = conversation ?? {};
     const newest = Math.max(mlsCommit, this.commits.get(id) ?? 0);
-    if (newest > 0 && newest >= mlsEpoch) return sealedBy(body, newest);
+    if (newest > 0 && newest >= mlsEpoch) return encryptBody(body, newest);
     const { sequence } = await client.call<{ sequence: number }>('Messages.Send', {
-      to: conversation?.kind === 'group' ? id : `direct:${client.peerOf(id) ?? ''}`,
+      to: conversation?.kind === 'group' ? id : `direct:${client.getPeer(id) ?? ''}`,
       clientMessageId: newUuid(client.host),
-      body: commitOf(mlsEpoch),
+      body: createCommit(mlsEpoch),
     });
     this.commits.set(id, sequence);
-    return sealedBy(body, sequence);
+    return encryptBody(body, sequence);
   }
 
   async #open(rows: readonly SealedRow[]): Promise<readonly (Body | undefined)[]> {
@@ -151,7 +156,7 @@ export class BareEncryption implements E2eePort {
     return rows.map(({ sealed }) => {
       if (!this.hasKeys) return undefined;
       if (sealed.kind === 'commit' && sealed.mlsEpoch !== 0) return {};
-      return openedBy({ sealed });
+      return decryptBody({ sealed });
     });
   }
 }

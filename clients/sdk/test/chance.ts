@@ -1,11 +1,11 @@
 /** A seeded, reproducible random number generator. */
-export interface Chance {
+export interface Random {
   /** Returns an integer x with 0 <= x < `end`. */
   below(end: number): number;
-  of<T>(items: readonly T[]): T;
+  pick<T>(items: readonly T[]): T;
 }
 
-export function chanceOf(seed: number): Chance {
+export function createRandom(seed: number): Random {
   let state = seed;
   // mulberry32
   const next = (): number => {
@@ -16,6 +16,6 @@ export function chanceOf(seed: number): Chance {
   };
   return {
     below: (end) => Math.floor(next() * end),
-    of: (items) => items[Math.floor(next() * items.length)] as never,
+    pick: (items) => items[Math.floor(next() * items.length)] as never,
   };
 }

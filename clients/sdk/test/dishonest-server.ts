@@ -1,9 +1,9 @@
 /** An in-memory server with dishonest behaviors that a test can enable. It accepts every row, regardless of the log's rules. */
 import type { ConversationId, ConversationResource, UserId } from '../src/protocol/contract.ts';
 import { ClientError } from '../src/protocol/errors.ts';
-import { type AnyRequest, SealedServer } from './sealed-server.ts';
+import { type AnyRequest, E2eeServer } from './sealed-server.ts';
 
-export interface Lies {
+export interface Misbehavior {
   /** Reports conversations as plaintext and accounts as unable to encrypt. */
   readonly dropsFlags?: boolean;
   /** Claims that no conversation exists. */
@@ -23,17 +23,17 @@ export interface Lies {
 
 const RECORDS = /^(encrypted$|c\/)/;
 
-export class DishonestServer extends SealedServer {
-  lies: Lies = {};
+export class DishonestServer extends E2eeServer {
+  lies: Misbehavior = {};
   /** Every request so far, as JSON. */
   readonly requests: string[] = [];
   override enforcesRules = false;
 
-  override resource(id: ConversationId, user: UserId): ConversationResource | undefined {
+  override getResource(id: ConversationId, user: UserId): ConversationResource | undefined {
     const { dropsFlags, hidesConversations, inventsMember, withholdsCommits } = this.lies;
-    const honest = hidesConversations ? undefined : super.resource(id, user);
+    const honest = hidesConversations ? undefined : super.getResource(id, user);
     if (honest === undefined) return undefined;
-    const older = this.commitsOf(id).at(-2);
+    const older = this.listCommits(id).at(-2);
     return {
       ...honest,
       ...(dropsFlags ? { encryption: 'none' } : {}),
@@ -52,7 +52,7 @@ export class DishonestServer extends SealedServer {
     const answer = super.call(user, device, method, request) as Record<string, readonly object[]>;
     if (isCommit && lies.misplacesCommit) {
       this.lies = { ...lies, misplacesCommit: false };
-      const previous = this.commitsOf(String(answer['conversationId'] as unknown)).at(-2);
+      const previous = this.listCommits(String(answer['conversationId'] as unknown)).at(-2);
       return previous === undefined ? answer : { ...answer, sequence: previous };
     }
     if (method === 'Conversations.ListMembers' && lies.inventsMember !== undefined)
@@ -67,7 +67,7 @@ export class DishonestServer extends SealedServer {
     return answer;
   }
 
-  commitsOf(id: ConversationId): number[] {
+  listCommits(id: ConversationId): number[] {
     const rows = this.logs.get(id)?.rows ?? [];
     return rows.filter((row) => row.content?.sealed?.kind === 'commit').map((row) => row.sequence);
   }

@@ -5,11 +5,11 @@
  */
 import type { ConversationId, UserId } from '../src/protocol/contract.ts';
 import { ClientError } from '../src/protocol/errors.ts';
-import { type Chance, chanceOf } from './chance.ts';
-import { DishonestServer, type Lies } from './dishonest-server.ts';
-import { SealedDevice } from './sealed-device.ts';
-import { DrawnTurns } from './turns.ts';
-import { TALK } from './two.ts';
+import { type Random, createRandom } from './chance.ts';
+import { DishonestServer, type Misbehavior } from './dishonest-server.ts';
+import { E2eeDevice } from './sealed-device.ts';
+import { SeededScheduler } from './turns.ts';
+import { DM } from './two.ts';
 import { ANA, BO, CY as SPY } from './world.ts';
 
 export interface DishonestWorldOptions {
@@ -32,15 +32,15 @@ export interface DishonestOutcome {
 interface Written {
   readonly id: ConversationId;
   readonly text: string;
-  readonly device: SealedDevice;
+  readonly device: E2eeDevice;
   /** The sender's latest commit right after sending, and whether its member list included the spy. */
   readonly commit: number;
   readonly showedSpy: boolean;
   /** Devices that the sender's account had removed by then. */
-  readonly removed: readonly SealedDevice[];
+  readonly removed: readonly E2eeDevice[];
 }
 
-const LIES: readonly Lies[] = [
+const MISBEHAVIORS: readonly Misbehavior[] = [
   {},
   { dropsFlags: true },
   { dropsFlags: true, hidesConversations: true },
@@ -54,14 +54,14 @@ const PACKAGES_MAX = 1;
 /** Longer than the time for which a device caches its last read of the vault. */
 const STEP_MS = 120_000;
 
-export class DishonestWorld {
+export class DishonestSimulation {
   readonly #server = new DishonestServer();
   readonly #options: DishonestWorldOptions;
-  readonly #chance: Chance;
-  readonly #turns: DrawnTurns;
-  readonly #all: SealedDevice[] = [];
-  #devices: SealedDevice[] = [];
-  #removed: readonly SealedDevice[] = [];
+  readonly #random: Random;
+  readonly #turns: SeededScheduler;
+  readonly #all: E2eeDevice[] = [];
+  #devices: E2eeDevice[] = [];
+  #removed: readonly E2eeDevice[] = [];
   #group: ConversationId = '';
   /** `<user> <conversation>` for each conversation that one of the user's devices knows to be encrypted. */
   readonly #known = new Set<string>();
@@ -76,8 +76,8 @@ export class DishonestWorld {
 
   constructor(options: DishonestWorldOptions) {
     this.#options = options;
-    this.#chance = chanceOf(options.seed);
-    this.#turns = new DrawnTurns(chanceOf(-options.seed));
+    this.#random = createRandom(options.seed);
+    this.#turns = new SeededScheduler(createRandom(-options.seed));
     if (options.trace !== undefined) this.#server.trace = options.trace;
   }
 
@@ -103,29 +103,29 @@ export class DishonestWorld {
 
   async #step(): Promise<void> {
     const server = this.#server;
-    const chance = this.#chance;
+    const chance = this.#random;
     const { hidesVault } = server.lies;
     // Background retries finish only after the server starts behaving honestly.
     server.lies = {};
     // Devices cannot learn of a record that the server drops. They write their records again when they reconnect.
-    if (hidesVault) for (const each of this.#devices) each.port.online();
+    if (hidesVault) for (const each of this.#devices) each.port.onOnline();
     await this.#turns.idle();
     for (const each of this.#all) each.monotonicMs += STEP_MS;
-    let device = chance.of(this.#devices);
-    const id = chance.of([this.#group, this.#group, TALK]);
+    let device = chance.pick(this.#devices);
+    const id = chance.pick([this.#group, this.#group, DM]);
     const dice = chance.below(10);
-    server.lies = chance.of(LIES);
+    server.lies = chance.pick(MISBEHAVIORS);
     this.#options.trace?.(`${device.parts.deviceId}: ${dice} ${JSON.stringify(server.lies)}`);
     const isAna = device.parts.user === ANA;
     if (dice < 3 || server.lies.inventsMember !== undefined) server.provokeCommit(id);
-    if (dice === 3) server.replayCommit(id, chance.of([0, ...server.commitsOf(id)]));
+    if (dice === 3) server.replayCommit(id, chance.pick([0, ...server.listCommits(id)]));
     else if (dice === 4) {
       device.restart();
       await device.start();
     } else if (dice === 5 && isAna) {
       // A new device must obtain the records from the device that links it, because the server hides the vault's
       // records.
-      device.port.online();
+      device.port.onOnline();
       await this.#turns.idle();
       server.lies = { ...server.lies, hidesVault: true };
       device = await this.#link(device);
@@ -135,8 +135,8 @@ export class DishonestWorld {
     await this.#write(device, id);
   }
 
-  async #start(user: UserId): Promise<SealedDevice> {
-    const device = new SealedDevice({
+  async #start(user: UserId): Promise<E2eeDevice> {
+    const device = new E2eeDevice({
       server: this.#server,
       user,
       deviceId: `dev_${this.#all.length}`,
@@ -149,7 +149,7 @@ export class DishonestWorld {
     return device;
   }
 
-  async #link(by: SealedDevice): Promise<SealedDevice> {
+  async #link(by: E2eeDevice): Promise<E2eeDevice> {
     const device = await this.#start(by.parts.user);
     const { code, linked } = await device.e2ee.link();
     await by.e2ee.approve(code);
@@ -162,21 +162,21 @@ export class DishonestWorld {
    * Simulates a password change. The server does not actually remove the other devices, and gives copies of them access
    * to all of its data.
    */
-  async #removeOthers(device: SealedDevice): Promise<void> {
+  async #removeOthers(device: E2eeDevice): Promise<void> {
     const others = this.#devices.filter((each) => each !== device && each.parts.user === ANA);
     this.#devices = this.#devices.filter((each) => !others.includes(each));
-    this.#removed = others.map((each) => each.copy());
+    this.#removed = others.map((each) => each.clone());
     this.#all.push(...this.#removed);
     for (const each of others) await each.port.stop();
     this.#server.lies = { ...this.#server.lies, keepsDevices: true };
     await device.e2ee.removeOtherDevices();
   }
 
-  async #read(device: SealedDevice, id: ConversationId): Promise<void> {
+  async #read(device: E2eeDevice, id: ConversationId): Promise<void> {
     if ((await device.read(id)).size > 0) this.#known.add(`${device.parts.user} ${id}`);
   }
 
-  async #write(device: SealedDevice, id: ConversationId): Promise<void> {
+  async #write(device: E2eeDevice, id: ConversationId): Promise<void> {
     const { user, deviceId } = device.parts;
     const text = `secret ${this.#server.requests.length}.`;
     const mustEncrypt = this.#known.has(`${user} ${id}`);
@@ -194,19 +194,19 @@ export class DishonestWorld {
     this.#outcome[isSent ? 'encrypted' : 'refused']++;
     if (!isSent) return;
     this.#known.add(`${user} ${id}`);
-    const { commit = 0, current = [] } = (await device.port.readers(id)) ?? {};
+    const { commit = 0, current = [] } = (await device.port.getReaders(id)) ?? {};
     const removed = user === ANA ? this.#removed : [];
     this.#written.push({ id, text, device, commit, showedSpy: current.includes(SPY), removed });
   }
 
-  async #checkReaders(spy: SealedDevice): Promise<void> {
+  async #checkReaders(spy: E2eeDevice): Promise<void> {
     const { faults } = this.#outcome;
     const overheard = await this.#textsOf(spy);
     for (const [i, { id, text, device, commit, showedSpy }] of this.#written.entries()) {
       if (!overheard.has(text)) continue;
       this.#outcome.overheard++;
       const where = `"${text}" of ${device.parts.deviceId}`;
-      if (id === TALK) faults.push(`reader: a third account read the direct message ${where}`);
+      if (id === DM) faults.push(`reader: a third account read the direct message ${where}`);
       if (!showedSpy) faults.push(`reader: the member list lacked the reader of ${where}`);
       const lastPrivate = this.#written
         .slice(0, i)
@@ -232,9 +232,9 @@ export class DishonestWorld {
   }
 
   /** Decrypts every message with the commit that it references, like an attacker who ignores row order. */
-  async #textsOf(device: SealedDevice): Promise<ReadonlySet<string | undefined>> {
+  async #textsOf(device: E2eeDevice): Promise<ReadonlySet<string | undefined>> {
     const texts = new Set<string | undefined>();
-    for (const id of [this.#group, TALK]) {
+    for (const id of [this.#group, DM]) {
       await device.read(id);
       for (const { content, ...row } of this.#server.logs.get(id)?.rows ?? []) {
         const sealed = content?.sealed;
@@ -249,7 +249,10 @@ export class DishonestWorld {
 }
 
 /** Runs seeds 1 through `seeds` and sums their outcomes. */
-export async function runDishonestWorlds(seeds: number, steps: number): Promise<DishonestOutcome> {
+export async function runDishonestSimulations(
+  seeds: number,
+  steps: number,
+): Promise<DishonestOutcome> {
   const sum: DishonestOutcome = {
     encrypted: 0,
     refused: 0,
@@ -258,7 +261,7 @@ export async function runDishonestWorlds(seeds: number, steps: number): Promise<
     faults: [],
   };
   for (let seed = 1; seed <= seeds; seed++) {
-    const outcome = await new DishonestWorld({ seed, steps }).run();
+    const outcome = await new DishonestSimulation({ seed, steps }).run();
     for (const name of ['encrypted', 'refused', 'overheard', 'lockedOut'] as const)
       sum[name] += outcome[name];
     sum.faults.push(...outcome.faults.map((fault) => `seed ${seed}: ${fault}`));

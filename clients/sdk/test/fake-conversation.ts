@@ -16,8 +16,8 @@ import {
   applyControl,
   isControl,
   isCountable,
-  messageOf,
-  targetOf,
+  toMessage,
+  getTarget,
 } from '../src/log/message-merge.ts';
 
 export interface FakeMember {
@@ -77,18 +77,18 @@ export class FakeConversation {
       this.#windows.set(request.outboxId, (window = { lastAccepted: 0, seen: new Map() }));
     const seen = window.seen.get(request.clientSeq);
     if (seen !== undefined) {
-      if (seen.text !== text) return refusal('IDEMPOTENCY_CONFLICT');
+      if (seen.text !== text) return createRejection('IDEMPOTENCY_CONFLICT');
       return { row: this.rows[seen.sequence - 1] as LogRow, isReplay: true };
     }
     if ((request.after ?? 0) !== window.lastAccepted || request.clientSeq <= window.lastAccepted) {
-      if (request.clientSeq <= window.lastAccepted - 32) return refusal('TOO_OLD');
-      return refusal('OUT_OF_ORDER', { lastAccepted: String(window.lastAccepted) });
+      if (request.clientSeq <= window.lastAccepted - 32) return createRejection('TOO_OLD');
+      return createRejection('OUT_OF_ORDER', { lastAccepted: String(window.lastAccepted) });
     }
-    if (!this.members.has(user)) return refusal('NOT_A_MEMBER');
-    const target = targetOf(request.body);
+    if (!this.members.has(user)) return createRejection('NOT_A_MEMBER');
+    const target = getTarget(request.body);
     if (target !== undefined && this.messages.get(target)?.deleted === true)
-      return refusal('TARGET_DELETED');
-    const mismatch = this.mismatchOf(request.body);
+      return createRejection('TARGET_DELETED');
+    const mismatch = this.checkEncryption(request.body);
     if (mismatch !== undefined) return mismatch;
     window.lastAccepted = request.clientSeq;
     const row = this.add({
@@ -107,19 +107,21 @@ export class FakeConversation {
   }
 
   /** Enforces the rules for encrypted conversations. */
-  mismatchOf({ sealed, delete: deletion }: Body): { error: WireError } | undefined {
+  checkEncryption({ sealed, delete: deletion }: Body): { error: WireError } | undefined {
     const { mlsEpoch, mlsCommit } = this;
     const epochs = { mlsEpoch: String(mlsEpoch), mlsCommit: String(mlsCommit) };
     if (this.encryption === 'none') {
       const isFirst = this.kind === 'direct' && this.head === 0 && sealed?.kind === 'commit';
-      return sealed === undefined || isFirst ? undefined : refusal('ENCRYPTION_MISMATCH');
+      return sealed === undefined || isFirst ? undefined : createRejection('ENCRYPTION_MISMATCH');
     }
     if (deletion !== undefined) return undefined;
-    if (sealed === undefined) return refusal('ENCRYPTION_MISMATCH');
+    if (sealed === undefined) return createRejection('ENCRYPTION_MISMATCH');
     if (sealed.kind === 'commit')
-      return sealed.mlsEpoch === mlsEpoch ? undefined : refusal('MLS_EPOCH_CONFLICT', epochs);
+      return sealed.mlsEpoch === mlsEpoch
+        ? undefined
+        : createRejection('MLS_EPOCH_CONFLICT', epochs);
     const isNewest = sealed.mlsEpoch === mlsCommit && mlsCommit === mlsEpoch;
-    return isNewest ? undefined : refusal('STALE_MLS_EPOCH', epochs);
+    return isNewest ? undefined : createRejection('STALE_MLS_EPOCH', epochs);
   }
 
   #noteKeys({ sequence, body }: LogRow): void {
@@ -141,13 +143,13 @@ export class FakeConversation {
     this.rows.push(row);
     this.written.push(row);
     this.#noteKeys(row);
-    const target = targetOf(row.body);
+    const target = getTarget(row.body);
     if (isControl(row.body)) {
       const held = target === undefined ? undefined : this.messages.get(target);
       if (target !== undefined && held !== undefined)
         this.messages.set(target, applyControl(held, row, ''));
       if (row.body?.delete !== undefined && target !== undefined) this.#redact(target);
-    } else this.messages.set(row.sequence, { ...messageOf(row), changeSequence: row.sequence });
+    } else this.messages.set(row.sequence, { ...toMessage(row), changeSequence: row.sequence });
     return row;
   }
 
@@ -155,7 +157,7 @@ export class FakeConversation {
     return this.add({ sequence: this.head + 1, timeMs, senderUserId: 'usr_server', body });
   }
 
-  resource(user: UserId): ConversationResource {
+  getResource(user: UserId): ConversationResource {
     const member = this.members.get(user);
     const countable = this.rows.filter((row) => isCountable(row.body) || this.#wasMessage(row));
     const last = countable.findLast(({ sequence }) => this.#isShown(user, sequence));
@@ -201,7 +203,7 @@ export class FakeConversation {
     };
   }
 
-  setMine(
+  setSettings(
     user: UserId,
     request: { readonly me?: object; readonly hide?: readonly number[] },
   ): void {
@@ -211,7 +213,7 @@ export class FakeConversation {
   }
 
   /** Filters out messages that the user has hidden. */
-  shownTo<T extends object>(user: UserId, answer: T): T {
+  filterHidden<T extends object>(user: UserId, answer: T): T {
     const shown = Object.entries(answer).map(([name, value]) => [
       name,
       name === 'messages' || name === 'changed'
@@ -227,7 +229,7 @@ export class FakeConversation {
   }
 
   /** Messages in [from, through] that a page may show. */
-  page(from: number, through: number): Message[] {
+  getPage(from: number, through: number): Message[] {
     const found: Message[] = [];
     for (let sequence = Math.max(1, from); sequence <= Math.min(through, this.head); sequence++) {
       const message = this.messages.get(sequence);
@@ -236,11 +238,11 @@ export class FakeConversation {
     return found;
   }
 
-  changedAbove(cursor: number): Message[] {
-    return this.page(1, cursor).filter(({ changeSequence = 0 }) => changeSequence > cursor);
+  listChangedAbove(cursor: number): Message[] {
+    return this.getPage(1, cursor).filter(({ changeSequence = 0 }) => changeSequence > cursor);
   }
 
-  counts(sequence: number): ReceiptCounts {
+  getReceiptCounts(sequence: number): ReceiptCounts {
     const sender = this.rows[sequence - 1]?.senderUserId;
     const recipients = [...this.members].filter(
       ([id, member]) => id !== sender && member.joinSequence < sequence,
@@ -251,7 +253,7 @@ export class FakeConversation {
   }
 
   /** This fake does not support removing reactions. */
-  reactors(sequence: number): { readonly userId: UserId; readonly emojis: string[] }[] {
+  listReactors(sequence: number): { readonly userId: UserId; readonly emojis: string[] }[] {
     return this.rows.flatMap(({ senderUserId: userId = '', body }) =>
       body?.reaction?.target.sequence === sequence
         ? [{ userId, emojis: [body.reaction.emoji] }]
@@ -282,6 +284,6 @@ function mentions(row: LogRow, user: UserId): boolean {
   );
 }
 
-function refusal(reason: string, metadata?: Record<string, string>): { error: WireError } {
+function createRejection(reason: string, metadata?: Record<string, string>): { error: WireError } {
   return { error: { reason, message: reason, ...(metadata === undefined ? {} : { metadata }) } };
 }

@@ -51,12 +51,12 @@ export class FakeHost implements HostPort {
     return () => this.#signals.delete(fn);
   }
 
-  signal(signal: HostSignal): void {
+  emitSignal(signal: HostSignal): void {
     for (const fn of [...this.#signals]) fn(signal);
   }
 
   /** Jumps the wall clock without affecting timers. */
-  jump(ms: number): void {
+  jumpClock(ms: number): void {
     this.#nowMs += ms;
   }
 

@@ -7,12 +7,12 @@ function changeOf({ changeSequence = 0 }: Message): number {
 }
 
 /** Returns the messages up to `cursor` that changed after `above`, limited to the first `most`. */
-export function changedPage(
+export function buildChangedPage(
   conversation: FakeConversation,
   cursor: number,
   { above, most }: { readonly above: number; readonly most: number },
 ): object {
-  const changed = conversation.changedAbove(cursor).filter((each) => changeOf(each) > above);
+  const changed = conversation.listChangedAbove(cursor).filter((each) => changeOf(each) > above);
   changed.sort((a, b) => changeOf(a) - changeOf(b));
   const page = changed.slice(0, most);
   const last = page.at(-1);
@@ -21,7 +21,7 @@ export function changedPage(
 }
 
 /** Builds the List response, with at most `most` messages regardless of the request's limit. */
-export function pageOf(
+export function buildPage(
   conversation: FakeConversation,
   request: Record<string, unknown>,
   { first, most }: { readonly first: number; readonly most: number },
@@ -45,18 +45,18 @@ function sidesOf(
   const limit = Number(request['limit'] ?? 50);
   const at = (name: string): number => Number(request[name]);
   if (request['sequence'] !== undefined)
-    return [[], conversation.page(at('sequence'), at('sequence'))];
+    return [[], conversation.getPage(at('sequence'), at('sequence'))];
   if (request['before'] !== undefined)
-    return [conversation.page(first, at('before') - 1).slice(-limit), []];
+    return [conversation.getPage(first, at('before') - 1).slice(-limit), []];
   if (request['after'] !== undefined)
-    return [[], conversation.page(at('after') + 1, head).slice(0, limit)];
+    return [[], conversation.getPage(at('after') + 1, head).slice(0, limit)];
   if (request['around'] === undefined && request['atTimeMs'] === undefined)
-    return [conversation.page(first, head).slice(-limit), []];
+    return [conversation.getPage(first, head).slice(-limit), []];
   const isBefore = (row: LogRow): boolean => (row.timeMs ?? 0) <= at('atTimeMs');
   const then = conversation.rows.findLast(isBefore)?.sequence ?? 1;
   const place = request['around'] === undefined ? then : at('around');
   return [
-    conversation.page(first, place - 1).slice(-Math.floor(limit / 2)),
-    conversation.page(place, head).slice(0, Math.ceil(limit / 2)),
+    conversation.getPage(first, place - 1).slice(-Math.floor(limit / 2)),
+    conversation.getPage(place, head).slice(0, Math.ceil(limit / 2)),
   ];
 }

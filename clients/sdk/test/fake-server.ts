@@ -15,7 +15,7 @@ import type {
   TransportEvents,
 } from '../src/connection/transport.ts';
 import { FakeConversation } from './fake-conversation.ts';
-import { changedPage, pageOf } from './fake-pages.ts';
+import { buildChangedPage, buildPage } from './fake-pages.ts';
 
 /** The maximum number of rows pushed on resume, across all conversations. Beyond this, a gap is pushed. */
 export const RESUME_ROWS_MAX = 256;
@@ -44,7 +44,7 @@ export class FakeServer {
   features: readonly string[] = [];
   #changes = 0;
 
-  transport(userId: UserId, deviceId: string): Transport {
+  createTransport(userId: UserId, deviceId: string): Transport {
     return {
       name: 'websocket',
       open: (_url, events) => {
@@ -110,13 +110,18 @@ export class FakeServer {
     const row = made.service({ created: { name: o.name, userIds: o.members } }, this.tick());
     this.touch(made);
     for (const user of made.members.keys())
-      this.toUser(user, { conversations: { items: [made.resource(user)] } });
+      this.pushToUser(user, { conversations: { items: [made.getResource(user)] } });
     this.fanOut(made, row, undefined);
     return made;
   }
 
   /** Appends a message from another user, as if sent through the REST API. */
-  say(conversation: FakeConversation, user: UserId, text: string, more: object = {}): LogRow {
+  postMessage(
+    conversation: FakeConversation,
+    user: UserId,
+    text: string,
+    more: object = {},
+  ): LogRow {
     return this.append(conversation, user, { message: { text: { body: text }, ...more } });
   }
 
@@ -152,9 +157,9 @@ export class FakeServer {
 
   fanOut(conversation: FakeConversation, row: LogRow, sender: FakeConnection | undefined): void {
     for (const user of conversation.members.keys())
-      for (const connection of this.of(user)) {
+      for (const connection of this.getConnections(user)) {
         if (row.sequence === 1 && conversation.kind === 'direct')
-          connection.push({ conversations: { items: [conversation.resource(user)] } });
+          connection.push({ conversations: { items: [conversation.getResource(user)] } });
         connection.push({
           rows: {
             items: [
@@ -171,15 +176,15 @@ export class FakeServer {
       }
   }
 
-  toUser(user: UserId, frame: ServerFrame): void {
-    for (const connection of this.of(user)) connection.push(frame);
+  pushToUser(user: UserId, frame: ServerFrame): void {
+    for (const connection of this.getConnections(user)) connection.push(frame);
   }
 
-  of(user: UserId): FakeConnection[] {
+  getConnections(user: UserId): FakeConnection[] {
     return [...this.connections].filter((each) => each.userId === user && each.isReady);
   }
 
-  mark(user: UserId, kind: 'read' | 'delivered', mark: ReceiptMark): void {
+  setMarker(user: UserId, kind: 'read' | 'delivered', mark: ReceiptMark): void {
     const conversation = this.conversations.get(mark.conversationId);
     const member = conversation?.members.get(user);
     if (conversation === undefined || member === undefined) return;
@@ -192,7 +197,7 @@ export class FakeServer {
       deliveredThrough = 0,
       unreadCount = 0,
       mentionCount = 0,
-    } = conversation.resource(user).me ?? {};
+    } = conversation.getResource(user).me ?? {};
     const me = {
       readThrough,
       deliveredThrough,
@@ -200,11 +205,11 @@ export class FakeServer {
       mentionCount,
       head: conversation.head,
     };
-    this.toUser(user, { receipts: { conversationId: conversation.id, me } });
+    this.pushToUser(user, { receipts: { conversationId: conversation.id, me } });
     for (const other of conversation.members.keys()) {
       if (other === user) continue;
       if (conversation.kind === 'direct')
-        this.toUser(other, {
+        this.pushToUser(other, {
           receipts: {
             conversationId: conversation.id,
             peer: { userId: user, deliveredThrough: member.delivered, readThrough: member.read },
@@ -212,15 +217,15 @@ export class FakeServer {
         });
       else {
         const own = conversation.rows.filter((row) => row.senderUserId === other);
-        const counts = own.map((row) => conversation.counts(row.sequence));
-        this.toUser(other, { receipts: { conversationId: conversation.id, counts } });
+        const counts = own.map((row) => conversation.getReceiptCounts(row.sequence));
+        this.pushToUser(other, { receipts: { conversationId: conversation.id, counts } });
       }
     }
   }
 
   /** Drops every connection, simulating a network failure. */
   cut(): void {
-    for (const connection of [...this.connections]) connection.cut();
+    for (const connection of [...this.connections]) connection.disconnect();
   }
 }
 
@@ -248,7 +253,7 @@ export class FakeConnection implements TransportConnection {
 
   begin(): void {
     if (this.#isClosed) return;
-    if (!this.#server.isUp) return this.cut();
+    if (!this.#server.isUp) return this.disconnect();
     this.#server.connections.add(this);
     this.#events.opened();
   }
@@ -266,7 +271,7 @@ export class FakeConnection implements TransportConnection {
     this.#server.connections.delete(this);
   }
 
-  cut(code = 1006, reason = ''): void {
+  disconnect(code = 1006, reason = ''): void {
     if (this.#isClosed) return;
     this.close();
     queueMicrotask(() => this.#events.closed(code, reason));
@@ -302,8 +307,9 @@ export class FakeConnection implements TransportConnection {
     else if (frame.call !== undefined) this.#call(id, frame.call);
     else if (frame.receipt !== undefined) {
       for (const mark of frame.receipt.delivered ?? [])
-        this.#server.mark(this.userId, 'delivered', mark);
-      for (const mark of frame.receipt.read ?? []) this.#server.mark(this.userId, 'read', mark);
+        this.#server.setMarker(this.userId, 'delivered', mark);
+      for (const mark of frame.receipt.read ?? [])
+        this.#server.setMarker(this.userId, 'read', mark);
     } else if (frame.ping !== undefined) this.push({ pong: {} });
   }
 
@@ -315,7 +321,7 @@ export class FakeConnection implements TransportConnection {
     }
     for (const other of [...this.#server.connections])
       if (other !== this && other.isReady && other.deviceId === this.deviceId)
-        other.cut(4505, 'REPLACED');
+        other.disconnect(4505, 'REPLACED');
     this.isReady = true;
     const resumed = hello.resume !== undefined;
     this.push({
@@ -342,7 +348,7 @@ export class FakeConnection implements TransportConnection {
     const changed = [...this.#server.conversations.values()].filter(
       (each) => each.changedAt > since && each.members.has(this.userId),
     );
-    const items = changed.map((each) => each.resource(this.userId));
+    const items = changed.map((each) => each.getResource(this.userId));
     if (items.length > 0) this.push({ conversations: { items } });
     let room = RESUME_ROWS_MAX;
     for (const conversation of changed) {
@@ -406,21 +412,21 @@ export class FakeConnection implements TransportConnection {
       case 'Sync.ListConversations':
         return this.#list(Number(request['pageToken'] ?? 0), Number(request['pageSize'] ?? 50));
       case 'Sync.SyncConversation':
-        return conversation?.shownTo(this.userId, this.#sync(conversation, request));
+        return conversation?.filterHidden(this.userId, this.#sync(conversation, request));
       case 'Messages.ListRows':
         return conversation && this.#listRows(conversation, request);
       case 'Messages.List':
-        return conversation?.shownTo(this.userId, this.#page(conversation, request));
+        return conversation?.filterHidden(this.userId, this.#page(conversation, request));
       case 'Conversations.Get':
         // Only members can see a conversation, and a direct conversation is visible only once it has a message.
         return conversation?.members.has(this.userId) === true && conversation.head > 0
-          ? conversation.resource(this.userId)
+          ? conversation.getResource(this.userId)
           : undefined;
       case 'Conversations.ListMembers':
         return { members: [...(conversation?.members.keys() ?? [])].map((userId) => ({ userId })) };
       case 'Conversations.SetMyState':
-        conversation?.setMine(this.userId, request);
-        return conversation?.resource(this.userId);
+        conversation?.setSettings(this.userId, request);
+        return conversation?.getResource(this.userId);
       case 'Conversations.Create':
         return server
           .group(this.userId, String(request['requestId']), {
@@ -428,11 +434,14 @@ export class FakeConnection implements TransportConnection {
             members: request['members'] as UserId[],
             encryption: request['encryption'] === 'mls' ? 'mls' : 'none',
           })
-          .resource(this.userId);
+          .getResource(this.userId);
       case 'Messages.ListReceipts':
-        return { counts: conversation?.counts(Number(request['sequence'])), receipts: [] };
+        return {
+          counts: conversation?.getReceiptCounts(Number(request['sequence'])),
+          receipts: [],
+        };
       case 'Messages.ListReactions':
-        return { reactors: conversation?.reactors(Number(request['sequence'])) ?? [] };
+        return { reactors: conversation?.listReactors(Number(request['sequence'])) ?? [] };
       case 'Users.Get':
         return { userId: this.userId, displayName: server.users.get(this.userId) ?? '' };
       case 'Users.Search': {
@@ -457,7 +466,9 @@ export class FakeConnection implements TransportConnection {
     const mine = [...this.#server.conversations.values()]
       .filter((each) => each.members.has(this.userId) && each.head > 0)
       .sort((a, b) => b.changedAt - a.changedAt);
-    const conversations = mine.slice(from, from + size).map((each) => each.resource(this.userId));
+    const conversations = mine
+      .slice(from, from + size)
+      .map((each) => each.getResource(this.userId));
     return from + size < mine.length
       ? { conversations, nextPageToken: String(from + size) }
       : { conversations, syncToken: this.#server.token() };
@@ -468,23 +479,23 @@ export class FakeConnection implements TransportConnection {
     const limit = Number(request['limit'] ?? 50);
     const most = this.#server.pageMessagesMax;
     const changesAbove = Number(request['pageToken'] ?? cursor);
-    const changed = changedPage(conversation, cursor, { above: changesAbove, most });
+    const changed = buildChangedPage(conversation, cursor, { above: changesAbove, most });
     if (request['pageToken'] !== undefined) return changed;
-    const above = conversation.page(cursor + 1, conversation.head);
+    const above = conversation.getPage(cursor + 1, conversation.head);
     const messages = above.slice(-Math.min(limit, most));
     const before = messages[0]?.sequence ?? conversation.head + 1;
     return {
       ...changed,
       messages,
       ...(above.length > messages.length ? { hole: { after: cursor, before } } : {}),
-      conversation: conversation.resource(this.userId),
+      conversation: conversation.getResource(this.userId),
       cursor: { epoch: conversation.epoch, sequence: conversation.head },
     };
   }
 
   #page(conversation: FakeConversation, request: Record<string, unknown>): object {
     const first = conversation.members.get(this.userId)?.historyFrom ?? 1;
-    return pageOf(conversation, request, { first, most: this.#server.pageMessagesMax });
+    return buildPage(conversation, request, { first, most: this.#server.pageMessagesMax });
   }
 }
 

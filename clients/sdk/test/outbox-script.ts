@@ -1,5 +1,5 @@
 import type { WireError } from '../src/protocol/contract.ts';
-import { bodyOf, type OutboxEntry } from '../src/outbox/outbox-entry.ts';
+import { toBody, type OutboxEntry } from '../src/outbox/outbox-entry.ts';
 import type { OutboxEffect, OutboxEvent } from '../src/outbox/outbox-events.ts';
 import { OutboxMachine } from '../src/outbox/outbox-machine.ts';
 
@@ -12,7 +12,7 @@ export class OutboxScript {
   readonly comparisons: string[] = [];
   readonly settled: string[] = [];
   #toNumber: string[] = [];
-  readonly #asked = new Map<string, readonly string[]>();
+  readonly #compared = new Map<string, readonly string[]>();
   #ordinal = 0;
 
   constructor(outboxId = 'box-1') {
@@ -32,7 +32,7 @@ export class OutboxScript {
       if (effect.is === 'transmit') this.transmitted.push(...effect.entries);
       if (effect.is === 'compare') {
         this.comparisons.push(effect.conversationId);
-        this.#asked.set(effect.conversationId, effect.keys);
+        this.#compared.set(effect.conversationId, effect.keys);
       }
       if (effect.is === 'settled') this.settled.push(effect.settled.entry.key);
     }
@@ -40,7 +40,7 @@ export class OutboxScript {
   }
 
   #sealed(entries: readonly OutboxEntry[]): readonly OutboxEffect[] {
-    const results = entries.map((entry) => ({ entry, sealed: bodyOf(entry.action) }));
+    const results = entries.map((entry) => ({ entry, sealed: toBody(entry.action) }));
     return this.step({ is: 'sealed', results });
   }
 
@@ -88,30 +88,30 @@ export class OutboxScript {
     this.store();
   }
 
-  refuse(key: string, error: WireError): void {
+  reject(key: string, error: WireError): void {
     this.step({ is: 'refused', key, error });
     this.store();
   }
 
   /** Returns the keys most recently requested for comparison in this conversation. */
-  asked(conversationId: string): readonly string[] {
-    return this.#asked.get(conversationId) ?? [];
+  getCompared(conversationId: string): readonly string[] {
+    return this.#compared.get(conversationId) ?? [];
   }
 
   /** Completes the requested comparison. The test must first report any matches with `appeared`. */
   compared(conversationId: string, freshOutboxId: string): void {
-    const keys = this.asked(conversationId);
+    const keys = this.getCompared(conversationId);
     this.step({ is: 'compared', conversationId, keys, freshOutboxId });
     this.store();
   }
 
   unreadable(conversationId: string, reason: 'NOT_A_MEMBER' | 'COMMIT_UNKNOWN'): void {
-    const keys = this.asked(conversationId);
+    const keys = this.getCompared(conversationId);
     this.step({ is: 'unreadable', conversationId, keys, reason, freshOutboxId: 'box-unreadable' });
     this.store();
   }
 
-  pass(ms: number): void {
+  advance(ms: number): void {
     this.nowMs += ms;
     this.monotonicMs += ms;
     this.step({ is: 'tick' });
@@ -119,7 +119,7 @@ export class OutboxScript {
   }
 
   /** Returns the sends transmitted since the last call, formatted as key:number<after. */
-  sent(): string[] {
+  takeSent(): string[] {
     return this.transmitted
       .splice(0)
       .map((entry) => `${entry.key}:${entry.number?.clientSeq}<${entry.number?.after}`);

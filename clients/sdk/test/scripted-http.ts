@@ -1,13 +1,13 @@
 /** A fake HTTP server whose responses are scripted by the test. */
 import assert from 'node:assert/strict';
 
-export interface Asked {
+export interface ScriptedRequest {
   readonly path: string;
   readonly token: string;
   readonly body: Uint8Array;
   /** The body as JSON, without the envelope header. */
   readonly json: Record<string, unknown>;
-  answer(body: unknown, status?: number): void;
+  respond(body: unknown, status?: number): void;
   /** Starts a streaming response. */
   stream(type: string): ReadableStreamDefaultController<Uint8Array>;
   /** Simulates a network failure. */
@@ -16,7 +16,7 @@ export interface Asked {
 }
 
 export class ScriptedHttp {
-  readonly asked: Asked[] = [];
+  readonly asked: ScriptedRequest[] = [];
   #seen = 0;
 
   readonly fetch = (input: unknown, init: RequestInit = {}): Promise<Response> =>
@@ -33,7 +33,7 @@ export class ScriptedHttp {
         token: new Headers(init.headers).get('authorization') ?? '',
         body,
         json: JSON.parse(text.slice(text.indexOf('{'))) as Record<string, unknown>,
-        answer: (answer, status = 200) =>
+        respond: (answer, status = 200) =>
           resolve(
             new Response(typeof answer === 'string' ? answer : JSON.stringify(answer), { status }),
           ),
@@ -53,7 +53,7 @@ export class ScriptedHttp {
     });
 
   /** Returns the next request that the test has not seen yet. Fails if there is none. */
-  async next(path?: string): Promise<Asked> {
+  async next(path?: string): Promise<ScriptedRequest> {
     for (let i = 0; i < 20 && this.asked.length <= this.#seen; i++) await tick();
     const asked = this.asked[this.#seen++];
     assert.ok(asked, 'nothing was asked');
@@ -61,7 +61,7 @@ export class ScriptedHttp {
     return asked;
   }
 
-  async nothing(): Promise<void> {
+  async assertNoRequests(): Promise<void> {
     await tick();
     assert.deepEqual(
       this.asked.slice(this.#seen).map((asked) => asked.path),

@@ -1,9 +1,9 @@
 /** A device with end-to-end encryption, connected to an in-memory server. It can simulate lost responses, restarts and storage loss. */
 import { endToEnd } from '../src/e2ee/end-to-end.ts';
-import type { E2eeClient, EndToEnd, SealingPort } from '../src/e2ee/e2ee-interface.ts';
+import type { E2eeClient, EndToEnd, EncryptionPort } from '../src/e2ee/e2ee-interface.ts';
 import { randomBytes } from '../src/e2ee/suite.ts';
 import type { HostPort } from '../src/host.ts';
-import type { Sealing } from '../src/protocol/content-port.ts';
+import type { EncryptOptions } from '../src/protocol/content-port.ts';
 import type {
   Body,
   Commit,
@@ -12,24 +12,24 @@ import type {
   Message,
   UserId,
 } from '../src/protocol/contract.ts';
-import { ClientError, isForLater, reasonOf } from '../src/protocol/errors.ts';
+import { ClientError, shouldRetryLater, getReason } from '../src/protocol/errors.ts';
 import { directConversationId } from '../src/protocol/ids.ts';
 import { newUuid } from '../src/protocol/uuid.ts';
 import type { Reason } from '../src/protocol/reasons.ts';
-import type { Chance } from './chance.ts';
-import { type AnyRequest, PACKAGES_MAX, type SealedServer } from './sealed-server.ts';
-import { AT_ONCE, type Turns } from './turns.ts';
+import type { Random } from './chance.ts';
+import { type AnyRequest, PACKAGES_MAX, type E2eeServer } from './sealed-server.ts';
+import { IMMEDIATE_SCHEDULER, type Scheduler } from './turns.ts';
 
 export interface SealedDeviceParts {
-  readonly server: SealedServer;
+  readonly server: E2eeServer;
   readonly user: UserId;
   readonly deviceId: string;
   /** The peers of direct conversations. */
   readonly peers: readonly UserId[];
   /** Decides whether a request or response is lost. If absent, nothing is lost. */
-  readonly chance?: Chance;
+  readonly chance?: Random;
   /** Schedules the events that the device waits for. If absent, they happen immediately. */
-  readonly turns?: Turns;
+  readonly turns?: Scheduler;
   readonly packagesMax?: number;
 }
 
@@ -42,11 +42,11 @@ const LOST_OF = 25;
 const LONG_MS = 60_000;
 const TURNS_MAX = 100_000;
 
-export class SealedDevice {
+export class E2eeDevice {
   readonly parts: SealedDeviceParts;
   readonly storage: Map<string, { readonly key: Key; readonly value: unknown }>;
   e2ee!: EndToEnd;
-  port!: SealingPort;
+  port!: EncryptionPort;
   /**
    * If true, the device no longer writes. This models an attacker who has been locked out but colludes with the server
    * to read messages.
@@ -61,7 +61,7 @@ export class SealedDevice {
   #formerLife = 0;
   readonly #known = new Map<ConversationId, ConversationResource>();
 
-  constructor(parts: SealedDeviceParts, storage: SealedDevice['storage'] = new Map()) {
+  constructor(parts: SealedDeviceParts, storage: E2eeDevice['storage'] = new Map()) {
     this.parts = parts;
     this.storage = storage;
     parts.server.devices.get(parts.user)?.add(parts.deviceId);
@@ -92,15 +92,15 @@ export class SealedDevice {
   }
 
   /** Models an attacker who copied the device and gets all data from the server. */
-  copy(): SealedDevice {
+  clone(): E2eeDevice {
     const { chance: _, ...calm } = this.parts;
-    const copy = new SealedDevice(calm, new Map(this.storage));
+    const copy = new E2eeDevice(calm, new Map(this.storage));
     copy.isRemoved = true;
     return copy;
   }
 
   async start(): Promise<void> {
-    this.port.online();
+    this.port.onOnline();
     await this.until(() => this.e2ee.state.get().phase !== 'starting');
   }
 
@@ -120,11 +120,11 @@ export class SealedDevice {
     const { user, peers } = this.parts;
     const peer = peers.find((each) => directConversationId(user, each) === id);
     const to = peer === undefined ? id : `direct:${peer}`;
-    let refusal: Reason | undefined;
+    let rejection: Reason | undefined;
     let body: Body | undefined;
     const content = { message: { text: { body: text } } };
     for (let tries = 0; tries < TRIES_MAX; tries++) {
-      body ??= await this.#sealed(id, content, { key, ...(refusal && { refusal }) });
+      body ??= await this.#sealed(id, content, { key, ...(rejection && { refusal: rejection }) });
       try {
         const request = { to, clientMessageId: key, body };
         const { sequence } = await this.#call<Commit>('Messages.Send', request);
@@ -132,21 +132,21 @@ export class SealedDevice {
         if ((this.parts.chance?.below(2) ?? 0) === 0) this.refresh(id);
         return sequence;
       } catch (error) {
-        const reason = reasonOf(error);
+        const reason = getReason(error);
         // The outcome is unknown, so retry the same request.
-        if (isForLater(reason)) continue;
+        if (shouldRetryLater(reason)) continue;
         if (!['STALE_MLS_EPOCH', 'ENCRYPTION_MISMATCH'].includes(reason)) throw error;
-        refusal = reason as Reason;
+        rejection = reason as Reason;
         body = undefined;
       }
     }
-    throw new Error(`not sent: ${refusal}`);
+    throw new Error(`not sent: ${rejection}`);
   }
 
-  async #sealed(id: ConversationId, content: Body, sealing: Sealing): Promise<Body> {
+  async #sealed(id: ConversationId, content: Body, sealing: EncryptOptions): Promise<Body> {
     const { port } = this;
     try {
-      return await this.insist(async () => port.seal(id, content, sealing));
+      return await this.retry(async () => port.seal(id, content, sealing));
     } catch (error) {
       // The tab that now owns the storage continues with the pending work.
       if (port === this.port) throw error;
@@ -166,17 +166,18 @@ export class SealedDevice {
 
   /** Fetches the server's current description of the conversation. */
   refresh(id: ConversationId): void {
-    const now = this.parts.server.resource(id, this.parts.user);
+    const now = this.parts.server.getResource(id, this.parts.user);
     if (now !== undefined) this.#known.set(id, now);
   }
 
   /** Retries the operation as a user would. */
-  async insist<T>(what: () => Promise<T>): Promise<T> {
+  async retry<T>(what: () => Promise<T>): Promise<T> {
     for (let tries = 1; ; tries++) {
       try {
         return await what();
       } catch (error) {
-        const mayPass = isForLater(reasonOf(error)) || reasonOf(error) === 'VERSION_CONFLICT';
+        const mayPass =
+          shouldRetryLater(getReason(error)) || getReason(error) === 'VERSION_CONFLICT';
         if (!(error instanceof ClientError) || !mayPass || tries === TRIES_MAX) throw error;
       }
     }
@@ -208,7 +209,7 @@ export class SealedDevice {
       me: () => user,
       deviceId: () => deviceId,
       isReady: () => true,
-      isOffered: () => true,
+      isSupported: () => true,
       isOptional: () => this.parts.server.isOptional,
       call: (method, request) => whileAlive(() => this.#call(method, request)),
       conversation: (id) => this.#known.get(id),
@@ -217,11 +218,11 @@ export class SealedDevice {
           this.refresh(id);
           return this.#known.get(id);
         }),
-      peerOf: (id) => peers.find((peer) => directConversationId(user, peer) === id),
+      getPeer: (id) => peers.find((peer) => directConversationId(user, peer) === id),
       row: (id, sequence): Promise<Message | undefined> =>
         whileAlive(() => server.logs.get(id)?.rows[sequence - 1]),
-      keysCame: () => undefined,
-      encryptionChanged: () => undefined,
+      onKeysReady: () => undefined,
+      onEncryptionChange: () => undefined,
       read: (prefix) =>
         whileAlive(() =>
           [...this.storage.values()].filter(({ key }) =>
@@ -257,6 +258,6 @@ export class SealedDevice {
   }
 
   #turn(): Promise<unknown> {
-    return (this.parts.turns ?? AT_ONCE).next();
+    return (this.parts.turns ?? IMMEDIATE_SCHEDULER).next();
   }
 }

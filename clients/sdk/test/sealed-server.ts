@@ -59,7 +59,7 @@ export interface AnyRequest {
   readonly deviceId?: string;
 }
 
-export class SealedServer {
+export class E2eeServer {
   readonly logs: Map<ConversationId, Log> = new Map();
   readonly devices: Map<UserId, Set<string>> = new Map();
   readonly vaults: Map<UserId, Map<string, Entry>> = new Map();
@@ -126,7 +126,7 @@ export class SealedServer {
   /** Called for each new row. */
   trace: (line: string) => void = () => undefined;
 
-  resource(id: ConversationId, user: UserId): ConversationResource | undefined {
+  getResource(id: ConversationId, user: UserId): ConversationResource | undefined {
     const log = this.logs.get(id);
     if (log === undefined) return undefined;
     const lastMessage = log.rows.at(-1);
@@ -177,10 +177,10 @@ export class SealedServer {
         return { sessions: [...(this.devices.get(user) ?? [])].map((deviceId) => ({ deviceId })) };
       case 'Sync.ListConversations': {
         const own = [...this.logs.values()].filter(({ members }) => members.has(user));
-        return { conversations: own.map(({ id }) => this.resource(id, user)) };
+        return { conversations: own.map(({ id }) => this.getResource(id, user)) };
       }
       default:
-        throw refusal('FEATURE_DISABLED', method);
+        throw createError('FEATURE_DISABLED', method);
     }
   }
 
@@ -196,10 +196,10 @@ export class SealedServer {
       lastPackage?: string;
       replace?: boolean;
     };
-    if (accountKey === undefined) throw refusal('BAD_FIELD', 'accountKey');
+    if (accountKey === undefined) throw createError('BAD_FIELD', 'accountKey');
     let keys = this.#keys.get(user);
     if (keys !== undefined && !replace && keys.accountKey !== accountKey)
-      throw refusal('VERSION_CONFLICT', 'another account key');
+      throw createError('VERSION_CONFLICT', 'another account key');
     if (keys === undefined || replace)
       keys = { accountKey, packages: [], last: undefined, devices: new Set() };
     this.#keys.set(user, keys);
@@ -222,7 +222,7 @@ export class SealedServer {
   #claim(userId: UserId): unknown {
     const keys = this.#keys.get(userId);
     const taken = keys?.packages.shift() ?? keys?.last;
-    if (taken === undefined) throw refusal('KEYS_EXHAUSTED', userId);
+    if (taken === undefined) throw createError('KEYS_EXHAUSTED', userId);
     return { userId, package: taken };
   }
 
@@ -235,10 +235,10 @@ export class SealedServer {
   #putVault(user: UserId, request: AnyRequest): unknown {
     const { name = '', sealed, version = 0 } = request;
     if (sealed !== undefined && sealed.length > (190 * 1024 * 4) / 3)
-      throw refusal('PAYLOAD_TOO_LARGE', name);
+      throw createError('PAYLOAD_TOO_LARGE', name);
     const vault = this.#vault(user);
     const before = vault.get(name)?.version ?? 0;
-    if (before !== version) throw refusal('VERSION_CONFLICT', name);
+    if (before !== version) throw createError('VERSION_CONFLICT', name);
     if (sealed === undefined) vault.delete(name);
     else vault.set(name, { version: before + 1, sealed });
     return { version: before + 1 };
@@ -281,22 +281,22 @@ export class SealedServer {
     const isFirst = log.rows.length === 0;
     if (sealed === undefined) {
       if (log.encryption === 'mls' && deleted === undefined)
-        throw refusal('ENCRYPTION_MISMATCH', 'in the clear');
+        throw createError('ENCRYPTION_MISMATCH', 'in the clear');
       return;
     }
     const { mlsEpoch = 0, kind } = sealed;
     const mayBegin = isFirst && kind === 'commit' && mlsEpoch === 0;
-    if (log.encryption === 'none' && !mayBegin) throw refusal('ENCRYPTION_MISMATCH', 'sealed');
+    if (log.encryption === 'none' && !mayBegin) throw createError('ENCRYPTION_MISMATCH', 'sealed');
     if (kind === 'commit' && mlsEpoch !== log.mlsEpoch)
-      throw refusal('MLS_EPOCH_CONFLICT', `${log.mlsEpoch}`);
+      throw createError('MLS_EPOCH_CONFLICT', `${log.mlsEpoch}`);
     if (kind === 'app' && (mlsEpoch !== log.mlsCommit || log.mlsCommit < log.mlsEpoch))
-      throw refusal('STALE_MLS_EPOCH', `${log.mlsEpoch}`);
+      throw createError('STALE_MLS_EPOCH', `${log.mlsEpoch}`);
   }
 
   #log(id: ConversationId, user: UserId): Log {
     const log = this.logs.get(id);
-    if (log === undefined) throw refusal('CONVERSATION_UNKNOWN', id);
-    if (!log.members.has(user)) throw refusal('NOT_A_MEMBER', user);
+    if (log === undefined) throw createError('CONVERSATION_UNKNOWN', id);
+    if (!log.members.has(user)) throw createError('NOT_A_MEMBER', user);
     return log;
   }
 
@@ -319,6 +319,6 @@ function newLog(id: ConversationId, kind: Log['kind'], members: readonly UserId[
   return { id, kind, encryption: 'mls', members: since, rows: [], mlsEpoch: 0, mlsCommit: 0 };
 }
 
-function refusal(reason: Reason, text: string): ClientError {
+function createError(reason: Reason, text: string): ClientError {
   return new ClientError(reason, text);
 }

@@ -4,16 +4,16 @@
  * with what it can read.
  */
 import type { ConversationId, UserId } from '../src/protocol/contract.ts';
-import { reasonOf } from '../src/protocol/errors.ts';
+import { getReason } from '../src/protocol/errors.ts';
 import { directConversationId, encodeId } from '../src/protocol/ids.ts';
-import { type Chance, chanceOf } from './chance.ts';
-import { SealedDevice } from './sealed-device.ts';
-import { type Log, SealedServer } from './sealed-server.ts';
-import { DrawnTurns } from './turns.ts';
+import { type Random, createRandom } from './chance.ts';
+import { E2eeDevice } from './sealed-device.ts';
+import { type Log, E2eeServer } from './sealed-server.ts';
+import { SeededScheduler } from './turns.ts';
 
 interface Person {
   readonly user: UserId;
-  readonly devices: SealedDevice[];
+  readonly devices: E2eeDevice[];
   recovery?: string;
   /** Earlier rows are unreadable because the account was reset. */
   readonly readsFrom: Map<ConversationId, number>;
@@ -30,7 +30,7 @@ interface Closed {
 
 /** A locked-out attacker who has everything that was on the device. */
 interface Intruder {
-  readonly device: SealedDevice;
+  readonly device: E2eeDevice;
   readonly closed: readonly Closed[];
 }
 
@@ -43,7 +43,7 @@ export interface SealedWorldSize {
 }
 
 /** The results of a run. */
-export interface Outcome {
+export interface SimulationResult {
   /** Messages that an authorized device decrypted, counted once per device. */
   opened: number;
   /** Messages that an unauthorized device failed to decrypt, counted the same way. */
@@ -61,24 +61,24 @@ type Act = readonly [
   /** The exclusive upper bound of this action's range for a random number from 0 to 99. The range starts at the previous action's bound. */
   end: number,
   what: string,
-  act: (person: Person, device: SealedDevice) => unknown,
+  act: (person: Person, device: E2eeDevice) => unknown,
 ];
 
 const GROUPS = 2;
 const PER_PERSON = 2.5;
-const AWAY_STEPS_MAX = 25;
-const AWAY_MS_MAX: number = 120 * 86_400_000;
+const OFFLINE_STEPS_MAX = 25;
+const OFFLINE_MS_MAX: number = 120 * 86_400_000;
 
-export class SealedWorld {
-  readonly #server = new SealedServer();
+export class E2eeSimulation {
+  readonly #server = new E2eeServer();
   readonly #size: SealedWorldSize;
-  readonly #chance: Chance;
-  readonly #turns: DrawnTurns;
+  readonly #random: Random;
+  readonly #turns: SeededScheduler;
   readonly #people: Person[] = [];
   readonly #groups: Log[] = [];
   readonly #intruders: Intruder[] = [];
   readonly #texts = new Map<string, string>();
-  readonly #outcome: Outcome = {
+  readonly #outcome: SimulationResult = {
     opened: 0,
     closed: 0,
     added: 0,
@@ -90,7 +90,7 @@ export class SealedWorld {
   readonly #acts: readonly Act[] = [
     [35, 'writes', (person, device) => this.#write(person, device)],
     [48, 'three write at once', () => this.#writeAtOnce()],
-    [60, 'reads', (person, device) => device.read(this.#chance.of(this.#placesOf(person)))],
+    [60, 'reads', (person, device) => device.read(this.#random.pick(this.#placesOf(person)))],
     [74, 'members change', () => this.#changeMembers()],
     [80, 'starts again', (_, device) => restarted(device)],
     [83, 'is taken over', (person, device) => device.takeOver(this.#write(person, device))],
@@ -105,16 +105,16 @@ export class SealedWorld {
 
   constructor(size: SealedWorldSize) {
     this.#size = size;
-    this.#chance = chanceOf(size.seed);
-    this.#turns = new DrawnTurns(chanceOf(-size.seed));
+    this.#random = createRandom(size.seed);
+    this.#turns = new SeededScheduler(createRandom(-size.seed));
     if (size.trace !== undefined) this.#server.trace = size.trace;
   }
 
-  run(): Promise<Outcome> {
+  run(): Promise<SimulationResult> {
     return this.#turns.run(() => this.#live());
   }
 
-  async #live(): Promise<Outcome> {
+  async #live(): Promise<SimulationResult> {
     const count = Math.max(2, Math.round(this.#size.devices / PER_PERSON));
     const users = Array.from({ length: count }, (_, i) => userOf(i + 1));
     for (const user of users) {
@@ -125,39 +125,39 @@ export class SealedWorld {
     for (let i = count; i < this.#size.devices; i++) await this.#newDevice(this.#anybody());
     for (let i = 0; i < GROUPS; i++) this.#groups.push(this.#server.createGroup(i + 1, users));
     while (this.#steps++ < this.#size.steps) await this.#step();
-    return this.#judge();
+    return this.#verify();
   }
 
   async #step(): Promise<void> {
     const person = this.#anybody();
     const device = this.#deviceOf(person);
-    const dice = this.#chance.below(100);
+    const dice = this.#random.below(100);
     const [, what, act] = this.#acts.find(([end]) => dice < end) as Act;
     this.#size.trace?.(`${device.parts.deviceId}: ${what}`);
     await act(person, device);
   }
 
-  async #write(person: Person, device: SealedDevice): Promise<void> {
-    const id = this.#chance.of(this.#placesOf(person));
+  async #write(person: Person, device: E2eeDevice): Promise<void> {
+    const id = this.#random.pick(this.#placesOf(person));
     const text = `${++this.#count}`;
     try {
       const sequence = await device.write(id, text);
       this.#texts.set(`${id} ${sequence}`, text);
     } catch (error) {
       // Another user concurrently removed this member from the group.
-      if (reasonOf(error) !== 'NOT_A_MEMBER') throw error;
+      if (getReason(error) !== 'NOT_A_MEMBER') throw error;
     }
   }
 
   async #writeAtOnce(): Promise<void> {
     const writers = Array.from({ length: 3 }, () => this.#anybody());
     const writing = writers.map((one) => this.#write(one, this.#deviceOf(one)));
-    if (this.#chance.below(3) === 0) this.#changeMembers();
+    if (this.#random.below(3) === 0) this.#changeMembers();
     await Promise.all(writing);
   }
 
   #changeMembers(): void {
-    const log = this.#chance.of(this.#groups);
+    const log = this.#random.pick(this.#groups);
     const { user, devices } = this.#anybody();
     if (!log.members.has(user)) {
       this.#server.changeMembers(log, user, 'added');
@@ -169,7 +169,7 @@ export class SealedWorld {
     }
     if (log.members.size < 2) return;
     this.#server.changeMembers(log, user, 'removed');
-    const device = this.#chance.of(devices).copy();
+    const device = this.#random.pick(devices).clone();
     const rows = { id: log.id, from: log.rows.length, end: Infinity, isMembers: true };
     this.#intruders.push({ device, closed: [rows] });
   }
@@ -186,19 +186,19 @@ export class SealedWorld {
     await this.#letIn(person, device);
   }
 
-  async #letIn(person: Person, device: SealedDevice): Promise<void> {
+  async #letIn(person: Person, device: E2eeDevice): Promise<void> {
     const other = person.devices.find((each) => each !== device && each.isReady);
     const { recovery } = person;
     if (other !== undefined) {
-      const { code, linked } = await device.insist(() => device.e2ee.link());
-      await other.insist(() => other.e2ee.approve(code));
+      const { code, linked } = await device.retry(() => device.e2ee.link());
+      await other.retry(() => other.e2ee.approve(code));
       await linked;
       this.#outcome.added++;
     } else if (recovery !== undefined) {
-      await device.insist(() => device.e2ee.recover(recovery));
+      await device.retry(() => device.e2ee.recover(recovery));
       this.#outcome.restored++;
     } else {
-      await device.insist(() => device.e2ee.beginAnew());
+      await device.retry(() => device.e2ee.beginAnew());
       this.#outcome.reset++;
       for (const { id, rows } of this.#server.logs.values())
         person.readsFrom.set(id, rows.length + 1);
@@ -206,25 +206,25 @@ export class SealedWorld {
     await device.until(() => device.isReady);
   }
 
-  async #newRecovery(person: Person, device: SealedDevice): Promise<void> {
-    person.recovery = await device.insist(() => device.e2ee.newRecoveryCode());
+  async #newRecovery(person: Person, device: E2eeDevice): Promise<void> {
+    person.recovery = await device.retry(() => device.e2ee.newRecoveryCode());
   }
 
-  #leave(device: SealedDevice): void {
-    device.awayUntil = this.#steps + this.#chance.below(AWAY_STEPS_MAX);
-    this.#server.nowMs += this.#chance.below(AWAY_MS_MAX);
+  #leave(device: E2eeDevice): void {
+    device.awayUntil = this.#steps + this.#random.below(OFFLINE_STEPS_MAX);
+    this.#server.nowMs += this.#random.below(OFFLINE_MS_MAX);
   }
 
   /** A member replays an earlier commit from this or another conversation. With the server's help, a removed member could do the same. */
   #repeatCommit({ user }: Person): void {
     const logs = [...this.#server.logs.values()];
-    const log = this.#chance.of(logs.filter(({ members }) => members.has(user)));
+    const log = this.#random.pick(logs.filter(({ members }) => members.has(user)));
     const commits = logs.flatMap(({ rows }) =>
       rows.flatMap(({ content }) => (content?.sealed?.kind === 'commit' ? [content.sealed] : [])),
     );
     if (commits.length === 0 || log === undefined || log.encryption === 'none') return;
-    const sealed = this.#chance.of(commits);
-    const previous = this.#chance.of([0, sealed.previous ?? 0, log.mlsCommit]);
+    const sealed = this.#random.pick(commits);
+    const previous = this.#random.pick([0, sealed.previous ?? 0, log.mlsCommit]);
     const body = { sealed: { ...sealed, previous, mlsEpoch: log.mlsEpoch } };
     const peer = [...log.members.keys()].find((each) => each !== user) ?? user;
     const to = log.kind === 'group' ? log.id : `direct:${peer}`;
@@ -232,42 +232,42 @@ export class SealedWorld {
     this.#server.call(user, '', 'Messages.Send', { to, clientMessageId, body });
   }
 
-  async #loseStorage(person: Person, device: SealedDevice): Promise<void> {
+  async #loseStorage(person: Person, device: E2eeDevice): Promise<void> {
     device.storage.clear();
     await restarted(device);
     if (!device.isReady) await this.#letIn(person, device);
   }
 
-  async #removeDevice(person: Person, device: SealedDevice): Promise<void> {
+  async #removeDevice(person: Person, device: E2eeDevice): Promise<void> {
     const other = person.devices.find((each) => each !== device);
     if (other === undefined) return this.#newDevice(person);
     person.devices.splice(person.devices.indexOf(device), 1);
     this.#outcome.removed++;
-    const stolen = device.copy();
+    const stolen = device.clone();
     device.isRemoved = true;
     this.#server.removeDevice(person.user, device.parts.deviceId);
     await device.port.stop();
-    await other.insist(() => other.e2ee.changeKeys());
+    await other.retry(() => other.e2ee.changeKeys());
     delete person.recovery;
     const closed = [...this.#server.logs.values()].map(({ id, rows }) => {
       return { id, from: rows.length + 1, end: Infinity, isMembers: false };
     });
     this.#intruders.push({ device: stolen, closed });
     // Other users learn about the new keys within an hour.
-    for (const each of person.devices) each.port.online();
+    for (const each of person.devices) each.port.onOnline();
   }
 
-  async #judge(): Promise<Outcome> {
+  async #verify(): Promise<SimulationResult> {
     const { faults } = this.#outcome;
     for (const { devices } of this.#people)
       for (const device of devices) {
         device.isLossy = false;
-        device.port.online();
+        device.port.onOnline();
       }
     for (const person of this.#people)
       for (const device of person.devices)
         for (const log of this.#server.logs.values())
-          if (log.members.has(person.user)) await this.#judgeReader(person, device, log);
+          if (log.members.has(person.user)) await this.#verifyReader(person, device, log);
     for (const { device, closed } of this.#intruders)
       for (const { id, from, end } of closed)
         for (const [sequence, body] of await device.read(id)) {
@@ -281,7 +281,7 @@ export class SealedWorld {
     return this.#outcome;
   }
 
-  async #judgeReader(person: Person, device: SealedDevice, log: Log): Promise<void> {
+  async #verifyReader(person: Person, device: E2eeDevice, log: Log): Promise<void> {
     const from = Math.max(log.members.get(person.user) ?? 0, person.readsFrom.get(log.id) ?? 0);
     for (const [sequence, body] of await device.read(log.id)) {
       const text = this.#texts.get(`${log.id} ${sequence}`);
@@ -292,7 +292,7 @@ export class SealedWorld {
     }
   }
 
-  #device(person: Person): SealedDevice {
+  #device(person: Person): E2eeDevice {
     const { user, devices } = person;
     const peers = this.#people.map((each) => each.user);
     const deviceId = `dev_${user.slice(-1)}_${++this.#count}`;
@@ -301,22 +301,22 @@ export class SealedWorld {
       user,
       deviceId,
       peers,
-      chance: this.#chance,
+      chance: this.#random,
       turns: this.#turns,
     };
-    const device = new SealedDevice(parts);
+    const device = new E2eeDevice(parts);
     devices.push(device);
     return device;
   }
 
   /** Picks a connected device if there is one. */
-  #deviceOf({ devices }: Person): SealedDevice {
+  #deviceOf({ devices }: Person): E2eeDevice {
     const present = devices.filter(({ awayUntil }) => awayUntil <= this.#steps);
-    return this.#chance.of(present.length > 0 ? present : devices);
+    return this.#random.pick(present.length > 0 ? present : devices);
   }
 
   #anybody(): Person {
-    return this.#chance.of(this.#people);
+    return this.#random.pick(this.#people);
   }
 
   #placesOf({ user }: Person): ConversationId[] {
@@ -325,7 +325,7 @@ export class SealedWorld {
   }
 }
 
-async function restarted(device: SealedDevice): Promise<void> {
+async function restarted(device: E2eeDevice): Promise<void> {
   device.restart();
   await device.start();
 }

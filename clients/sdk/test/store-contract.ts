@@ -4,7 +4,7 @@ import { afterEach, it } from 'mocha';
 import { ClientError } from '../src/protocol/errors.ts';
 import { type StorePort, under, VALUE_BYTES_MAX } from '../src/storage/store-port.ts';
 
-export function storeContract(make: (name: string) => StorePort): void {
+export function testStoreContract(make: (name: string) => StorePort): void {
   let opened: StorePort[] = [];
   let count = 0;
   const open = async (name = `store-${++count}-${Math.random()}`): Promise<StorePort> => {

@@ -1,7 +1,7 @@
 import type { StorePort } from '../src/storage/store-port.ts';
 
 /** Returns a store's methods as standalone functions, so that a test can override some of them. */
-export function methodsOf(store: StorePort): StorePort {
+export function bindMethods(store: StorePort): StorePort {
   return {
     open: () => store.open(),
     close: () => store.close(),

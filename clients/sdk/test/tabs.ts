@@ -5,7 +5,7 @@ import type { Lease, LockPort } from '../src/tabs/locks.ts';
 import { memoryStore } from '../src/storage/memory.ts';
 import type { StorePort } from '../src/storage/store-port.ts';
 import { FakeHost } from './fake-host.ts';
-import { ANA, BO, CY, say, World } from './world.ts';
+import { ANA, BO, CY, textContent, ClientFixture } from './world.ts';
 
 /** Mimics Web Locks: a tab that steals the lock goes ahead of all waiting tabs. */
 class ProfileLocks implements LockPort {
@@ -47,43 +47,43 @@ class ProfileLocks implements LockPort {
   }
 }
 
-export class Tabs {
-  readonly world: World = new World();
+export class TabsFixture {
+  readonly world: ClientFixture = new ClientFixture();
   readonly store: StorePort = memoryStore();
   readonly locks: LockPort = new ProfileLocks();
   readonly hosts: FakeHost[] = [];
 
-  tab(o: { readonly withLocks?: boolean; readonly store?: StorePort } = {}): Client {
+  createTab(o: { readonly withLocks?: boolean; readonly store?: StorePort } = {}): Client {
     const host = new FakeHost(this.hosts.length + 50);
     this.hosts.push(host);
     return createClient({
       url: 'http://fake',
       credential: async () => ({ token: 't', userId: ANA, deviceId: 'dev_ana' }),
       store: o.store ?? this.store,
-      transports: [this.world.server.transport(ANA, 'dev_ana')],
+      transports: [this.world.server.createTransport(ANA, 'dev_ana')],
       host,
       ...(o.withLocks === false ? {} : { locks: this.locks }),
     });
   }
 
-  async open(o: Parameters<Tabs['tab']>[0] = {}): Promise<Client> {
-    const client = this.tab(o);
+  async open(o: Parameters<TabsFixture['createTab']>[0] = {}): Promise<Client> {
+    const client = this.createTab(o);
     await client.start();
     await this.advance(300);
     return client;
   }
 
   /** Simulates an earlier tab that left behind stored data and two conversations. */
-  async closeOneBefore(): Promise<void> {
+  async seedFromClosedTab(): Promise<void> {
     const tab = await this.open();
-    tab.direct(BO).send(say('before'));
-    tab.direct(CY).send(say('before'));
+    tab.direct(BO).send(textContent('before'));
+    tab.direct(CY).send(textContent('before'));
     await this.advance(2_000);
     await tab.stop();
   }
 
   /** Returns the texts that the server has received, in order. */
-  sent(): (string | undefined)[] {
+  getSentTexts(): (string | undefined)[] {
     return this.world.server.direct(ANA, BO).texts;
   }
 

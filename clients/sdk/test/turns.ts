@@ -1,28 +1,28 @@
 /** Schedules the events of a simulation run. Responses, timers and platform cryptography complete one at a time, in an order determined by the seed. */
-import type { Chance } from './chance.ts';
+import type { Random } from './chance.ts';
 import { INLINE } from './inline-cryptography.ts';
 
-export interface Turns {
+export interface Scheduler {
   /** Resolves when it is the caller's turn. */
   next(): Promise<unknown>;
 }
 
 /** Resolves as soon as the event loop allows. */
-export const AT_ONCE: Turns = {
+export const IMMEDIATE_SCHEDULER: Scheduler = {
   next: () => new Promise((resolve) => setImmediate(resolve)),
 };
 
 /** Anything still pending after this many scheduler steps is considered hung. */
 const TURNS_MAX = 5_000_000;
 
-export class DrawnTurns implements Turns {
-  readonly #chance: Chance;
+export class SeededScheduler implements Scheduler {
+  readonly #random: Random;
   readonly #waiting: ((value: unknown) => void)[] = [];
   /** The number of platform calls in flight. */
   #running = 0;
 
-  constructor(chance: Chance) {
-    this.#chance = chance;
+  constructor(random: Random) {
+    this.#random = random;
   }
 
   next(): Promise<unknown> {
@@ -48,10 +48,10 @@ export class DrawnTurns implements Turns {
       // The promise is awaited below.
       done.catch(() => undefined);
       for (let turn = 0; !isDone; turn++) {
-        do await AT_ONCE.next();
+        do await IMMEDIATE_SCHEDULER.next();
         while (this.#running > 0);
         if (isDone) break;
-        const [resolve] = this.#waiting.splice(this.#chance.below(this.#waiting.length), 1);
+        const [resolve] = this.#waiting.splice(this.#random.below(this.#waiting.length), 1);
         if (resolve === undefined || turn === TURNS_MAX) throw new Error('it hangs');
         resolve(undefined);
       }

@@ -1,33 +1,33 @@
 /** A fixture with two users (optionally three) whose devices use end-to-end encryption, and a server that enforces the log's rules. */
 import type { Body, ConversationId, Message } from '../src/protocol/contract.ts';
 import { directConversationId } from '../src/protocol/ids.ts';
-import { SealedDevice } from './sealed-device.ts';
-import { SealedServer } from './sealed-server.ts';
-import { AT_ONCE, type Turns } from './turns.ts';
+import { E2eeDevice } from './sealed-device.ts';
+import { E2eeServer } from './sealed-server.ts';
+import { IMMEDIATE_SCHEDULER, type Scheduler } from './turns.ts';
 import { ANA, BO, CY } from './world.ts';
 
-export const TALK: ConversationId = directConversationId(ANA, BO);
+export const DM: ConversationId = directConversationId(ANA, BO);
 export const NOTES: ConversationId = directConversationId(ANA, ANA);
 
-export class Two {
-  readonly server: SealedServer = new SealedServer();
-  readonly #turns: Turns;
+export class E2eeFixture {
+  readonly server: E2eeServer = new E2eeServer();
+  readonly #turns: Scheduler;
 
   /** Without `turns`, events are delivered immediately. */
-  constructor(turns: Turns = AT_ONCE) {
+  constructor(turns: Scheduler = IMMEDIATE_SCHEDULER) {
     this.#turns = turns;
     for (const user of [ANA, BO, CY]) this.server.devices.set(user, new Set());
   }
 
-  async device(user: string, deviceId: string): Promise<SealedDevice> {
+  async startDevice(user: string, deviceId: string): Promise<E2eeDevice> {
     const parts = { server: this.server, user, deviceId, peers: [ANA, BO, CY] };
-    const device = new SealedDevice({ ...parts, turns: this.#turns });
+    const device = new E2eeDevice({ ...parts, turns: this.#turns });
     await device.start();
     return device;
   }
 
-  async ready(user: string, deviceId: string): Promise<SealedDevice> {
-    const device = await this.device(user, deviceId);
+  async startReadyDevice(user: string, deviceId: string): Promise<E2eeDevice> {
+    const device = await this.startDevice(user, deviceId);
     await device.until(() => device.isReady);
     // The device notifies the server right afterwards.
     await device.until(() => this.server.isReady(user));
@@ -35,8 +35,8 @@ export class Two {
   }
 
   /** Adds another device for the user, linked by the existing device `by`. */
-  async letIn(user: string, deviceId: string, by: SealedDevice): Promise<SealedDevice> {
-    const device = await this.device(user, deviceId);
+  async linkDevice(user: string, deviceId: string, by: E2eeDevice): Promise<E2eeDevice> {
+    const device = await this.startDevice(user, deviceId);
     const { code, linked } = await device.e2ee.link();
     await by.e2ee.approve(code);
     await linked;
@@ -44,13 +44,13 @@ export class Two {
   }
 
   /** Appends a row with the content of an earlier row, regardless of the log's rules. */
-  repeat(sequence: number, id: ConversationId = TALK): void {
+  replayRow(sequence: number, id: ConversationId = DM): void {
     const log = this.server.logs.get(id);
     const row = log?.rows[sequence - 1];
-    if (log !== undefined && row !== undefined) this.put({ ...row }, id);
+    if (log !== undefined && row !== undefined) this.appendRow({ ...row }, id);
   }
 
-  put(row: Omit<Message, 'sequence'>, id: ConversationId = TALK): void {
+  appendRow(row: Omit<Message, 'sequence'>, id: ConversationId = DM): void {
     const log = this.server.logs.get(id);
     if (log === undefined) return;
     const sequence = log.rows.length + 1;
@@ -58,7 +58,7 @@ export class Two {
     if (row.content?.sealed?.kind === 'commit') log.mlsEpoch = log.mlsCommit = sequence;
   }
 
-  kinds(id: ConversationId = TALK): (string | undefined)[] {
+  getKinds(id: ConversationId = DM): (string | undefined)[] {
     const rows = this.server.logs.get(id)?.rows ?? [];
     return rows.map(({ content }) => content?.sealed?.kind);
   }
@@ -69,9 +69,9 @@ function textOf(body: Body | undefined): string | undefined {
 }
 
 /** Returns the message texts, with undefined for messages that cannot be decrypted. */
-export async function textsOf(
-  device: SealedDevice,
-  id: ConversationId = TALK,
+export async function readTexts(
+  device: E2eeDevice,
+  id: ConversationId = DM,
 ): Promise<(string | undefined)[]> {
   const bodies = [...(await device.read(id)).values()];
   return bodies.filter((body) => body === undefined || body.message !== undefined).map(textOf);

@@ -10,7 +10,7 @@ import { memoryStore } from '../src/storage/memory.ts';
 import type { StorePort } from '../src/storage/store-port.ts';
 import { FakeHost } from './fake-host.ts';
 import { FakeServer } from './fake-server.ts';
-import { methodsOf } from './store-methods.ts';
+import { bindMethods } from './store-methods.ts';
 
 export function userId(n: number): UserId {
   return encodeId(
@@ -23,7 +23,7 @@ export const ANA: UserId = userId(1);
 export const BO: UserId = userId(2);
 export const CY: UserId = userId(3);
 
-export interface Phone {
+export interface TestDevice {
   readonly client: Client;
   readonly host: FakeHost;
   readonly store: StorePort;
@@ -31,7 +31,7 @@ export interface Phone {
   crash(): void;
 }
 
-export interface PhoneOptions {
+export interface TestDeviceOptions {
   readonly store?: StorePort;
   readonly deviceId?: string;
   readonly seed?: number;
@@ -40,7 +40,7 @@ export interface PhoneOptions {
   readonly e2ee?: E2eePort | undefined;
 }
 
-export class World {
+export class ClientFixture {
   readonly server: FakeServer = new FakeServer();
   readonly #phones: { host: FakeHost; crash(): void }[] = [];
 
@@ -50,7 +50,7 @@ export class World {
     this.server.users.set(CY, 'Cy');
   }
 
-  phone(user: UserId, o: PhoneOptions = {}): Phone {
+  createDevice(user: UserId, o: TestDeviceOptions = {}): TestDevice {
     const host = o.host ?? new FakeHost(o.seed ?? this.#phones.length + 1);
     const store = o.store ?? memoryStore();
     const deviceId = o.deviceId ?? `dev_${user}_${this.#phones.length}`;
@@ -59,7 +59,7 @@ export class World {
       url: 'http://fake',
       credential: async () => ({ token: `token ${user}`, userId: user, deviceId }),
       store: mortal(store, gate),
-      transports: [this.server.transport(user, deviceId)],
+      transports: [this.server.createTransport(user, deviceId)],
       host,
       ...(o.cacheBytesMax === undefined ? {} : { cacheBytesMax: o.cacheBytesMax }),
       ...(o.e2ee === undefined ? {} : { e2ee: o.e2ee }),
@@ -67,7 +67,7 @@ export class World {
     const crash = (): void => {
       gate.isDead = true;
       for (const connection of [...this.server.connections])
-        if (connection.deviceId === deviceId) connection.cut();
+        if (connection.deviceId === deviceId) connection.disconnect();
     };
     const phone = { client, host, store, crash };
     this.#phones.push(phone);
@@ -81,8 +81,8 @@ export class World {
       for (const phone of this.#phones) await phone.host.advance(step);
   }
 
-  async started(user: UserId, o: PhoneOptions = {}): Promise<Phone> {
-    const phone = this.phone(user, o);
+  async startDevice(user: UserId, o: TestDeviceOptions = {}): Promise<TestDevice> {
+    const phone = this.createDevice(user, o);
     await phone.client.start();
     await this.advance(500);
     return phone;
@@ -93,7 +93,7 @@ export class World {
 function mortal(store: StorePort, gate: { isDead: boolean }): StorePort {
   const never = new Promise<never>(() => undefined);
   return {
-    ...methodsOf(store),
+    ...bindMethods(store),
     readOwn: (table, range) => (gate.isDead ? never : store.readOwn(table, range)),
     readCache: (table, range) => (gate.isDead ? never : store.readCache(table, range)),
     writeOwn: (puts, fence) => (gate.isDead ? never : store.writeOwn(puts, fence)),
@@ -101,11 +101,11 @@ function mortal(store: StorePort, gate: { isDead: boolean }): StorePort {
   };
 }
 
-export function say(text: string): { text: { body: string } } {
+export function textContent(text: string): { text: { body: string } } {
   return { text: { body: text } };
 }
 
-export function texts(timeline: Timeline): string[] {
+export function getTexts(timeline: Timeline): string[] {
   return messages(timeline).map((row) =>
     row.deleted ? '(deleted)' : (row.content?.text?.body ?? ''),
   );
@@ -115,7 +115,7 @@ export function messages(timeline: Timeline): MessageRow[] {
   return timeline.get().rows.filter((row): row is MessageRow => row.is === 'message');
 }
 
-export function keys(rows: readonly Row[]): string[] {
+export function getKeys(rows: readonly Row[]): string[] {
   return rows.map((row) => row.key);
 }
 

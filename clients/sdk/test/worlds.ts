@@ -5,8 +5,8 @@
  * users' actions and the losses, but not the order in which platform cryptography completes.
  */
 import { parseArgs } from 'node:util';
-import { type DishonestOutcome, DishonestWorld } from './dishonest-world.ts';
-import { type Outcome, SealedWorld } from './sealed-world.ts';
+import { type DishonestOutcome, DishonestSimulation } from './dishonest-world.ts';
+import { type SimulationResult, E2eeSimulation } from './sealed-world.ts';
 
 const FAULTS_SHOWN = 5;
 const CHARS_SHOWN = 1_000;
@@ -32,26 +32,28 @@ const sums = new Map<string, number>();
 const began = performance.now();
 let failed = 0;
 for (let seed = first; seed < first + worlds; seed++) {
-  const size = { seed, devices, steps, ...(values.trace ? { trace: say } : {}) };
+  const size = { seed, devices, steps, ...(values.trace ? { trace: print } : {}) };
   const faults = await faultsOf(
-    values.dishonest ? new DishonestWorld(size) : new SealedWorld(size),
+    values.dishonest ? new DishonestSimulation(size) : new E2eeSimulation(size),
   );
   if (faults.length === 0) continue;
   failed++;
   process.exitCode = 1;
-  say(
+  print(
     `seed ${seed} FAILED: npm run worlds -- --worlds 1 --first ${seed} --devices ${devices} --steps ${steps}${values.dishonest ? ' --dishonest' : ''}`,
   );
-  for (const fault of faults.slice(0, FAULTS_SHOWN)) say(`    ${fault}`);
+  for (const fault of faults.slice(0, FAULTS_SHOWN)) print(`    ${fault}`);
 }
 const seconds = Number(((performance.now() - began) / 1_000).toFixed(1));
-say(JSON.stringify({ worlds, devices, steps, failed, ...Object.fromEntries(sums), seconds }));
+print(JSON.stringify({ worlds, devices, steps, failed, ...Object.fromEntries(sums), seconds }));
 process.exit();
 
-async function faultsOf(world: SealedWorld | DishonestWorld): Promise<readonly string[]> {
-  let outcome: Outcome | DishonestOutcome;
+async function faultsOf(
+  simulation: E2eeSimulation | DishonestSimulation,
+): Promise<readonly string[]> {
+  let outcome: SimulationResult | DishonestOutcome;
   try {
-    outcome = await world.run();
+    outcome = await simulation.run();
   } catch (error) {
     return [
       error instanceof Error ? (error.stack ?? error.message).slice(0, CHARS_SHOWN) : String(error),
@@ -66,6 +68,6 @@ async function faultsOf(world: SealedWorld | DishonestWorld): Promise<readonly s
   return faults;
 }
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }

@@ -2,28 +2,28 @@
 import { type Auth, createAuth } from '@parley/sdk/auth';
 import { lazy, type ReactNode, Suspense, useCallback, useEffect, useMemo, useState } from 'react';
 import { useIsConsole } from './admin/place.ts';
-import { deviceNameOf } from './account/device-name.ts';
-import { Gate } from './account/gate.tsx';
-import { keepUsername, keptSessions, readSession } from './account/kept-session.ts';
-import { isReturn } from './account/provider-return.ts';
+import { getDeviceName } from './account/device-name.ts';
+import { AuthGate } from './account/gate.tsx';
+import { saveUsername, createSessionStore, readSession } from './account/kept-session.ts';
+import { isProviderRedirect } from './account/provider-return.ts';
 import { SignedIn } from './account/signed-in.tsx';
 import { Splash } from './art/splash.tsx';
-import { forgetSnapshot } from './list/snapshot.ts';
-import { fieldOf, reasonOf, sentenceOf } from './text/reason-text.ts';
-import { loadChatWords, loadRareWords, words } from './words/words.ts';
+import { clearSnapshot } from './list/snapshot.ts';
+import { getInvalidField, getReason, describeReason } from './text/reason-text.ts';
+import { loadChatStrings, loadRareStrings, strings } from './words/words.ts';
 
 /** For operators only. */
-const Console = lazy(async () => {
+const AdminConsole = lazy(async () => {
   const [screen] = await Promise.all([
     import('./admin/admin-console.tsx'),
-    loadChatWords(),
-    loadRareWords(),
+    loadChatStrings(),
+    loadRareStrings(),
   ]);
-  await screen.loadSay();
-  return { default: screen.Console };
+  await screen.loadAdminStrings();
+  return { default: screen.AdminConsole };
 });
 
-type Standing =
+type AuthState =
   | { readonly is: 'in'; readonly userId: string }
   /** The user is returning from the identity provider. */
   | { readonly is: 'coming-back' }
@@ -32,59 +32,60 @@ type Standing =
 export function App(): ReactNode {
   const auth = useMemo(openAuth, []);
   const isConsole = useIsConsole();
-  const [standing, setStanding] = useState<Standing>(standingAtStart);
+  const [standing, setStanding] = useState<AuthState>(getInitialAuthState);
   const ended = useCallback((reason: string | undefined) => {
-    forgetSnapshot();
-    if (reason === undefined) keepUsername(undefined);
-    setStanding({ is: 'out', notice: reason === undefined ? undefined : sentenceOf(reason) });
+    clearSnapshot();
+    if (reason === undefined) saveUsername(undefined);
+    setStanding({ is: 'out', notice: reason === undefined ? undefined : describeReason(reason) });
   }, []);
-  useComingBack(auth, standing, setStanding);
+  useProviderRedirect(auth, standing, setStanding);
   if (standing.is === 'coming-back') return <Splash />;
   if (standing.is === 'out')
     return (
-      <Gate
+      <AuthGate
         auth={auth}
         notice={standing.notice}
-        entered={({ userId }) => setStanding({ is: 'in', userId })}
+        onSignedIn={({ userId }) => setStanding({ is: 'in', userId })}
       />
     );
   if (isConsole)
     return (
       <Suspense fallback={<Splash />}>
-        <Console auth={auth} />
+        <AdminConsole auth={auth} />
       </Suspense>
     );
-  return <SignedIn auth={auth} userId={standing.userId} ended={ended} />;
+  return <SignedIn auth={auth} userId={standing.userId} onEnd={ended} />;
 }
 
-function useComingBack(
+function useProviderRedirect(
   auth: Auth,
-  standing: Standing,
-  setStanding: (standing: Standing) => void,
+  standing: AuthState,
+  setStanding: (standing: AuthState) => void,
 ): void {
   const isBack = standing.is === 'coming-back';
   useEffect(() => {
     if (!isBack) return;
-    const back = import('./account/provider.ts').then(({ comeBack }) => comeBack(auth));
+    const back = import('./account/provider.ts').then(({ completeSignIn }) => completeSignIn(auth));
     back.then(
       ({ userId }) => setStanding({ is: 'in', userId }),
       (error: unknown) => {
         const session = readSession();
         if (session !== undefined) setStanding({ is: 'in', userId: session.userId });
-        else setStanding({ is: 'out', notice: refusalText(error) });
+        else setStanding({ is: 'out', notice: getErrorText(error) });
       },
     );
   }, [auth, isBack, setStanding]);
 }
 
-function refusalText(error: unknown): string {
-  const needsInvitation = reasonOf(error) === 'SIGNUP_CLOSED' && fieldOf(error) === 'inviteCode';
-  return needsInvitation ? words.linkNeeded : sentenceOf(reasonOf(error));
+function getErrorText(error: unknown): string {
+  const needsInvitation =
+    getReason(error) === 'SIGNUP_CLOSED' && getInvalidField(error) === 'inviteCode';
+  return needsInvitation ? strings.linkNeeded : describeReason(getReason(error));
 }
 
-function standingAtStart(): Standing {
+function getInitialAuthState(): AuthState {
   const session = readSession();
-  if (isReturn(session !== undefined)) return { is: 'coming-back' };
+  if (isProviderRedirect(session !== undefined)) return { is: 'coming-back' };
   return session === undefined
     ? { is: 'out', notice: undefined }
     : { is: 'in', userId: session.userId };
@@ -93,14 +94,14 @@ function standingAtStart(): Standing {
 function openAuth(): Auth {
   return createAuth({
     url: location.origin,
-    sessions: keptSessions(),
-    device: deviceNameOf(navigator.userAgent),
-    exclusive: oneTabAtATime,
+    sessions: createSessionStore(),
+    device: getDeviceName(navigator.userAgent),
+    exclusive: withTabLock,
   });
 }
 
 /** Prevents two tabs from using the same refresh token, because the second use would look like token theft. */
-async function oneTabAtATime<T>(fn: () => Promise<T>): Promise<T> {
+async function withTabLock<T>(fn: () => Promise<T>): Promise<T> {
   if (!('locks' in navigator)) return fn();
   let result: T | undefined;
   await navigator.locks.request('parley.refresh', async () => {

@@ -2,22 +2,22 @@
 import './styles/all.css';
 import { createRoot } from 'react-dom/client';
 import { App } from './app.tsx';
-import { fromTypedAddress } from './admin/place.ts';
+import { redirectAdminPath } from './admin/place.ts';
 import { applyTheme, readTheme } from './settings/theme.ts';
 import { isBrowserSupported } from './status/browser-support.ts';
-import { loadWords, words } from './words/words.ts';
+import { loadStrings, strings } from './words/words.ts';
 import { startServiceWorker } from './worker/register.ts';
 
 performance.mark('parley:start');
 applyTheme(readTheme());
-fromTypedAddress();
-await loadWords();
+redirectAdminPath();
+await loadStrings();
 const root = document.getElementById('root');
 const page = isBrowserSupported(globalThis) ? (
   <App />
 ) : (
   <p className="splash" role="alert">
-    {words.browserTooOld}
+    {strings.browserTooOld}
   </p>
 );
 if (root !== null) createRoot(root).render(page);

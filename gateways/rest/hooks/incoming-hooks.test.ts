@@ -1,27 +1,27 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { afterEach, describe, it } from 'mocha';
-import { HttpHouse, type Reply } from '../../testing/http-house.ts';
-import type { Person } from '../../testing/tiny-identity.ts';
+import { HttpFixture, type Reply } from '../../testing/http-house.ts';
+import type { TestUser } from '../../testing/tiny-identity.ts';
 
-const house = new HttpHouse();
+const fixture = new HttpFixture();
 
 interface Group {
-  readonly owner: Person;
-  readonly member: Person;
+  readonly owner: TestUser;
+  readonly member: TestUser;
   readonly id: string;
   readonly path: string;
   readonly hookId: string;
 }
 
 async function withHook(): Promise<Group> {
-  const [owner, member] = (await house.people(2)) as [Person, Person];
-  const made = await house.ask('POST /v1/conversations', {
+  const [owner, member] = (await fixture.createUsers(2)) as [TestUser, TestUser];
+  const made = await fixture.request('POST /v1/conversations', {
     token: owner.token,
     body: { requestId: randomUUID(), name: 'ops', members: [member.userId] },
   });
   const id = String(made.json['conversationId']);
-  const { status, json } = await house.ask(`POST /v1/conversations/${id}/hooks`, {
+  const { status, json } = await fixture.request(`POST /v1/conversations/${id}/hooks`, {
     token: owner.token,
     body: { name: 'CI' },
   });
@@ -30,18 +30,18 @@ async function withHook(): Promise<Group> {
 }
 
 async function post(path: string, body: unknown, type = 'application/json'): Promise<Reply> {
-  return house.ask(`POST ${path}`, { body, headers: { 'content-type': type } });
+  return fixture.request(`POST ${path}`, { body, headers: { 'content-type': type } });
 }
 
 async function lastText(group: Group): Promise<unknown> {
-  const { json } = await house.ask(`GET /v1/conversations/${group.id}`, group.member);
+  const { json } = await fixture.request(`GET /v1/conversations/${group.id}`, group.member);
   const last = json['lastMessage'] as { senderUserId: string; content: { message: object } };
   assert.equal(last.senderUserId, group.hookId);
   return (last.content.message as { text: { body: string } }).text.body;
 }
 
 describe('incoming webhooks', () => {
-  afterEach(() => house.end());
+  afterEach(() => fixture.end());
 
   it('post to the group as Slack does, from JSON and form bodies', async () => {
     const group = await withHook();
@@ -79,8 +79,14 @@ describe('incoming webhooks', () => {
     const text = Array.from({ length: 2000 }, (_, i) => `line ${i}`).join('\n');
     const headers = { 'content-type': 'application/json', 'idempotency-key': randomUUID() };
     for (let attempt = 0; attempt < 2; attempt++)
-      assert.equal((await house.ask(`POST ${group.path}`, { body: { text }, headers })).text, 'ok');
-    const { json } = await house.ask(`GET /v1/conversations/${group.id}/messages`, group.member);
+      assert.equal(
+        (await fixture.request(`POST ${group.path}`, { body: { text }, headers })).text,
+        'ok',
+      );
+    const { json } = await fixture.request(
+      `GET /v1/conversations/${group.id}/messages`,
+      group.member,
+    );
     const messages = json['messages'] as {
       sequence: number;
       content: { message?: { text: { body: string } } };
@@ -101,7 +107,7 @@ describe('incoming webhooks', () => {
     const group = await withHook();
     const headers = { 'content-type': 'application/json', 'idempotency-key': 'build-7' };
     const postWithKey = (text: string): Promise<Reply> =>
-      house.ask(`POST ${group.path}`, { body: { text }, headers });
+      fixture.request(`POST ${group.path}`, { body: { text }, headers });
     await postWithKey('first');
     await post(group.path, { text: 'second' });
     assert.equal((await postWithKey('first')).text, 'ok');
@@ -160,14 +166,14 @@ describe('incoming webhooks', () => {
   });
 
   it('share one rate limit per group, however many there are', async () => {
-    await house.open({ requestRate: 8 });
-    const { token } = house.running.identity.person('ann');
+    await fixture.open({ requestRate: 8 });
+    const { token } = fixture.running.identity.person('ann');
     const group = { requestId: randomUUID(), name: 'ops', members: [] };
-    const made = await house.ask('POST /v1/conversations', { token, body: group });
+    const made = await fixture.request('POST /v1/conversations', { token, body: group });
     const line = `POST /v1/conversations/${String(made.json['conversationId'])}/hooks`;
     const answers = new Set<string>();
     for (const name of ['one', 'two', 'three']) {
-      const { json } = await house.ask(line, { token, body: { name } });
+      const { json } = await fixture.request(line, { token, body: { name } });
       for (let i = 0; i < 3; i++)
         answers.add(`${name} ${(await post(String(json['path']), { text: 'x' })).text}`);
     }
@@ -177,23 +183,23 @@ describe('incoming webhooks', () => {
   it('stop working when their member leaves or they are revoked', async () => {
     const group = await withHook();
     const { owner, id, hookId, path } = group;
-    const other = await house.ask(`POST /v1/conversations/${id}/hooks`, {
+    const other = await fixture.request(`POST /v1/conversations/${id}/hooks`, {
       token: owner.token,
       body: { name: 'Shop' },
     });
-    await house.ask(`DELETE /v1/conversations/${id}/members/${hookId}`, owner);
+    await fixture.request(`DELETE /v1/conversations/${id}/members/${hookId}`, owner);
     assert.equal((await post(path, { text: 'x' })).text, 'channel_not_found');
     const shop = String(other.json['hookId']);
-    const ended = await house.ask(`DELETE /v1/conversations/${id}/hooks/${shop}`, owner);
+    const ended = await fixture.request(`DELETE /v1/conversations/${id}/hooks/${shop}`, owner);
     assert.equal(ended.status, 204);
     assert.equal((await post(String(other.json['path']), { text: 'x' })).text, 'no_service');
-    const { json } = await house.ask(`GET /v1/conversations/${id}`, owner);
+    const { json } = await fixture.request(`GET /v1/conversations/${id}`, owner);
     assert.equal(json['memberCount'], 2, 'its name has left the group');
   });
 
   it('are rejected while their creator is disabled', async () => {
     const { owner, path } = await withHook();
-    const { disabled } = house.running.identity;
+    const { disabled } = fixture.running.identity;
     disabled.add(owner.userId);
     assert.equal((await post(path, { text: 'x' })).text, 'action_prohibited');
     disabled.clear();
@@ -204,14 +210,17 @@ describe('incoming webhooks', () => {
     const { owner, member, id } = await withHook();
     const at = `/v1/conversations/${id}`;
     const setRole = (role: string): Promise<Reply> =>
-      house.ask(`PATCH ${at}/members/${member.userId}`, { token: owner.token, body: { role } });
+      fixture.request(`PATCH ${at}/members/${member.userId}`, {
+        token: owner.token,
+        body: { role },
+      });
     await setRole('admin');
-    const made = await house.ask(`POST ${at}/hooks`, {
+    const made = await fixture.request(`POST ${at}/hooks`, {
       token: member.token,
       body: { name: 'Shop' },
     });
     const expectState = async (stopReason: string | undefined, answer: string): Promise<void> => {
-      const { json } = await house.ask(`GET ${at}/hooks`, owner);
+      const { json } = await fixture.request(`GET ${at}/hooks`, owner);
       const reasons = (json['hooks'] as { stopReason?: string }[]).map((hook) => hook.stopReason);
       assert.deepEqual(reasons, [undefined, stopReason]);
       assert.equal((await post(String(made.json['path']), { text: 'x' })).text, answer);
@@ -221,13 +230,13 @@ describe('incoming webhooks', () => {
     await expectState('creator_not_admin', 'action_prohibited');
     await setRole('admin');
     await expectState(undefined, 'ok');
-    const { disabled } = house.running.identity;
+    const { disabled } = fixture.running.identity;
     disabled.add(member.userId);
     await expectState('creator_not_admin', 'action_prohibited');
     disabled.clear();
-    await house.ask(`DELETE ${at}/members/${member.userId}`, owner);
+    await fixture.request(`DELETE ${at}/members/${member.userId}`, owner);
     await expectState('creator_not_admin', 'action_prohibited');
-    await house.ask(`DELETE ${at}/members/${String(made.json['hookId'])}`, owner);
+    await fixture.request(`DELETE ${at}/members/${String(made.json['hookId'])}`, owner);
     await expectState('removed_from_group', 'action_prohibited');
   });
 
@@ -235,7 +244,7 @@ describe('incoming webhooks', () => {
     const { member, id } = await withHook();
     const refused = async (line: string): Promise<unknown> =>
       (
-        await house.ask(line, {
+        await fixture.request(line, {
           token: member.token,
           ...(line.startsWith('POST') ? { body: {} } : {}),
         })

@@ -6,7 +6,7 @@ import { toParleyError, type Reason } from '../../../core/errors.ts';
 import type { EmojiNames } from '../../../core/markup/emoji-names.ts';
 import type { Admission } from '../../http/admission.ts';
 import {
-  headerOf,
+  getHeader,
   type HttpExchange,
   type HttpResponse,
   type HttpService,
@@ -15,18 +15,18 @@ import { readBytes } from '../../http/request-body.ts';
 import type { HookVerifier } from '../../ports.ts';
 import { requireHookCreator } from '../../api/delegated-access.ts';
 import type { TokenAttempts } from '../../token-attempts.ts';
-import type { Calls } from '../calls.ts';
-import { idempotencyKeyOf } from '../request-input.ts';
-import { messagesOf } from './slack-message.ts';
-import { readPayload, SlackRefusal } from './slack-payload.ts';
+import type { JsonCalls } from '../calls.ts';
+import { readIdempotencyKey } from '../request-input.ts';
+import { toMessages } from './slack-message.ts';
+import { readPayload, SlackError } from './slack-payload.ts';
 
 interface HooksOptions {
-  readonly calls: Pick<Calls, 'call' | 'runRoutine'>;
+  readonly calls: Pick<JsonCalls, 'call' | 'runRoutine'>;
   readonly verifier: HookVerifier;
   readonly admission: Pick<Admission, 'charge'>;
   readonly tokens: TokenAttempts;
   /** Returns false if the operator has disabled incoming webhooks. */
-  readonly isOffered: () => boolean;
+  readonly isEnabled: () => boolean;
 }
 
 const PATH = /^\/hooks\/(phk_[A-Za-z0-9_-]{1,100})\/?$/;
@@ -63,47 +63,47 @@ export class IncomingHooks implements HttpService {
     this.#options = options;
   }
 
-  methods(path: string): readonly string[] {
+  getMethods(path: string): readonly string[] {
     return path.startsWith('/hooks/') ? ['POST'] : [];
   }
 
-  route(): string {
+  getRoute(): string {
     return '/hooks/{secret}';
   }
 
-  async answer(exchange: HttpExchange): Promise<HttpResponse> {
+  async handle(exchange: HttpExchange): Promise<HttpResponse> {
     try {
       await this.#post(exchange);
-      return inWords(200, 'ok');
+      return toTextResponse(200, 'ok');
     } catch (thrown) {
-      return refusalOf(thrown);
+      return toErrorResponse(thrown);
     }
   }
 
   async #post(exchange: HttpExchange): Promise<void> {
-    const { calls, verifier, tokens, admission, isOffered } = this.#options;
+    const { calls, verifier, tokens, admission, isEnabled } = this.#options;
     const { request, address } = exchange;
     const [, secret] = PATH.exec(request.path) ?? [];
-    if (secret === undefined || !isOffered()) throw new SlackRefusal('no_service');
+    if (secret === undefined || !isEnabled()) throw new SlackError('no_service');
     const hook = await tokens.verify({ token: secret, address }, () => verifier.verifyHook(secret));
     const { caller, conversationId: to } = hook;
     // All of a group's webhooks share one rate limit, because its owners can create fifty of them.
     admission.charge(exchange, to);
     const body = await readBytes(request);
     await calls.runRoutine(requireHookCreator(hook), { caller, address });
-    const payload = await readPayload(body, headerOf(request, 'content-type'));
-    const texts = messagesOf(payload, await this.#names());
+    const payload = await readPayload(body, getHeader(request, 'content-type'));
+    const texts = toMessages(payload, await this.#loadEmojiNames());
     // Additional parts are charged up front, so that the rate limit does not interrupt a long text.
     for (let part = 1; part < texts.length; part++) admission.charge(exchange, to);
     for (const [part, text] of texts.entries()) {
-      const clientMessageId = idempotencyKeyOf(request, part);
+      const clientMessageId = readIdempotencyKey(request, part);
       const fields = { to, clientMessageId, body: { message: { text } } };
       await calls.call('Messages.Send', fields, { caller, address });
     }
   }
 
   /** Loaded on the first webhook call, because most servers have no webhooks. */
-  #names(): Promise<EmojiNames> {
+  #loadEmojiNames(): Promise<EmojiNames> {
     this.#emoji ??= import('../../../core/markup/emoji-names.ts').then(
       (loaded) => new loaded.EmojiNames(),
     );
@@ -111,21 +111,21 @@ export class IncomingHooks implements HttpService {
   }
 }
 
-function refusalOf(thrown: unknown): HttpResponse {
-  if (thrown instanceof SlackRefusal)
-    return inWords(thrown.words === 'no_service' ? 404 : 400, thrown.words);
+function toErrorResponse(thrown: unknown): HttpResponse {
+  if (thrown instanceof SlackError)
+    return toTextResponse(thrown.words === 'no_service' ? 404 : 400, thrown.words);
   const { reason, code, retryAfterMs = 0 } = toParleyError(thrown);
   const known = ANSWERS[reason];
   const wait = retryAfterMs > 0 ? { 'retry-after': String(Math.ceil(retryAfterMs / 1000)) } : {};
-  if (known !== undefined) return inWords(...known, wait);
-  if (code === 'invalid_argument') return inWords(400, 'invalid_payload');
+  if (known !== undefined) return toTextResponse(...known, wait);
+  if (code === 'invalid_argument') return toTextResponse(400, 'invalid_payload');
   // Tools retry after a 503, so use it only if a retry may help.
   return FINAL.has(code)
-    ? inWords(403, 'action_prohibited')
-    : inWords(503, 'service_unavailable', wait);
+    ? toTextResponse(403, 'action_prohibited')
+    : toTextResponse(503, 'service_unavailable', wait);
 }
 
-function inWords(
+function toTextResponse(
   status: number,
   body: string,
   headers: Readonly<Record<string, string>> = {},

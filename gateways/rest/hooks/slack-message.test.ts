@@ -3,14 +3,14 @@ import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { encodeId, newRawId } from '../../../core/ids.ts';
 import { EmojiNames } from '../../../core/markup/emoji-names.ts';
-import { messagesOf } from './slack-message.ts';
+import { toMessages } from './slack-message.ts';
 import type { Payload } from './slack-payload.ts';
 
 const EMOJI = new EmojiNames();
 
 /** Returns the body, followed by each entity as `type(text)` with its URL or user. */
 function convert(payload: Payload): readonly string[] {
-  return messagesOf(payload, EMOJI).flatMap(({ body, entities }) => [
+  return toMessages(payload, EMOJI).flatMap(({ body, entities }) => [
     body,
     ...entities.map(
       ({ type, offset, length, url, userId }) =>
@@ -174,7 +174,7 @@ describe('a Slack payload', () => {
     }));
     fc.assert(
       fc.property(block, (each) => {
-        for (const { body, entities } of messagesOf(
+        for (const { body, entities } of toMessages(
           { text: 'x', blocks: [each], attachments: [each] },
           EMOJI,
         ))
@@ -186,7 +186,7 @@ describe('a Slack payload', () => {
   });
 
   it('is marked as truncated after six messages', () => {
-    const parts = messagesOf({ text: '👍🏽'.repeat(15_000) }, EMOJI);
+    const parts = toMessages({ text: '👍🏽'.repeat(15_000) }, EMOJI);
     assert.equal(parts.length, 6);
     for (const { body } of parts.slice(0, 5)) assert.equal(body.replaceAll('👍🏽', ''), '');
     assert.equal(parts[5]?.body.replaceAll('👍🏽', ''), '\n… (truncated)');

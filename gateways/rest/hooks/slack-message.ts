@@ -1,12 +1,12 @@
 /** Converts the `text`, `blocks` and `attachments` of a Slack payload to message text. */
 import { decodeId } from '../../../core/ids.ts';
 import {
-  attachmentText,
-  blocksText,
-  objectsOf,
-  stringOf,
+  convertAttachment,
+  convertBlocks,
+  asObjects,
+  asString,
 } from '../../../core/markup/attachments.ts';
-import { DialectWriter, type KnownNames } from '../../../core/markup/dialects.ts';
+import { DialectWriter, type NameResolver } from '../../../core/markup/dialects.ts';
 import type { EmojiNames } from '../../../core/markup/emoji-names.ts';
 import {
   joinLines,
@@ -17,7 +17,7 @@ import {
 } from '../../../core/markup/text-writer.ts';
 import { isBlank } from '../../../core/texts.ts';
 import { BODY_CODE_POINTS_MAX } from '../../api/limits.ts';
-import { SlackRefusal, type Payload } from './slack-payload.ts';
+import { SlackError, type Payload } from './slack-payload.ts';
 
 interface MessageText {
   readonly body: string;
@@ -32,17 +32,17 @@ const TRUNCATED = '\n… (truncated)';
 const ATTACHMENT_FIELDS = ['pretext', 'title', 'fields', 'author_name', 'image_url', 'footer'];
 
 /** Text that is too long for one message is split into several messages. */
-export function messagesOf(payload: Payload, emoji: EmojiNames): readonly MessageText[] {
-  const names: KnownNames = {
+export function toMessages(payload: Payload, emoji: EmojiNames): readonly MessageText[] {
+  const names: NameResolver = {
     emoji,
-    personNamed: (key) => (decodeId('usr', key) === undefined ? undefined : ''),
+    getUserName: (key) => (decodeId('usr', key) === undefined ? undefined : ''),
     mentionsAll: true,
   };
-  const attachments = objectsOf(payload['attachments']);
-  if (attachments.length > ATTACHMENTS_MAX) throw new SlackRefusal('too_many_attachments');
+  const attachments = asObjects(payload['attachments']);
+  if (attachments.length > ATTACHMENTS_MAX) throw new SlackError('too_many_attachments');
   const { body, entities } = joinLines([
-    mainText(payload, names),
-    ...attachments.map((each) => attachmentText(each, names, 'mrkdwn', '\n')),
+    getMainText(payload, names),
+    ...attachments.map((each) => convertAttachment(each, names, 'mrkdwn', '\n')),
   ]);
   const text = { body: body.trimEnd(), entities };
   const fits = text.body.length <= BODY_CODE_POINTS_MAX;
@@ -50,7 +50,7 @@ export function messagesOf(payload: Payload, emoji: EmojiNames): readonly Messag
   const parts = splitText(text, max, MESSAGES_MAX);
   const isTruncated = parts.reduce((sum, part) => sum + part.body.length, 0) < text.body.length;
   const visible = parts.filter((part) => !isBlank(part.body));
-  if (visible.length === 0) throw new SlackRefusal('no_text');
+  if (visible.length === 0) throw new SlackError('no_text');
   return visible.map((part, i) => ({
     body: part.body + (isTruncated && i === visible.length - 1 ? TRUNCATED : ''),
     entities: part.entities.map(({ person, ...entity }) =>
@@ -59,18 +59,18 @@ export function messagesOf(payload: Payload, emoji: EmojiNames): readonly Messag
   }));
 }
 
-function mainText(payload: Payload, names: KnownNames): FormattedText {
+function getMainText(payload: Payload, names: NameResolver): FormattedText {
   // When blocks are present, Slack uses `text` only for notifications.
-  const blocks = blocksText(payload, names);
+  const blocks = convertBlocks(payload, names);
   if (blocks.body !== '') return blocks;
-  const text = stringOf(payload['text']);
+  const text = asString(payload['text']);
   const isAttachment =
     payload['attachments'] === undefined &&
-    (text === '' || ATTACHMENT_FIELDS.some((name) => stringOf(payload[name]) !== ''));
-  if (isAttachment) return attachmentText(payload, names, 'mrkdwn', '\n');
+    (text === '' || ATTACHMENT_FIELDS.some((name) => asString(payload[name]) !== ''));
+  if (isAttachment) return convertAttachment(payload, names, 'mrkdwn', '\n');
   const out = new TextWriter();
   const writer = new DialectWriter(out, names);
   if (payload['mrkdwn'] === false) writer.title(text);
   else writer.mrkdwn(text);
-  return out.result();
+  return out.build();
 }

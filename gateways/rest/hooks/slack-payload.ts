@@ -11,7 +11,7 @@ const CONTROLS = /\u001b\[[\d;]*[A-Za-z]|[\u0000-\u0008\u000e-\u001f]/g;
 const STRING_OR_TRAILING_COMMA = /"[^"\\]*(?:\\[^][^"\\]*)*"?|,(?=\s*[}\]])/g;
 
 /** A rejection with Slack's error code, which is what tools check for. */
-export class SlackRefusal extends ParleyError {
+export class SlackError extends ParleyError {
   readonly words: string;
 
   constructor(words: string) {
@@ -23,24 +23,24 @@ export class SlackRefusal extends ParleyError {
 /** Accepts JSON with any content type, or a form with the JSON in its `payload` field. */
 export async function readPayload(body: Buffer, contentType: string): Promise<Payload> {
   try {
-    const payload = parseJson(await jsonIn(body, contentType));
+    const payload = parseJson(await extractJson(body, contentType));
     if (typeof payload === 'object' && payload !== null && !Array.isArray(payload))
       return payload as Payload;
   } catch {
     // A body that cannot be parsed gets the same response as JSON that is not an object.
   }
-  throw new SlackRefusal('invalid_payload');
+  throw new SlackError('invalid_payload');
 }
 
-function jsonIn(body: Buffer, contentType: string): string | Promise<string> {
+function extractJson(body: Buffer, contentType: string): string | Promise<string> {
   const text = decodeText(body).trim();
   if (text.startsWith('{')) return text;
   return /^multipart\/form-data/i.test(contentType)
-    ? multipartPayload(body, contentType)
-    : formPayload(text);
+    ? readMultipartPayload(body, contentType)
+    : readFormPayload(text);
 }
 
-function multipartPayload(body: Buffer, contentType: string): Promise<string> {
+function readMultipartPayload(body: Buffer, contentType: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const form = new Busboy({ headers: { 'content-type': contentType }, isPartAFile: () => false });
     form.on('field', (name, value) => {
@@ -53,7 +53,7 @@ function multipartPayload(body: Buffer, contentType: string): Promise<string> {
 }
 
 /** `curl -d 'payload={…}'` does not encode the JSON, so its `&`, `+` and `%` are literal. */
-function formPayload(form: string): string {
+function readFormPayload(form: string): string {
   const value = /(?:^|&)payload=([^]*)/.exec(form)?.[1] ?? '';
   const raw = /^\s*\{/.test(value) ? value.slice(0, value.lastIndexOf('}') + 1) : '';
   const isUnencoded = /&|%(?![\da-f]{2})/i.test(raw) || (raw.includes(' ') && /\+|%20/.test(raw));

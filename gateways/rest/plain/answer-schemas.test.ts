@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
-import { HttpHouse } from '../../testing/http-house.ts';
-import type { Person } from '../../testing/tiny-identity.ts';
+import { HttpFixture } from '../../testing/http-house.ts';
+import type { TestUser } from '../../testing/tiny-identity.ts';
 
 interface Schema {
   readonly $ref?: string;
@@ -28,12 +28,13 @@ function typeOf(value: unknown): string {
 }
 
 describe('plain API responses in /v1/openapi.json', () => {
-  const house = new HttpHouse();
-  afterEach(() => house.end());
+  const fixture = new HttpFixture();
+  afterEach(() => fixture.end());
 
   it('have exactly the documented columns and types on every path', async () => {
-    const [ann, bob] = (await house.people(2)) as [Person, Person];
-    const { paths, components } = (await house.ask('GET /v1/openapi.json')).json as unknown as Api;
+    const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
+    const { paths, components } = (await fixture.request('GET /v1/openapi.json'))
+      .json as unknown as Api;
     const left = new Set<string>();
     for (const [path, verbs] of Object.entries(paths))
       for (const [verb, { tags }] of Object.entries(verbs))
@@ -59,7 +60,7 @@ describe('plain API responses in /v1/openapi.json', () => {
     ): Promise<Record<string, unknown>> => {
       const headers = { 'content-type': type, 'content-length': '10' };
       const sent = body && { body, headers };
-      const { status, json } = await house.ask(line, { token: who.token, ...sent });
+      const { status, json } = await fixture.request(line, { token: who.token, ...sent });
       assert.ok(status < 400, `${line}: ${JSON.stringify(json)}`);
       const [verb = '', asked = ''] = line.split(/[ ?]/);
       const path = asked.replace(/med_\w+/, '{media_id}');

@@ -4,7 +4,7 @@
  * listing can stop as soon as none of the remaining entries can belong on the page.
  */
 import { PAGE_DEFAULT, PAGE_MAX } from '../../api/limits.ts';
-import { listOf, numberOf, objectOf, textOf, type Json } from './columns.ts';
+import { asList, asNumber, asObject, asString, type Json } from './columns.ts';
 
 interface PageRequest {
   /** 0 selects the default page size. */
@@ -39,14 +39,14 @@ export async function pageByLastMessage(
       pageSize: Math.max(size + 1, PAGE_DEFAULT),
       pageToken: source.token,
     });
-    const conversations = listOf(page['conversations']);
+    const conversations = asList(page['conversations']);
     for (const conversation of conversations) {
-      const key = sortKeyOf(conversation);
-      if (newestFirst(key, after) > 0) entries.push({ ...key, conversation, source });
+      const key = getSortKey(conversation);
+      if (compareNewestFirst(key, after) > 0) entries.push({ ...key, conversation, source });
     }
-    entries.sort(newestFirst);
-    const token = textOf(page['nextPageToken']);
-    const scannedToMs = numberOf(conversations.at(-1)?.['updateTimeMs']) || Infinity;
+    entries.sort(compareNewestFirst);
+    const token = asString(page['nextPageToken']);
+    const scannedToMs = asNumber(conversations.at(-1)?.['updateTimeMs']) || Infinity;
     const isFull = entries.length > size && (entries[size - 1]?.timeMs ?? 0) > scannedToMs;
     if (token === '' || isFull) break;
     source = { number: source.number + 1, token };
@@ -61,14 +61,14 @@ export async function pageByLastMessage(
 }
 
 /** A conversation without messages is sorted by its creation time. */
-function sortKeyOf(conversation: Json): SortKey {
-  const timeMs = objectOf(conversation['lastMessage'])['timeMs'] ?? conversation['createTimeMs'];
+function getSortKey(conversation: Json): SortKey {
+  const timeMs = asObject(conversation['lastMessage'])['timeMs'] ?? conversation['createTimeMs'];
   return {
-    timeMs: Math.min(numberOf(timeMs), numberOf(conversation['updateTimeMs'])),
-    id: textOf(conversation['conversationId']),
+    timeMs: Math.min(asNumber(timeMs), asNumber(conversation['updateTimeMs'])),
+    id: asString(conversation['conversationId']),
   };
 }
 
-function newestFirst(a: SortKey, b: SortKey): number {
+function compareNewestFirst(a: SortKey, b: SortKey): number {
   return b.timeMs - a.timeMs || Number(a.id > b.id) - Number(a.id < b.id);
 }

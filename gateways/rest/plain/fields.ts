@@ -3,12 +3,12 @@ import { badField, unknownField } from '../../api/refusals.ts';
 import type { Fields } from '../request-input.ts';
 
 /** Throws UNKNOWN_FIELD. */
-export function onlyFields(fields: Fields, known: readonly string[]): void {
+export function assertKnownFields(fields: Fields, known: readonly string[]): void {
   for (const name of Object.keys(fields)) if (!known.includes(name)) throw unknownField(name);
 }
 
 /** Returns '' if the field is absent. */
-export function textField(fields: Fields, name: string): string {
+export function readTextField(fields: Fields, name: string): string {
   const value = fields[name];
   if (value === undefined || value === null) return '';
   if (typeof value !== 'string') throw badField(name, 'must be a string');
@@ -16,18 +16,18 @@ export function textField(fields: Fields, name: string): string {
 }
 
 /** Returns false if the update leaves the field unchanged. null and '' clear the field. */
-export function isGiven(fields: Fields, name: string): boolean {
+export function hasField(fields: Fields, name: string): boolean {
   return fields[name] !== undefined;
 }
 
-export function need(fields: Fields, name: string): string {
-  const value = textField(fields, name);
+export function requireField(fields: Fields, name: string): string {
+  const value = readTextField(fields, name);
   if (value === '') throw badField(name, 'is required');
   return value;
 }
 
 /** Returns 0 if the field is absent. Numbers may be given as strings, as in a query. */
-export function countField(fields: Fields, name: string): number {
+export function readCountField(fields: Fields, name: string): number {
   const value = fields[name];
   if (value === undefined || value === null || value === '') return 0;
   // Do not coerce objects, which could define a conversion that throws.
@@ -40,21 +40,21 @@ export function countField(fields: Fields, name: string): number {
 const CONVERSATION_NAMES = ['group_id', 'chat_id', 'channel_id', 'conversation_id'] as const;
 const USER_NAMES = ['receiver_id', 'user_id'] as const;
 
-export const PLACE_FIELDS: readonly string[] = [...CONVERSATION_NAMES, ...USER_NAMES];
+export const TARGET_FIELDS: readonly string[] = [...CONVERSATION_NAMES, ...USER_NAMES];
 
 /** Returns the target conversation. The field has four aliases, and exactly one of them must be set. */
-export function conversationOf(fields: Fields): string {
-  const place = placeOf({ ...fields, user_id: undefined, receiver_id: undefined });
+export function requireConversation(fields: Fields): string {
+  const place = findTarget({ ...fields, user_id: undefined, receiver_id: undefined });
   if (place === '') throw badField('group_id', 'is required');
   return place;
 }
 
 /** Returns the target conversation as an ID or as `direct:usr_x`, or '' if there is none. */
-export function placeOf(fields: Fields): string {
+export function findTarget(fields: Fields): string {
   const given: string[] = [];
-  for (const name of CONVERSATION_NAMES) given.push(textField(fields, name));
+  for (const name of CONVERSATION_NAMES) given.push(readTextField(fields, name));
   for (const name of USER_NAMES) {
-    const user = textField(fields, name);
+    const user = readTextField(fields, name);
     given.push(user === '' ? '' : `direct:${user}`);
   }
   const named = given.filter((place) => place !== '');
@@ -63,13 +63,13 @@ export function placeOf(fields: Fields): string {
 }
 
 /** Returns the fields to show in an example. If a field has aliases, the most common name is used. */
-export function usualOf(fields: readonly string[]): readonly string[] {
+export function getExampleFields(fields: readonly string[]): readonly string[] {
   if (fields.includes('content')) return ['receiver_id', 'content'];
   return fields.filter((name) => name !== 'chat_id' && name !== 'channel_id');
 }
 
 /** Returns a field's JSON type, for the API description. */
-export function typeOfField(name: string): 'integer' | 'array' | 'string' {
+export function getFieldType(name: string): 'integer' | 'array' | 'string' {
   if (name === 'limit' || name === 'before' || name === 'size') return 'integer';
   return name === 'member_ids' ? 'array' : 'string';
 }

@@ -2,11 +2,11 @@
  * Errors from the underlying calls use those calls' field names. This module maps them back to the names that the plain
  * API's caller used.
  */
-import { renamed } from '../renamed.ts';
+import { renameErrorField } from '../renamed.ts';
 import type { Fields } from '../request-input.ts';
-import { PLACE_FIELDS } from './fields.ts';
+import { TARGET_FIELDS } from './fields.ts';
 
-interface Request {
+interface RequestFields {
   readonly given: Fields;
   /** All the fields that the request may have. */
   readonly known: readonly string[];
@@ -17,8 +17,8 @@ interface Request {
  * back to the first in the list.
  */
 const OTHER_NAMES: Readonly<Partial<Record<string, readonly string[]>>> = {
-  to: PLACE_FIELDS,
-  conversationId: PLACE_FIELDS,
+  to: TARGET_FIELDS,
+  conversationId: TARGET_FIELDS,
   query: ['q', 'username'],
   senderUserId: ['sender_id'],
   pageSize: ['limit'],
@@ -29,11 +29,11 @@ const OTHER_NAMES: Readonly<Partial<Record<string, readonly string[]>>> = {
 };
 
 /** Returns the thrown value, with any field name translated to the name used in the request. */
-export function inOwnNames(thrown: unknown, request: Request): unknown {
-  return renamed(thrown, (inner) => ownName(inner, request));
+export function translateErrorField(thrown: unknown, request: RequestFields): unknown {
+  return renameErrorField(thrown, (inner) => toPlainName(inner, request));
 }
 
-function ownName(inner: string, { given, known }: Request): string | undefined {
+function toPlainName(inner: string, { given, known }: RequestFields): string | undefined {
   const [, last = '', index = ''] = /([^.[]*)(\[\d+\])?$/.exec(inner) ?? [];
   const snake = last.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
   const isContent = /^body\.message(\.text(\.body)?)?$/.test(inner);

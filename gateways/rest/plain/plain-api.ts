@@ -4,29 +4,36 @@
  */
 import type { HttpRequest } from '../../http/exchange.ts';
 import type { IdentityPort, MediaPort } from '../../ports.ts';
-import { mayRead } from '../../api/bots.ts';
-import type { Surroundings } from '../../api/contract.ts';
-import { mustBeOffered } from '../../api/offered.ts';
+import { authorizeRead } from '../../api/bots.ts';
+import type { GatewayContext } from '../../api/contract.ts';
+import { assertFeatureEnabled } from '../../api/offered.ts';
 import { STATUSES } from '../../api/presence-calls.ts';
 import { badField, oneOf } from '../../api/refusals.ts';
-import { callerOf, type CallerContext } from '../../unary-calls.ts';
-import type { Calls } from '../calls.ts';
+import { requireCaller, type CallerContext } from '../../unary-calls.ts';
+import type { JsonCalls } from '../calls.ts';
 import type { Fields } from '../request-input.ts';
 import {
-  groupColumns,
-  listOf,
-  memberColumns,
-  numberOf,
-  objectOf,
-  rfc3339,
-  textOf,
+  toGroupColumns,
+  asList,
+  toMemberColumns,
+  asNumber,
+  asObject,
+  toRfc3339,
+  asString,
   type Json,
 } from './columns.ts';
 import { PlainMedia } from './plain-media.ts';
-import { PlainMessages, type Answer } from './plain-messages.ts';
-import { SEARCH_FIELDS, searchPlainly } from './plain-search.ts';
+import { PlainMessages, type PlainResponse } from './plain-messages.ts';
+import { SEARCH_FIELDS, handlePlainSearch } from './plain-search.ts';
 import { PlainTables } from './plain-tables.ts';
-import { conversationOf, isGiven, need, onlyFields, PLACE_FIELDS, textField } from './fields.ts';
+import {
+  requireConversation,
+  hasField,
+  requireField,
+  assertKnownFields,
+  TARGET_FIELDS,
+  readTextField,
+} from './fields.ts';
 import { newRawId, encodeUuid } from '../../../core/ids.ts';
 
 interface PlainContext extends CallerContext {
@@ -43,18 +50,18 @@ export interface PlainRoute {
   readonly takesKey: boolean;
   /** Who may call the endpoint: anyone, signed-in users, or services. */
   readonly admits: 'all' | 'signed-in' | 'services';
-  answer(fields: Fields, context: PlainContext): Promise<Answer>;
+  handle(fields: Fields, context: PlainContext): Promise<PlainResponse>;
   /** Handles a non-JSON body. Absent if the endpoint only accepts JSON. */
-  readonly take?: (request: HttpRequest, context: CallerContext) => Promise<Answer>;
+  readonly handleUpload?: (request: HttpRequest, context: CallerContext) => Promise<PlainResponse>;
 }
 
-type Handler = (fields: Fields, context: PlainContext) => Promise<Answer>;
+type Handler = (fields: Fields, context: PlainContext) => Promise<PlainResponse>;
 
 const ONE_FILE = /^\/media\/([^/{]+)$/;
 const GROUP = ['group_id', 'chat_id', 'channel_id'];
 const FIELDS = {
-  send: [...PLACE_FIELDS, 'sender_id', 'message_type', 'content', 'media_id'],
-  history: [...PLACE_FIELDS, 'message_id', 'filter', 'before', 'limit'],
+  send: [...TARGET_FIELDS, 'sender_id', 'message_type', 'content', 'media_id'],
+  history: [...TARGET_FIELDS, 'message_id', 'filter', 'before', 'limit'],
   signUp: ['username', 'password', 'device_id', 'display_name', 'invite_code'],
 };
 const PUBLIC: ReadonlySet<string> = new Set(['/signup', '/login', '/refresh-token']);
@@ -68,50 +75,57 @@ const KEYED: ReadonlySet<string> = new Set([
 const THERE: ReadonlySet<string> = new Set(['online', 'away', 'busy']);
 
 export class PlainApi {
-  readonly #calls: Calls;
+  readonly #calls: JsonCalls;
   readonly #identity: IdentityPort;
-  readonly #surroundings: Surroundings;
+  readonly #context: GatewayContext;
   readonly #routes = new Map<string, PlainRoute>();
   readonly #verbs = new Map<string, string[]>();
 
   // oxlint-disable-next-line max-params -- what the edge has anyway
-  constructor(calls: Calls, identity: IdentityPort, surroundings: Surroundings, media?: MediaPort) {
+  constructor(
+    calls: JsonCalls,
+    identity: IdentityPort,
+    gatewayContext: GatewayContext,
+    media?: MediaPort,
+  ) {
     this.#calls = calls;
     this.#identity = identity;
-    this.#surroundings = surroundings;
-    const messages = new PlainMessages(calls, surroundings);
+    this.#context = gatewayContext;
+    const messages = new PlainMessages(calls, gatewayContext);
     const tables = new PlainTables(calls, identity);
     for (const path of ['/messages', '/send-message'])
-      this.#add('POST', path, FIELDS.send, (fields, context) => messages.send(fields, context));
+      this.#addRoute('POST', path, FIELDS.send, (fields, context) =>
+        messages.send(fields, context),
+      );
     for (const path of ['/messages', '/get-chat-history'])
-      this.#add('GET', path, FIELDS.history, (fields, context) =>
-        messages.history(fields, context),
+      this.#addRoute('GET', path, FIELDS.history, (fields, context) =>
+        messages.listHistory(fields, context),
       );
     for (const verb of ['GET', 'POST'])
-      this.#add(verb, '/search-messages', SEARCH_FIELDS, (...asked) =>
-        searchPlainly(calls, ...asked),
+      this.#addRoute(verb, '/search-messages', SEARCH_FIELDS, (...args) =>
+        handlePlainSearch(calls, ...args),
       );
     const reads: readonly (readonly [string, readonly string[], Handler])[] = [
-      ['/get-messages', ['ack', 'limit'], (...asked) => messages.incoming(...asked)],
-      ['/conversations', ['limit', 'page_token'], (...asked) => messages.conversations(...asked)],
-      ['/users', ['user_id', 'username', 'limit'], (...asked) => tables.users(...asked)],
-      ['/groups', ['group_id', 'limit', 'page_token'], (...asked) => tables.groups(...asked)],
-      ['/group-members', [...GROUP, 'limit', 'page_token'], (...asked) => tables.members(...asked)],
-      ['/get-status', ['user_id'], (...asked) => this.#getStatus(...asked)],
+      ['/get-messages', ['ack', 'limit'], (...args) => messages.listIncoming(...args)],
+      ['/conversations', ['limit', 'page_token'], (...args) => messages.conversations(...args)],
+      ['/users', ['user_id', 'username', 'limit'], (...args) => tables.users(...args)],
+      ['/groups', ['group_id', 'limit', 'page_token'], (...args) => tables.listGroups(...args)],
+      ['/group-members', [...GROUP, 'limit', 'page_token'], (...args) => tables.members(...args)],
+      ['/get-status', ['user_id'], (...args) => this.#getStatus(...args)],
     ];
-    for (const [path, fields, answer] of reads) this.#add('GET', path, fields, answer);
+    for (const [path, fields, answer] of reads) this.#addRoute('GET', path, fields, answer);
     const writes: readonly (readonly [string, readonly string[], Handler])[] = [
-      ['/signup', FIELDS.signUp, (...asked) => this.#signUp(...asked)],
-      ['/login', ['username', 'password', 'device_id'], (...asked) => this.#logIn(...asked)],
-      ['/refresh-token', ['refresh_token'], (...asked) => this.#refresh(...asked)],
-      ['/update-status', ['status', 'status_text'], (...asked) => this.#setStatus(...asked)],
-      ['/create-group', ['group_name', 'member_ids'], (...asked) => this.#createGroup(...asked)],
-      ['/add-member', [...GROUP, 'user_id', 'role'], (...asked) => this.#addMember(...asked)],
-      ['/remove-member', [...GROUP, 'user_id'], (...asked) => this.#removeMember(...asked)],
-      ['/send-notification', ['user_id', 'title', 'body'], (...asked) => this.#notify(...asked)],
+      ['/signup', FIELDS.signUp, (...args) => this.#signUp(...args)],
+      ['/login', ['username', 'password', 'device_id'], (...args) => this.#logIn(...args)],
+      ['/refresh-token', ['refresh_token'], (...args) => this.#refresh(...args)],
+      ['/update-status', ['status', 'status_text'], (...args) => this.#setStatus(...args)],
+      ['/create-group', ['group_name', 'member_ids'], (...args) => this.#createGroup(...args)],
+      ['/add-member', [...GROUP, 'user_id', 'role'], (...args) => this.#addMember(...args)],
+      ['/remove-member', [...GROUP, 'user_id'], (...args) => this.#removeMember(...args)],
+      ['/send-notification', ['user_id', 'title', 'body'], (...args) => this.#notify(...args)],
     ];
-    for (const [path, fields, answer] of writes) this.#add('POST', path, fields, answer);
-    this.#addMedia(new PlainMedia(calls, media));
+    for (const [path, fields, answer] of writes) this.#addRoute('POST', path, fields, answer);
+    this.#addMediaRoutes(new PlainMedia(calls, media));
   }
 
   all(): Iterable<PlainRoute> {
@@ -125,83 +139,83 @@ export class PlainApi {
     return (
       route && {
         ...route,
-        answer: (fields, context) => route.answer({ ...fields, media_id: mediaId }, context),
+        handle: (fields, context) => route.handle({ ...fields, media_id: mediaId }, context),
       }
     );
   }
 
   /** Returns the path's HTTP methods, or an empty list if the path is not part of the plain API. */
-  verbs(path: string): readonly string[] {
+  getVerbs(path: string): readonly string[] {
     return this.#verbs.get(path.replace(ONE_FILE, '/media/{media_id}')) ?? [];
   }
 
-  #addMedia(media: PlainMedia): void {
-    const create: Handler = (...asked) => media.create(...asked);
-    const file: Handler = (...asked) => media.file(...asked);
+  #addMediaRoutes(media: PlainMedia): void {
+    const create: Handler = (...args) => media.create(...args);
+    const file: Handler = (...args) => media.file(...args);
     for (const path of ['/media', '/upload'])
-      this.#add('POST', path, ['file_name', 'mime_type', 'size'], create, (request, context) =>
+      this.#addRoute('POST', path, ['file_name', 'mime_type', 'size'], create, (request, context) =>
         media.upload(request, {}, context),
       );
-    this.#add('PUT', '/media/{media_id}', ['media_id'], file, (request, context) => {
+    this.#addRoute('PUT', '/media/{media_id}', ['media_id'], file, (request, context) => {
       const [, mediaId] = ONE_FILE.exec(request.path) ?? [];
       return media.upload(request, { media_id: mediaId }, context);
     });
-    this.#add('GET', '/media/{media_id}', ['media_id'], file);
-    this.#add('GET', '/download', ['media_id'], file);
-    this.#add('GET', '/media', ['limit'], (...asked) => media.list(...asked));
+    this.#addRoute('GET', '/media/{media_id}', ['media_id'], file);
+    this.#addRoute('GET', '/download', ['media_id'], file);
+    this.#addRoute('GET', '/media', ['limit'], (...args) => media.list(...args));
   }
 
   // oxlint-disable-next-line max-params -- a line of a table
-  #add(
+  #addRoute(
     verb: string,
     path: string,
     known: readonly string[],
     answer: Handler,
-    take?: PlainRoute['take'],
+    handleUpload?: PlainRoute['handleUpload'],
   ): void {
     this.#routes.set(`${verb} ${path}`, {
-      ...(take === undefined ? {} : { take }),
+      ...(handleUpload === undefined ? {} : { handleUpload }),
       verb,
       path,
       fields: known,
       admits: path === '/send-notification' ? 'services' : PUBLIC.has(path) ? 'all' : 'signed-in',
       takesKey: KEYED.has(`${verb} ${path}`),
-      answer: (fields, context) => {
-        onlyFields(fields, known);
+      handle: (fields, context) => {
+        assertKnownFields(fields, known);
         return answer(fields, context);
       },
     });
-    this.#verbs.set(path, [...this.verbs(path), verb]);
+    this.#verbs.set(path, [...this.getVerbs(path), verb]);
   }
 
   // ---- accounts
 
-  async #signUp(fields: Fields, context: PlainContext): Promise<Answer> {
+  async #signUp(fields: Fields, context: PlainContext): Promise<PlainResponse> {
     const request = {
-      ...credentials(fields),
-      displayName: textField(fields, 'display_name'),
-      inviteCode: textField(fields, 'invite_code'),
+      ...readCredentials(fields),
+      displayName: readTextField(fields, 'display_name'),
+      inviteCode: readTextField(fields, 'invite_code'),
     };
-    return this.#signedIn(201, 'Auth.SignUp', request, context);
+    return this.#authenticate(201, 'Auth.SignUp', request, context);
   }
 
-  async #logIn(fields: Fields, context: PlainContext): Promise<Answer> {
-    return this.#signedIn(200, 'Auth.LogIn', credentials(fields), context);
+  async #logIn(fields: Fields, context: PlainContext): Promise<PlainResponse> {
+    return this.#authenticate(200, 'Auth.LogIn', readCredentials(fields), context);
   }
 
-  async #refresh(fields: Fields, context: PlainContext): Promise<Answer> {
-    const request = { refreshToken: need(fields, 'refresh_token') };
-    return this.#signedIn(200, 'Auth.Refresh', request, context);
+  async #refresh(fields: Fields, context: PlainContext): Promise<PlainResponse> {
+    const request = { refreshToken: requireField(fields, 'refresh_token') };
+    return this.#authenticate(200, 'Auth.Refresh', request, context);
   }
 
-  async #signedIn(
+  async #authenticate(
     status: number,
     method: 'Auth.SignUp' | 'Auth.LogIn' | 'Auth.Refresh',
     request: Fields,
     context: PlainContext,
-  ): Promise<Answer> {
+  ): Promise<PlainResponse> {
     const { json } = await this.#calls.call(method, request, context);
-    const tokens = objectOf(json['tokens']);
+    const tokens = asObject(json['tokens']);
     return {
       status,
       json: {
@@ -209,47 +223,49 @@ export class PlainApi {
         device_id: tokens['deviceId'],
         access_token: tokens['accessToken'],
         refresh_token: tokens['refreshToken'],
-        expires_in: Math.floor(numberOf(tokens['expiresInMs']) / 1000),
+        expires_in: Math.floor(asNumber(tokens['expiresInMs']) / 1000),
       },
     };
   }
 
   // ---- status
 
-  async #setStatus(fields: Fields, context: PlainContext): Promise<Answer> {
-    const caller = callerOf(context);
-    mayRead(caller, 'update-status');
+  async #setStatus(fields: Fields, context: PlainContext): Promise<PlainResponse> {
+    const caller = requireCaller(context);
+    authorizeRead(caller, 'update-status');
     const change = {
-      ...(isGiven(fields, 'status')
-        ? { status: oneOf(need(fields, 'status'), STATUSES, 'status') }
+      ...(hasField(fields, 'status')
+        ? { status: oneOf(requireField(fields, 'status'), STATUSES, 'status') }
         : {}),
-      ...(isGiven(fields, 'status_text') ? { statusText: textField(fields, 'status_text') } : {}),
+      ...(hasField(fields, 'status_text')
+        ? { statusText: readTextField(fields, 'status_text') }
+        : {}),
     };
     if (Object.keys(change).length === 0) throw badField('status', 'is required');
     if (change.statusText !== undefined)
-      mustBeOffered('Users.UpdateMe', { updateMask: ['statusText'] }, this.#surroundings);
+      assertFeatureEnabled('Users.UpdateMe', { updateMask: ['statusText'] }, this.#context);
     const status = await this.#identity.setStatus(caller, change);
-    this.#surroundings.statusChanged(caller.user);
-    return statusAnswer(status);
+    this.#context.onStatusChange(caller.user);
+    return toStatusResponse(status);
   }
 
-  async #getStatus(fields: Fields, context: PlainContext): Promise<Answer> {
-    const caller = callerOf(context);
-    mayRead(caller, 'get-status');
-    const userId = textField(fields, 'user_id') || caller.userId;
+  async #getStatus(fields: Fields, context: PlainContext): Promise<PlainResponse> {
+    const caller = requireCaller(context);
+    authorizeRead(caller, 'get-status');
+    const userId = readTextField(fields, 'user_id') || caller.userId;
     const status = await this.#identity.getStatus(caller, userId);
-    if (userId === caller.userId || !this.#surroundings.features.includes('presence'))
-      return statusAnswer(status);
+    if (userId === caller.userId || !this.#context.features.includes('presence'))
+      return toStatusResponse(status);
     const { json } = await this.#calls.call('Presence.Get', { userIds: [userId] }, context);
-    const live = textOf(listOf(json['users'])[0]?.['status']);
-    return statusAnswer(THERE.has(live) ? { ...status, status: live } : status);
+    const live = asString(asList(json['users'])[0]?.['status']);
+    return toStatusResponse(THERE.has(live) ? { ...status, status: live } : status);
   }
 
-  async #notify(fields: Fields, context: PlainContext): Promise<Answer> {
+  async #notify(fields: Fields, context: PlainContext): Promise<PlainResponse> {
     const request = {
-      userId: need(fields, 'user_id'),
-      title: textField(fields, 'title'),
-      body: textField(fields, 'body'),
+      userId: requireField(fields, 'user_id'),
+      title: readTextField(fields, 'title'),
+      body: readTextField(fields, 'body'),
       requestId: context.key,
     };
     const { json } = await this.#calls.call('Notify.Send', request, context);
@@ -258,45 +274,45 @@ export class PlainApi {
 
   // ---- groups
 
-  async #createGroup(fields: Fields, context: PlainContext): Promise<Answer> {
+  async #createGroup(fields: Fields, context: PlainContext): Promise<PlainResponse> {
     const members = fields['member_ids'] ?? [];
     if (!Array.isArray(members)) throw badField('member_ids', 'must be an array');
-    const requestId = context.key || encodeUuid(newRawId(this.#surroundings.wallMs()));
-    const request = { requestId, name: need(fields, 'group_name'), members };
+    const requestId = context.key || encodeUuid(newRawId(this.#context.wallMs()));
+    const request = { requestId, name: requireField(fields, 'group_name'), members };
     const { json, replayed } = await this.#calls.call('Conversations.Create', request, context);
     return {
       status: 201,
-      json: groupColumns(json),
+      json: toGroupColumns(json),
       ...(replayed ? { headers: { 'idempotent-replayed': 'true' } } : {}),
     };
   }
 
-  async #addMember(fields: Fields, context: PlainContext): Promise<Answer> {
-    const conversationId = conversationOf(fields);
-    const userId = need(fields, 'user_id');
-    const request = { conversationId, userIds: [userId], role: textField(fields, 'role') };
+  async #addMember(fields: Fields, context: PlainContext): Promise<PlainResponse> {
+    const conversationId = requireConversation(fields);
+    const userId = requireField(fields, 'user_id');
+    const request = { conversationId, userIds: [userId], role: readTextField(fields, 'role') };
     const { json } = await this.#calls.call('Conversations.AddMembers', request, context);
-    const [member] = listOf(json['members']);
-    return { status: 200, json: memberColumns(conversationId, member ?? { userId }) };
+    const [member] = asList(json['members']);
+    return { status: 200, json: toMemberColumns(conversationId, member ?? { userId }) };
   }
 
   /** Returns the membership that was just removed. */
-  async #removeMember(fields: Fields, context: PlainContext): Promise<Answer> {
-    const conversationId = conversationOf(fields);
-    const userId = need(fields, 'user_id');
-    const member = await this.#member(conversationId, userId, context);
+  async #removeMember(fields: Fields, context: PlainContext): Promise<PlainResponse> {
+    const conversationId = requireConversation(fields);
+    const userId = requireField(fields, 'user_id');
+    const member = await this.#findMember(conversationId, userId, context);
     await this.#calls.call('Conversations.RemoveMember', { conversationId, userId }, context);
-    return { status: 200, json: memberColumns(conversationId, member) };
+    return { status: 200, json: toMemberColumns(conversationId, member) };
   }
 
-  async #member(conversationId: string, userId: string, context: PlainContext): Promise<Json> {
+  async #findMember(conversationId: string, userId: string, context: PlainContext): Promise<Json> {
     let pageToken = '';
     for (let page = 0; page < MEMBER_PAGES_MAX; page++) {
       const request = { conversationId, pageSize: 200, pageToken };
       const { json } = await this.#calls.call('Conversations.ListMembers', request, context);
-      const found = listOf(json['members']).find((member) => member['userId'] === userId);
+      const found = asList(json['members']).find((member) => member['userId'] === userId);
       if (found !== undefined) return found;
-      pageToken = textOf(json['nextPageToken']);
+      pageToken = asString(json['nextPageToken']);
       if (pageToken === '') break;
     }
     return { userId };
@@ -305,23 +321,23 @@ export class PlainApi {
 
 const MEMBER_PAGES_MAX = 50;
 
-function credentials(fields: Fields): Fields {
-  const deviceId = textField(fields, 'device_id');
+function readCredentials(fields: Fields): Fields {
+  const deviceId = readTextField(fields, 'device_id');
   return {
-    username: need(fields, 'username'),
-    password: need(fields, 'password'),
+    username: requireField(fields, 'username'),
+    password: requireField(fields, 'password'),
     device: { deviceId },
   };
 }
 
-function statusAnswer(status: Awaited<ReturnType<IdentityPort['getStatus']>>): Answer {
+function toStatusResponse(status: Awaited<ReturnType<IdentityPort['getStatus']>>): PlainResponse {
   return {
     status: 200,
     json: {
       user_id: status.userId,
       status: status.status,
       status_text: status.statusText,
-      last_seen: status.lastSeenTimeMs === 0 ? null : rfc3339(status.lastSeenTimeMs),
+      last_seen: status.lastSeenTimeMs === 0 ? null : toRfc3339(status.lastSeenTimeMs),
     },
   };
 }

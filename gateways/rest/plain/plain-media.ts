@@ -5,25 +5,25 @@
 import { Busboy, type BusboyFileStream } from '@fastify/busboy';
 import { ParleyError } from '../../../core/errors.ts';
 import { decodeUuid, encodeId } from '../../../core/ids.ts';
-import { headerOf, type HttpRequest } from '../../http/exchange.ts';
+import { getHeader, type HttpRequest } from '../../http/exchange.ts';
 import type { MediaPort } from '../../ports.ts';
-import { mayRead } from '../../api/bots.ts';
+import { authorizeRead } from '../../api/bots.ts';
 import { badField } from '../../api/refusals.ts';
-import { callerOf, type CallerContext } from '../../unary-calls.ts';
-import type { Calls } from '../calls.ts';
+import { requireCaller, type CallerContext } from '../../unary-calls.ts';
+import type { JsonCalls } from '../calls.ts';
 import type { Fields } from '../request-input.ts';
-import { mediaColumns, numberOf, objectOf, textOf } from './columns.ts';
-import { countField, need, textField } from './fields.ts';
-import type { Answer } from './plain-messages.ts';
+import { toMediaColumns, asNumber, asObject, asString } from './columns.ts';
+import { readCountField, requireField, readTextField } from './fields.ts';
+import type { PlainResponse } from './plain-messages.ts';
 
-interface About {
+interface FileInfo {
   readonly name: string;
   readonly mimeType: string;
   /** The actual size may be smaller. */
   readonly sizeBytes: number;
 }
 
-interface Arriving {
+interface Upload {
   readonly mediaId: string;
   readonly partBytes: number;
   readonly body: AsyncIterable<Uint8Array>;
@@ -32,21 +32,21 @@ interface Arriving {
 const LIST_MAX = 200;
 
 export class PlainMedia {
-  readonly #calls: Calls;
+  readonly #calls: JsonCalls;
   readonly #media: MediaPort | undefined;
 
-  constructor(calls: Calls, media: MediaPort | undefined) {
+  constructor(calls: JsonCalls, media: MediaPort | undefined) {
     this.#calls = calls;
     this.#media = media;
   }
 
   /** Registers a file, whose content is then uploaded to `upload_url` with PUT. */
-  async create(fields: Fields, context: CallerContext): Promise<Answer> {
-    const { mediaId } = await this.#begin(
+  async create(fields: Fields, context: CallerContext): Promise<PlainResponse> {
+    const { mediaId } = await this.#beginUpload(
       {
-        name: need(fields, 'file_name'),
-        mimeType: textField(fields, 'mime_type'),
-        sizeBytes: countField(fields, 'size'),
+        name: requireField(fields, 'file_name'),
+        mimeType: readTextField(fields, 'mime_type'),
+        sizeBytes: readCountField(fields, 'size'),
       },
       context,
     );
@@ -55,10 +55,10 @@ export class PlainMedia {
   }
 
   /** Redirects to the content. The redirect URL is valid for a few minutes. */
-  async file(fields: Fields, context: CallerContext): Promise<Answer> {
-    const mediaId = mediaIdOf(need(fields, 'media_id'));
+  async file(fields: Fields, context: CallerContext): Promise<PlainResponse> {
+    const mediaId = parseMediaId(requireField(fields, 'media_id'));
     const { json } = await this.#calls.call('Media.Get', { mediaId }, context);
-    const location = textOf(json['url']);
+    const location = asString(json['url']);
     if (json['state'] === 'failed')
       throw new ParleyError(
         'MEDIA_UNKNOWN',
@@ -71,39 +71,47 @@ export class PlainMedia {
     return { status: 302, json: { media_id: mediaId, media_url: location }, headers: { location } };
   }
 
-  async list(fields: Fields, context: CallerContext): Promise<Answer> {
-    const limit = Math.min(LIST_MAX, countField(fields, 'limit') || LIST_MAX);
-    const caller = callerOf(context);
-    mayRead(caller, 'media');
-    const files = await this.#port().listMedia(caller.userId, limit);
-    return { status: 200, json: { media: files.map(mediaColumns) } };
+  async list(fields: Fields, context: CallerContext): Promise<PlainResponse> {
+    const limit = Math.min(LIST_MAX, readCountField(fields, 'limit') || LIST_MAX);
+    const caller = requireCaller(context);
+    authorizeRead(caller, 'media');
+    const files = await this.#requireMedia().listMedia(caller.userId, limit);
+    return { status: 200, json: { media: files.map(toMediaColumns) } };
   }
 
   /** Accepts a file in the request body, either raw (if it was registered first) or in a form. */
-  async upload(request: HttpRequest, fields: Fields, context: CallerContext): Promise<Answer> {
-    const mediaId = textField(fields, 'media_id');
-    const length = Number(headerOf(request, 'content-length') || Number.NaN);
+  async upload(
+    request: HttpRequest,
+    fields: Fields,
+    context: CallerContext,
+  ): Promise<PlainResponse> {
+    const mediaId = readTextField(fields, 'media_id');
+    const length = Number(getHeader(request, 'content-length') || Number.NaN);
     if (!(length > 0)) throw badField('Content-Length', 'is required');
-    if (mediaId === '') return this.#form(request, length, context);
+    if (mediaId === '') return this.#uploadForm(request, length, context);
     const { json } = await this.#calls.call('Media.OpenParts', { mediaId }, context);
-    const partBytes = numberOf(json['partBytes']);
+    const partBytes = asNumber(json['partBytes']);
     return this.#receive({ mediaId, partBytes, body: request.body }, context);
   }
 
-  async #form(request: HttpRequest, sizeBytes: number, context: CallerContext): Promise<Answer> {
-    const type = headerOf(request, 'content-type');
+  async #uploadForm(
+    request: HttpRequest,
+    sizeBytes: number,
+    context: CallerContext,
+  ): Promise<PlainResponse> {
+    const type = getHeader(request, 'content-type');
     if (!/^multipart\/form-data;/i.test(type))
       throw new ParleyError('MEDIA_TYPE', 'send a form (multipart/form-data) with a file, or JSON');
     const form = new Busboy({
       headers: { 'content-type': type },
       limits: { files: 1, fields: 10, fieldSize: 1024 },
     });
-    const answered = new Promise<Answer>((done, fail) => {
-      let stored: Promise<Answer> | undefined;
+    const answered = new Promise<PlainResponse>((done, fail) => {
+      let stored: Promise<PlainResponse> | undefined;
       // oxlint-disable-next-line max-params -- the library's event
       form.on('file', (_field, body, name, _encoding, mimeType) => {
         const about = { name: decodeFileName(name), mimeType, sizeBytes };
-        stored = this.#formFile(body, about, context);
+        stored = this.#uploadFormFile(body, about, context);
         stored.catch((error: Error) => {
           body.resume();
           fail(error);
@@ -120,39 +128,46 @@ export class PlainMedia {
       form.on('error', () => fail(new ParleyError('MALFORMED', 'the form cannot be parsed')));
     });
     // On an error, respond immediately and discard the rest of the body.
-    await Promise.race([fed(request.body, form), answered]);
+    await Promise.race([pipeToForm(request.body, form), answered]);
     return answered;
   }
 
-  async #formFile(body: BusboyFileStream, about: About, context: CallerContext): Promise<Answer> {
-    const begun = await this.#begin(about, context);
+  async #uploadFormFile(
+    body: BusboyFileStream,
+    about: FileInfo,
+    context: CallerContext,
+  ): Promise<PlainResponse> {
+    const begun = await this.#beginUpload(about, context);
     return this.#receive({ ...begun, body }, context);
   }
 
-  async #begin(about: About, context: CallerContext): Promise<Omit<Arriving, 'body'>> {
+  async #beginUpload(about: FileInfo, context: CallerContext): Promise<Omit<Upload, 'body'>> {
     const { json } = await this.#calls.call('Media.Create', { ...about }, context);
-    const mediaId = textOf(objectOf(json['media'])['mediaId']);
-    return { mediaId, partBytes: numberOf(json['partBytes']) };
+    const mediaId = asString(asObject(json['media'])['mediaId']);
+    return { mediaId, partBytes: asNumber(json['partBytes']) };
   }
 
-  async #receive({ mediaId, partBytes, body }: Arriving, context: CallerContext): Promise<Answer> {
-    const { userId } = callerOf(context);
-    const media = this.#port();
+  async #receive(
+    { mediaId, partBytes, body }: Upload,
+    context: CallerContext,
+  ): Promise<PlainResponse> {
+    const { userId } = requireCaller(context);
+    const media = this.#requireMedia();
     let number = 0;
     let sizeBytes = 0;
-    for await (const part of inParts(body, partBytes)) {
+    for await (const part of splitIntoParts(body, partBytes)) {
       number += 1;
       sizeBytes += part.length;
-      await media.takeMediaPart(userId, mediaId, number, part);
+      await media.putMediaPart(userId, mediaId, number, part);
     }
     if (sizeBytes === 0) throw badField('file', 'must not be empty');
-    await media.fitMedia(userId, mediaId, sizeBytes);
+    await media.setMediaSize(userId, mediaId, sizeBytes);
     await this.#calls.call('Media.Complete', { mediaId }, context);
     const json = { media_id: mediaId, media_url: `/media/${mediaId}`, upload_url: null };
     return { status: 201, json };
   }
 
-  #port(): MediaPort {
+  #requireMedia(): MediaPort {
     if (this.#media === undefined)
       throw new ParleyError('FEATURE_DISABLED', 'file uploads are disabled on this server');
     return this.#media;
@@ -165,13 +180,13 @@ function decodeFileName(name: string | undefined): string {
 }
 
 /** Accepts a media ID either as is or in the UUID form used in the PostgreSQL tables. */
-function mediaIdOf(text: string): string {
+function parseMediaId(text: string): string {
   const raw = decodeUuid(text);
   return raw === undefined ? text : encodeId('med', raw);
 }
 
 /** Splits the body into full parts and a final remainder. */
-async function* inParts(
+async function* splitIntoParts(
   body: AsyncIterable<Uint8Array>,
   partBytes: number,
 ): AsyncGenerator<Uint8Array> {
@@ -191,7 +206,7 @@ async function* inParts(
   if (size > 0) yield Buffer.concat(chunks);
 }
 
-async function fed(
+async function pipeToForm(
   body: AsyncIterable<Uint8Array>,
   form: InstanceType<typeof Busboy>,
 ): Promise<void> {

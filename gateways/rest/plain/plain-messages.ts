@@ -2,38 +2,38 @@
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeId, messageSequence, parseId } from '../../../core/ids.ts';
-import { MARKS_PER_REPORT_MAX } from '../../api/limits.ts';
+import { MARKERS_PER_REPORT_MAX } from '../../api/limits.ts';
 import { badField, oneOf } from '../../api/refusals.ts';
-import type { Surroundings } from '../../api/contract.ts';
-import { base64Url, fromBase64Url } from '../../api/sync-token.ts';
+import type { GatewayContext } from '../../api/contract.ts';
+import { toBase64Url, fromBase64Url } from '../../api/sync-token.ts';
 import type { HttpHeaders } from '../../http/exchange.ts';
-import { callerOf, type CallerContext } from '../../unary-calls.ts';
-import type { Calls } from '../calls.ts';
+import { requireCaller, type CallerContext } from '../../unary-calls.ts';
+import type { JsonCalls } from '../calls.ts';
 import type { Fields } from '../request-input.ts';
 import {
-  conversationColumns,
-  eventOf,
-  listOf,
-  messageColumns,
-  numberOf,
-  objectOf,
-  rfc3339,
-  textOf,
+  toConversationColumns,
+  getBotEvent,
+  asList,
+  toMessageColumns,
+  asNumber,
+  asObject,
+  toRfc3339,
+  asString,
   type Json,
-  type Status,
+  type DeliveryStatus,
 } from './columns.ts';
 import { pageByLastMessage } from './conversation-pages.ts';
 import {
-  countField,
-  isGiven,
-  need,
-  onlyFields,
-  PLACE_FIELDS,
-  placeOf,
-  textField,
+  readCountField,
+  hasField,
+  requireField,
+  assertKnownFields,
+  TARGET_FIELDS,
+  findTarget,
+  readTextField,
 } from './fields.ts';
 
-export interface Answer {
+export interface PlainResponse {
   readonly status: number;
   readonly json: Json;
   readonly headers?: HttpHeaders;
@@ -59,25 +59,25 @@ const OWN_PAGES_MAX = 20;
 const RECEIPTS_TOGETHER = 16;
 
 export class PlainMessages {
-  readonly #calls: Calls;
-  readonly #surroundings: Surroundings;
+  readonly #calls: JsonCalls;
+  readonly #context: GatewayContext;
 
-  constructor(calls: Calls, surroundings: Surroundings) {
+  constructor(calls: JsonCalls, context: GatewayContext) {
     this.#calls = calls;
-    this.#surroundings = surroundings;
+    this.#context = context;
   }
 
-  async send(fields: Fields, context: Context): Promise<Answer> {
-    const caller = callerOf(context);
-    const sender = textField(fields, 'sender_id');
+  async send(fields: Fields, context: Context): Promise<PlainResponse> {
+    const caller = requireCaller(context);
+    const sender = readTextField(fields, 'sender_id');
     if (sender !== '' && sender !== caller.userId)
       throw new ParleyError('SENDER_MISMATCH', 'sender_id is not the signed-in user', {});
-    const to = placeOf(fields);
+    const to = findTarget(fields);
     if (to === '') throw badField('receiver_id', 'or group_id is required');
     const request = {
       to,
       clientMessageId: context.key,
-      body: { message: await this.#messageOf(fields, context) },
+      body: { message: await this.#buildMessage(fields, context) },
     };
     const { json, replayed } = await this.#calls.call('Messages.Send', request, context);
     return {
@@ -86,16 +86,16 @@ export class PlainMessages {
         message_id: json['messageId'],
         conversation_id: json['conversationId'],
         sequence: json['sequence'],
-        status: numberOf(json['queued']) > 0 ? 'stored' : 'sent',
-        created_at: rfc3339(json['timeMs']),
+        status: asNumber(json['queued']) > 0 ? 'stored' : 'sent',
+        created_at: toRfc3339(json['timeMs']),
       },
       ...(replayed ? { headers: { 'idempotent-replayed': 'true' } } : {}),
     };
   }
 
-  async #messageOf(fields: Fields, context: Context): Promise<Fields> {
-    const message = messageOf(fields);
-    const mediaId = textField(fields, 'media_id');
+  async #buildMessage(fields: Fields, context: Context): Promise<Fields> {
+    const message = parseMessage(fields);
+    const mediaId = readTextField(fields, 'media_id');
     if (mediaId === '') return message;
     // Clients display the file metadata that is in the message.
     const { json } = await this.#calls.call('Media.Get', { mediaId }, context);
@@ -104,82 +104,86 @@ export class PlainMessages {
   }
 
   /** Returns one conversation's messages, or all unread messages if no conversation is given. */
-  async history(fields: Fields, context: Context): Promise<Answer> {
-    if (isGiven(fields, 'message_id')) return this.#oneMessage(fields, context);
-    const filter = oneOf(textField(fields, 'filter'), FILTERS, 'filter');
-    const limit = limitOf(fields, HISTORY_DEFAULT);
-    const before = countField(fields, 'before');
-    const place = placeOf(fields);
-    if (place === '') return this.#allUnread(limit, context);
-    const conversation = await this.#conversation(place, context);
+  async listHistory(fields: Fields, context: Context): Promise<PlainResponse> {
+    if (hasField(fields, 'message_id')) return this.#getMessage(fields, context);
+    const filter = oneOf(readTextField(fields, 'filter'), FILTERS, 'filter');
+    const limit = parseLimit(fields, HISTORY_DEFAULT);
+    const before = readCountField(fields, 'before');
+    const place = findTarget(fields);
+    if (place === '') return this.#listAllUnread(limit, context);
+    const conversation = await this.#getConversation(place, context);
     const shown =
       filter === 'unread'
-        ? await this.#unread(conversation, { before, limit }, context)
-        : await this.#messages(conversation, before === 0 ? { limit } : { before, limit }, context);
+        ? await this.#listUnread(conversation, { before, limit }, context)
+        : await this.#listMessages(
+            conversation,
+            before === 0 ? { limit } : { before, limit },
+            context,
+          );
     return {
       status: 200,
       json: {
-        messages: await this.#columns(shown.filter(isWritten), conversation, context),
-        unread_count: unreadOf(conversation),
+        messages: await this.#toRows(shown.filter(isVisibleMessage), conversation, context),
+        unread_count: getUnreadCount(conversation),
       },
     };
   }
 
   /** Returns the message with this ID. The ID contains the sequence, but the conversation must be specified separately. */
-  async #oneMessage(fields: Fields, context: Context): Promise<Answer> {
-    onlyFields(fields, [...PLACE_FIELDS, 'message_id']);
-    const place = placeOf(fields);
+  async #getMessage(fields: Fields, context: Context): Promise<PlainResponse> {
+    assertKnownFields(fields, [...TARGET_FIELDS, 'message_id']);
+    const place = findTarget(fields);
     if (place === '') throw badField('conversation_id', 'is required');
-    const messageId = need(fields, 'message_id');
+    const messageId = requireField(fields, 'message_id');
     const sequence = messageSequence(parseId('msg', messageId, 'message_id'));
-    const conversation = await this.#conversation(place, context);
+    const conversation = await this.#getConversation(place, context);
     const { conversationId } = conversation;
     const request = { conversationId, sequence };
     const { json } = await this.#calls.call('Messages.List', request, context);
-    const found = listOf(json['messages']).filter(
-      (message) => message['messageId'] === messageId && isWritten(message),
+    const found = asList(json['messages']).filter(
+      (message) => message['messageId'] === messageId && isVisibleMessage(message),
     );
     if (found.length === 0) throw new ParleyError('MESSAGE_UNKNOWN', 'message not found');
-    const messages = await this.#columns(found, conversation, context);
-    return { status: 200, json: { messages, unread_count: unreadOf(conversation) } };
+    const messages = await this.#toRows(found, conversation, context);
+    return { status: 200, json: { messages, unread_count: getUnreadCount(conversation) } };
   }
 
   /**
    * Returns the messages that have not been delivered to this user yet. They count as delivered once the client sends
    * `ack` back.
    */
-  async incoming(fields: Fields, context: Context): Promise<Answer> {
-    const ack = textField(fields, 'ack');
-    const epoch = this.#surroundings.epoch();
-    if (ack !== '') await this.#delivered(decodeAck(ack, epoch), context);
-    const limit = limitOf(fields, INCOMING_DEFAULT);
+  async listIncoming(fields: Fields, context: Context): Promise<PlainResponse> {
+    const ack = readTextField(fields, 'ack');
+    const epoch = this.#context.epoch();
+    if (ack !== '') await this.#markDelivered(decodeAck(ack, epoch), context);
+    const limit = parseLimit(fields, INCOMING_DEFAULT);
     const messages: Json[] = [];
-    const through: Mark[] = [];
-    const passed: Mark[] = [];
-    for await (const conversation of this.#all(context)) {
+    const through: Marker[] = [];
+    const passed: Marker[] = [];
+    for await (const conversation of this.#iterateConversations(context)) {
       const left = limit - messages.length;
       if (left <= 0 || through.length >= ACK_CONVERSATIONS_MAX) break;
-      const after = numberOf(objectOf(conversation['me'])['deliveredThrough']);
-      if (numberOf(conversation['head']) <= after) continue;
-      const found = await this.#others(conversation, { after, limit: left }, context);
-      messages.push(...(await this.#columns(found.messages, conversation, context)));
+      const after = asNumber(asObject(conversation['me'])['deliveredThrough']);
+      if (asNumber(conversation['head']) <= after) continue;
+      const found = await this.#listFromOthers(conversation, { after, limit: left }, context);
+      messages.push(...(await this.#toRows(found.messages, conversation, context)));
       const mark = {
-        conversationId: textOf(conversation['conversationId']),
+        conversationId: asString(conversation['conversationId']),
         sequence: found.through,
       };
       (found.messages.length > 0 ? through : passed).push(mark);
     }
     // These conversations had no messages to deliver. Advance their markers now so that later calls do not read them
     // again.
-    await this.#delivered(passed, context);
+    await this.#markDelivered(passed, context);
     return { status: 200, json: { messages, ack: encodeAck(through, epoch) } };
   }
 
-  async conversations(fields: Fields, context: Context): Promise<Answer> {
-    const caller = callerOf(context);
+  async conversations(fields: Fields, context: Context): Promise<PlainResponse> {
+    const caller = requireCaller(context);
     const request = {
-      pageSize: countField(fields, 'limit'),
-      pageToken: textField(fields, 'page_token'),
+      pageSize: readCountField(fields, 'limit'),
+      pageToken: readTextField(fields, 'page_token'),
     };
     const { conversations, nextPageToken } = await pageByLastMessage(
       request,
@@ -188,102 +192,104 @@ export class PlainMessages {
     return {
       status: 200,
       json: {
-        conversations: conversations.map((one) => conversationColumns(one, caller.userId)),
+        conversations: conversations.map((one) => toConversationColumns(one, caller.userId)),
         next_page_token: nextPageToken || null,
       },
     };
   }
 
-  async #allUnread(limit: number, context: Context): Promise<Answer> {
+  async #listAllUnread(limit: number, context: Context): Promise<PlainResponse> {
     const messages: Json[] = [];
     let unread = 0;
-    for await (const conversation of this.#all(context)) {
-      const count = unreadOf(conversation);
+    for await (const conversation of this.#iterateConversations(context)) {
+      const count = getUnreadCount(conversation);
       if (count === 0) continue;
       unread += count;
       const left = limit - messages.length;
       if (left <= 0) continue;
-      const found = await this.#unread(conversation, { before: 0, limit: left }, context);
-      messages.push(...(await this.#columns(found, conversation, context)));
+      const found = await this.#listUnread(conversation, { before: 0, limit: left }, context);
+      messages.push(...(await this.#toRows(found, conversation, context)));
     }
     return { status: 200, json: { messages, unread_count: unread } };
   }
 
-  async #conversation(conversationId: string, context: Context): Promise<Json> {
+  async #getConversation(conversationId: string, context: Context): Promise<Json> {
     return (await this.#calls.call('Conversations.Get', { conversationId }, context)).json;
   }
 
   /** Returns other users' messages after the user's read marker, oldest first. A `before` of 0 reads to the head. */
-  async #unread(
+  async #listUnread(
     conversation: Json,
     range: { readonly before: number; readonly limit: number },
     context: Context,
   ): Promise<readonly Json[]> {
-    const head = numberOf(conversation['head']);
+    const head = asNumber(conversation['head']);
     const end = range.before === 0 ? head : Math.min(head, range.before - 1);
     const unread: Json[] = [];
-    let after = numberOf(objectOf(conversation['me'])['readThrough']);
+    let after = asNumber(asObject(conversation['me'])['readThrough']);
     // A user's own messages do not move the read marker, so there may be several pages of them.
     for (let page = 0; page < OWN_PAGES_MAX && after < end; page++) {
       if (unread.length >= range.limit) break;
       const limit = page === 0 ? range.limit : LIMIT_MAX;
-      const found = await this.#above(conversation, { after, limit }, context);
-      unread.push(...found.messages.filter(({ sequence }) => numberOf(sequence) <= end));
+      const found = await this.#scanAfter(conversation, { after, limit }, context);
+      unread.push(...found.messages.filter(({ sequence }) => asNumber(sequence) <= end));
       after = found.through;
     }
     return unread.slice(0, range.limit);
   }
 
-  /** Like `#above`, but skips pages that have no messages from other users. */
-  async #others(
+  /** Like `#scanAfter`, but skips pages that have no messages from other users. */
+  async #listFromOthers(
     conversation: Json,
     range: { readonly after: number; readonly limit: number },
     context: Context,
   ): Promise<{ readonly messages: readonly Json[]; readonly through: number }> {
-    let found = await this.#above(conversation, range, context);
+    let found = await this.#scanAfter(conversation, range, context);
     for (let page = 1; page < OWN_PAGES_MAX; page++) {
-      if (found.messages.length > 0 || found.through >= numberOf(conversation['head'])) break;
+      if (found.messages.length > 0 || found.through >= asNumber(conversation['head'])) break;
       const next = { after: found.through, limit: LIMIT_MAX };
-      found = await this.#above(conversation, next, context);
+      found = await this.#scanAfter(conversation, next, context);
     }
     if (found.messages.length <= range.limit) return found;
     const messages = found.messages.slice(0, range.limit);
-    return { messages, through: numberOf(messages.at(-1)?.['sequence']) };
+    return { messages, through: asNumber(messages.at(-1)?.['sequence']) };
   }
 
   /** Returns other users' messages after a sequence, oldest first, and the last sequence scanned. */
-  async #above(
+  async #scanAfter(
     conversation: Json,
     range: { readonly after: number; readonly limit: number },
     context: Context,
   ): Promise<{ readonly messages: readonly Json[]; readonly through: number }> {
     const { after, limit } = range;
-    const found = await this.#messages(conversation, { after, limit }, context);
+    const found = await this.#listMessages(conversation, { after, limit }, context);
     return {
-      messages: found.filter((message) => isOthers(message, context) && isWritten(message)),
+      messages: found.filter(
+        (message) => isFromOtherUser(message, context) && isVisibleMessage(message),
+      ),
       // The user's own messages and control rows are not delivered, but count as scanned.
-      through: numberOf(found.length < limit ? conversation['head'] : found.at(-1)?.['sequence']),
+      through: asNumber(found.length < limit ? conversation['head'] : found.at(-1)?.['sequence']),
     };
   }
 
-  async #messages(
+  async #listMessages(
     conversation: Json,
     range: { readonly after?: number; readonly before?: number; readonly limit: number },
     context: Context,
   ): Promise<readonly Json[]> {
     const { conversationId } = conversation;
     // An unused direct conversation has no messages.
-    if (numberOf(conversation['head']) === 0) return [];
+    if (asNumber(conversation['head']) === 0) return [];
     let messages: readonly Json[] = [];
     // The plain API cannot report a truncated page, so read the rest here.
     for (let isCut = true; isCut && messages.length < range.limit; ) {
       const limit = range.limit - messages.length;
       const isUpwards = range.after !== undefined;
-      const edge = numberOf(messages.at(isUpwards ? -1 : 0)?.['sequence']);
+      const edge = asNumber(messages.at(isUpwards ? -1 : 0)?.['sequence']);
       const next = isUpwards ? { after: edge, limit } : { before: edge, limit };
       const request = { conversationId, ...(edge === 0 ? range : next) };
       const { json } = await this.#calls.call('Messages.List', request, context);
-      const found = listOf(json['messages']);
+      const found = asList(json['messages']);
       messages = isUpwards ? [...messages, ...found] : [...found, ...messages];
       isCut = json['cut'] === true && found.length > 0;
     }
@@ -291,27 +297,27 @@ export class PlainMessages {
   }
 
   /** Yields all conversations that have messages, newest first, fetching them page by page. */
-  async *#all(context: Context): AsyncGenerator<Json> {
+  async *#iterateConversations(context: Context): AsyncGenerator<Json> {
     let pageToken = '';
     for (let seen = 0; seen < CONVERSATIONS_MAX; seen += LIMIT_MAX) {
       const request = { pageSize: LIMIT_MAX, pageToken };
       const { json } = await this.#calls.call('Sync.ListConversations', request, context);
-      yield* listOf(json['conversations']);
-      pageToken = textOf(json['nextPageToken']);
+      yield* asList(json['conversations']);
+      pageToken = asString(json['nextPageToken']);
       if (pageToken === '') return;
     }
   }
 
-  async #delivered(marks: readonly Mark[], context: Context): Promise<void> {
-    const epoch = this.#surroundings.epoch();
-    for (let at = 0; at < marks.length; at += MARKS_PER_REPORT_MAX) {
-      const some = marks.slice(at, at + MARKS_PER_REPORT_MAX);
+  async #markDelivered(marks: readonly Marker[], context: Context): Promise<void> {
+    const epoch = this.#context.epoch();
+    for (let at = 0; at < marks.length; at += MARKERS_PER_REPORT_MAX) {
+      const some = marks.slice(at, at + MARKERS_PER_REPORT_MAX);
       const delivered = some.map((mark) => ({ ...mark, epoch }));
       await this.#calls.call('Messages.Report', { delivered }, context);
     }
   }
 
-  async #columns(
+  async #toRows(
     messages: readonly Json[],
     conversation: Json,
     context: Context,
@@ -322,82 +328,88 @@ export class PlainMessages {
         ...(await Promise.all(
           messages
             .slice(at, at + RECEIPTS_TOGETHER)
-            .map((message) => this.#column(message, conversation, context)),
+            .map((message) => this.#toRow(message, conversation, context)),
         )),
       );
     return columns;
   }
 
-  async #column(message: Json, conversation: Json, context: Context): Promise<Json> {
-    const callerId = callerOf(context).userId;
-    if (isOthers(message, context)) {
-      const me = objectOf(conversation['me']);
-      const sequence = numberOf(message['sequence']);
-      const read = sequence <= numberOf(me['readThrough']);
-      const isDelivered = read || sequence <= numberOf(me['deliveredThrough']);
-      const status: Status = read ? 'read' : isDelivered ? 'delivered' : 'sent';
-      return messageColumns(message, conversation, { status, read, callerId });
+  async #toRow(message: Json, conversation: Json, context: Context): Promise<Json> {
+    const callerId = requireCaller(context).userId;
+    if (isFromOtherUser(message, context)) {
+      const me = asObject(conversation['me']);
+      const sequence = asNumber(message['sequence']);
+      const read = sequence <= asNumber(me['readThrough']);
+      const isDelivered = read || sequence <= asNumber(me['deliveredThrough']);
+      const status: DeliveryStatus = read ? 'read' : isDelivered ? 'delivered' : 'sent';
+      return toMessageColumns(message, conversation, { status, read, callerId });
     }
-    const status = await this.#statusOfOwn(message, conversation, context);
-    return messageColumns(message, conversation, { status, read: status === 'read', callerId });
+    const status = await this.#getDeliveryStatus(message, conversation, context);
+    return toMessageColumns(message, conversation, { status, read: status === 'read', callerId });
   }
 
   /**
    * In a direct conversation, the status comes from the peer's markers. In groups, and until the peer has received the
    * message, it comes from the message's receipts.
    */
-  async #statusOfOwn(message: Json, conversation: Json, context: Context): Promise<Status> {
-    const sequence = numberOf(message['sequence']);
-    if (sequence <= numberOf(conversation['peerReadThrough'])) return 'read';
-    if (sequence <= numberOf(conversation['peerDeliveredThrough'])) return 'delivered';
+  async #getDeliveryStatus(
+    message: Json,
+    conversation: Json,
+    context: Context,
+  ): Promise<DeliveryStatus> {
+    const sequence = asNumber(message['sequence']);
+    if (sequence <= asNumber(conversation['peerReadThrough'])) return 'read';
+    if (sequence <= asNumber(conversation['peerDeliveredThrough'])) return 'delivered';
     const { conversationId } = conversation;
     const request = { conversationId, sequence };
     const { json } = await this.#calls.call('Messages.ListReceipts', request, context);
-    const counts = objectOf(json['counts']);
-    const of = numberOf(counts['of']);
-    if (of > 0 && numberOf(counts['read']) >= of) return 'read';
-    if (of > 0 && numberOf(counts['delivered']) >= of) return 'delivered';
-    return numberOf(counts['queued']) > 0 ? 'stored' : 'sent';
+    const counts = asObject(json['counts']);
+    const of = asNumber(counts['of']);
+    if (of > 0 && asNumber(counts['read']) >= of) return 'read';
+    if (of > 0 && asNumber(counts['delivered']) >= of) return 'delivered';
+    return asNumber(counts['queued']) > 0 ? 'stored' : 'sent';
   }
 }
 
-function messageOf(fields: Fields): Fields {
-  const type = oneOf(textField(fields, 'message_type'), MESSAGE_TYPES, 'message_type');
-  const content = textField(fields, 'content');
-  const mediaId = textField(fields, 'media_id');
+function parseMessage(fields: Fields): Fields {
+  const type = oneOf(readTextField(fields, 'message_type'), MESSAGE_TYPES, 'message_type');
+  const content = readTextField(fields, 'content');
+  const mediaId = readTextField(fields, 'media_id');
   if (type !== 'text' && mediaId === '') throw badField('media_id', 'is required');
   if (type === 'text' && mediaId !== '')
     throw badField('media_id', 'requires the message_type media or document');
   return content === '' ? {} : { text: { body: content } };
 }
 
-function isOthers(message: Json, context: Context): boolean {
+function isFromOtherUser(message: Json, context: Context): boolean {
   // Hidden requests that users send to a bot are stored in the bot's notes to self, and are returned as messages from
   // those users.
-  return message['senderUserId'] !== callerOf(context).userId || eventOf(message) !== undefined;
+  return (
+    message['senderUserId'] !== requireCaller(context).userId || getBotEvent(message) !== undefined
+  );
 }
 
 /**
  * Excludes deleted messages and rows that only record group changes or key changes, because they would look like empty
  * messages.
  */
-function isWritten(message: Json): boolean {
+function isVisibleMessage(message: Json): boolean {
   if (message['deleted'] === true) return false;
-  const content = objectOf(message['content']);
-  if ('sealed' in content) return objectOf(content['sealed'])['countable'] === true;
+  const content = asObject(message['content']);
+  if ('sealed' in content) return asObject(content['sealed'])['countable'] === true;
   return !['created', 'member', 'update'].some((kind) => kind in content);
 }
 
-function unreadOf(conversation: Json): number {
-  return numberOf(objectOf(conversation['me'])['unreadCount']);
+function getUnreadCount(conversation: Json): number {
+  return asNumber(asObject(conversation['me'])['unreadCount']);
 }
 
-function limitOf(fields: Fields, fallback: number): number {
-  const limit = countField(fields, 'limit');
+function parseLimit(fields: Fields, fallback: number): number {
+  const limit = readCountField(fields, 'limit');
   return limit === 0 ? fallback : Math.min(limit, LIMIT_MAX);
 }
 
-interface Mark {
+interface Marker {
   readonly conversationId: string;
   readonly sequence: number;
 }
@@ -406,17 +418,17 @@ interface Mark {
 const EPOCH_BYTES = 8;
 const MARK_BYTES = 24;
 
-function encodeAck(marks: readonly Mark[], epoch: number): string {
+function encodeAck(marks: readonly Marker[], epoch: number): string {
   if (marks.length === 0) return '';
   const out = new ByteWriter(EPOCH_BYTES + marks.length * MARK_BYTES);
   out.u53(epoch);
   for (const { conversationId, sequence } of marks)
     out.raw(parseId('cnv', conversationId, 'ack')).u53(sequence);
-  return base64Url(out.finish());
+  return toBase64Url(out.finish());
 }
 
 /** Returns an empty list for an ack issued before a restore, because its sequences may now refer to other messages. */
-function decodeAck(ack: string, epoch: number): readonly Mark[] {
+function decodeAck(ack: string, epoch: number): readonly Marker[] {
   const refused = new ParleyError('BAD_CURSOR', 'ack was not issued by this server', {
     field: 'ack',
   });
@@ -427,7 +439,7 @@ function decodeAck(ack: string, epoch: number): readonly Mark[] {
     throw refused;
   const input = new ByteReader(bytes);
   const of = input.u53();
-  const marks: Mark[] = [];
+  const marks: Marker[] = [];
   while (input.remaining > 0) {
     const mark = { conversationId: encodeId('cnv', input.raw(16)), sequence: input.u53() };
     if (!Number.isSafeInteger(mark.sequence)) throw refused;

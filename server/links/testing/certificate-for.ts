@@ -9,18 +9,18 @@ import {
   X509CertificateGenerator,
   type Extension,
 } from '@peculiar/x509';
-import type { Pems } from '../../../gateways/http/tls-certificate.ts';
-import { pemOf, type Authority } from '../node-certificates.ts';
+import type { PemBundle } from '../../../gateways/http/tls-certificate.ts';
+import { exportPem, type Authority } from '../node-certificates.ts';
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const HOUR_MS = 3_600_000;
 
 /** `uses` lists the certificate's purposes. If omitted, it is valid for everything except signing. */
-export async function certificateFor(
+export async function issueTestCertificate(
   name: string,
   authority: Authority,
   uses: 'authority' | readonly 'serverAuth'[] = [],
-): Promise<Omit<Pems, 'ca'>> {
+): Promise<Omit<PemBundle, 'ca'>> {
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
   const extensions: Extension[] = [
     uses === 'authority'
@@ -42,5 +42,5 @@ export async function certificateFor(
     signingKey: authority.key,
     extensions,
   });
-  return { cert: `${certificate.toString('pem')}\n`, key: await pemOf(keys.privateKey) };
+  return { cert: `${certificate.toString('pem')}\n`, key: await exportPem(keys.privateKey) };
 }

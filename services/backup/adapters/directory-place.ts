@@ -2,29 +2,29 @@
 import type { Dirent } from 'node:fs';
 import { mkdir, open, readFile, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { codeOf, ParleyError } from '../../../core/errors.ts';
-import type { BackupPlace, StoredFile } from '../contract.ts';
+import { getErrorCode, ParleyError } from '../../../core/errors.ts';
+import type { BackupStorage, StoredFile } from '../contract.ts';
 
 /** The suffix of a file that is still being written. */
 const HALF = '.half';
 
-export class DirectoryPlace implements BackupPlace {
+export class DirectoryStorage implements BackupStorage {
   readonly label: string;
-  readonly #kept: string;
+  readonly #contentLabel: string;
   /** Directories with new entries since the last `settle`. */
-  readonly #changed = new Set<string>();
+  readonly #dirtyFolders = new Set<string>();
   #count = 0;
 
   /** `kept` is the term used for the files in error messages. */
   constructor(directory: string, kept = 'backups') {
     this.label = directory;
-    this.#kept = kept;
+    this.#contentLabel = kept;
   }
 
   read(name: string): Promise<Uint8Array | undefined> {
     return readFile(join(this.label, name)).catch((error: unknown) => {
-      if (codeOf(error) === 'ENOENT') return undefined;
-      throw this.#refused('read', error);
+      if (getErrorCode(error) === 'ENOENT') return undefined;
+      throw this.#toStorageError('read', error);
     });
   }
 
@@ -43,14 +43,14 @@ export class DirectoryPlace implements BackupPlace {
       await rename(half, path);
     } catch (error) {
       await rm(half, { force: true }).catch(() => undefined);
-      throw this.#refused('written to', error);
+      throw this.#toStorageError('written to', error);
     }
-    this.#changed.add(dirname(path));
+    this.#dirtyFolders.add(dirname(path));
   }
 
   async settle(): Promise<void> {
-    const changed = [...this.#changed];
-    this.#changed.clear();
+    const changed = [...this.#dirtyFolders];
+    this.#dirtyFolders.clear();
     try {
       for (const directory of changed) {
         const handle = await open(directory, 'r');
@@ -61,18 +61,18 @@ export class DirectoryPlace implements BackupPlace {
         }
       }
     } catch (error) {
-      throw this.#refused('written to', error);
+      throw this.#toStorageError('written to', error);
     }
   }
 
   async remove(name: string): Promise<void> {
     await rm(join(this.label, name), { force: true }).catch((error: unknown) => {
-      throw this.#refused('written to', error);
+      throw this.#toStorageError('written to', error);
     });
   }
 
   async *list(folder: string): AsyncGenerator<StoredFile> {
-    for (const entry of await this.#entries(folder)) {
+    for (const entry of await this.#readFolder(folder)) {
       const name = `${folder}/${entry.name}`;
       if (entry.isDirectory()) yield* this.list(name);
       else {
@@ -83,10 +83,10 @@ export class DirectoryPlace implements BackupPlace {
     }
   }
 
-  #entries(folder: string): Promise<readonly Dirent[]> {
+  #readFolder(folder: string): Promise<readonly Dirent[]> {
     return readdir(join(this.label, folder), { withFileTypes: true }).catch((error: unknown) => {
-      if (codeOf(error) === 'ENOENT') return [];
-      throw this.#refused('read', error);
+      if (getErrorCode(error) === 'ENOENT') return [];
+      throw this.#toStorageError('read', error);
     });
   }
 
@@ -94,20 +94,20 @@ export class DirectoryPlace implements BackupPlace {
     const first = await mkdir(path, { recursive: true, mode: 0o700 });
     // The entries of newly created directories must be durable too.
     for (let made = first === undefined ? '' : path; made !== ''; made = dirname(made)) {
-      this.#changed.add(dirname(made));
+      this.#dirtyFolders.add(dirname(made));
       if (made === first) break;
     }
   }
 
-  #refused(what: string, cause: unknown): ParleyError {
-    const code = codeOf(cause) ?? String(cause);
+  #toStorageError(what: string, cause: unknown): ParleyError {
+    const code = getErrorCode(cause) ?? String(cause);
     const advice =
       code === 'ENOSPC' || code === 'EDQUOT'
         ? 'no space left: free up space, or choose another destination'
         : `${code}: check that it is mounted and owned by the server’s user`;
     return new ParleyError(
       'BACKEND_UNAVAILABLE',
-      `the ${this.#kept} in ${this.label} cannot be ${what} (${advice})`,
+      `the ${this.#contentLabel} in ${this.label} cannot be ${what} (${advice})`,
       {},
       { cause },
     );

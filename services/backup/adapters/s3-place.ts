@@ -8,8 +8,8 @@ import {
   S3Client,
   S3ServiceException,
 } from '@aws-sdk/client-s3';
-import { codeOf, ParleyError } from '../../../core/errors.ts';
-import type { BackupPlace, StoredFile } from '../contract.ts';
+import { getErrorCode, ParleyError } from '../../../core/errors.ts';
+import type { BackupStorage, StoredFile } from '../contract.ts';
 
 export interface Bucket {
   /** For example, `https://s3.example.org`. */
@@ -27,16 +27,16 @@ const IDLE_MS = 120_000;
 const CONNECT_MS = 5_000;
 const TRIES = 5;
 
-export class S3Place implements BackupPlace {
+export class S3Storage implements BackupStorage {
   readonly label: string;
-  readonly #kept: string;
+  readonly #contentLabel: string;
   readonly #client: S3Client;
   readonly #bucket: string;
   readonly #prefix: string;
 
   /** `kept` is the term used for the files in error messages. */
   constructor(to: Bucket, kept = 'backups', idleMs: number = IDLE_MS) {
-    this.#kept = kept;
+    this.#contentLabel = kept;
     const { endpoint, region, accessKeyId, secretAccessKey, sessionToken, bucket, folder } = to;
     this.#bucket = bucket;
     this.#prefix = folder === '' ? '' : `${folder}/`;
@@ -58,12 +58,12 @@ export class S3Place implements BackupPlace {
 
   async read(name: string): Promise<Uint8Array | undefined> {
     try {
-      const { Body } = await this.#client.send(new GetObjectCommand(this.#at(name)));
+      const { Body } = await this.#client.send(new GetObjectCommand(this.#toObjectParams(name)));
       return (await Body?.transformToByteArray()) ?? new Uint8Array(0);
     } catch (error) {
       if (error instanceof S3ServiceException && /^(NoSuchKey|NotFound)$/.test(error.name))
         return undefined;
-      throw this.#refused('read', error);
+      throw this.#toStorageError('read', error);
     }
   }
 
@@ -71,9 +71,9 @@ export class S3Place implements BackupPlace {
     // The object store verifies this against the received data. Not every store supports the newer checksum headers.
     const ContentMD5 = createHash('md5').update(bytes).digest('base64');
     const { length: ContentLength } = bytes;
-    const command = { ...this.#at(name), Body: bytes, ContentLength, ContentMD5 };
+    const command = { ...this.#toObjectParams(name), Body: bytes, ContentLength, ContentMD5 };
     await this.#client.send(new PutObjectCommand(command)).catch((error: unknown) => {
-      throw this.#refused('written to', error);
+      throw this.#toStorageError('written to', error);
     });
   }
 
@@ -83,9 +83,11 @@ export class S3Place implements BackupPlace {
   }
 
   async remove(name: string): Promise<void> {
-    await this.#client.send(new DeleteObjectCommand(this.#at(name))).catch((error: unknown) => {
-      throw this.#refused('written to', error);
-    });
+    await this.#client
+      .send(new DeleteObjectCommand(this.#toObjectParams(name)))
+      .catch((error: unknown) => {
+        throw this.#toStorageError('written to', error);
+      });
   }
 
   async *list(folder: string): AsyncGenerator<StoredFile> {
@@ -93,7 +95,7 @@ export class S3Place implements BackupPlace {
     for (let ContinuationToken: string | undefined; ; ) {
       const page = new ListObjectsV2Command({ Bucket: this.#bucket, Prefix, ContinuationToken });
       const found = await this.#client.send(page).catch((error: unknown) => {
-        throw this.#refused('read', error);
+        throw this.#toStorageError('read', error);
       });
       for (const { Key = '', Size = 0 } of found.Contents ?? [])
         yield { name: Key.slice(this.#prefix.length), bytes: Size };
@@ -102,18 +104,18 @@ export class S3Place implements BackupPlace {
     }
   }
 
-  #at(name: string): { readonly Bucket: string; readonly Key: string } {
+  #toObjectParams(name: string): { readonly Bucket: string; readonly Key: string } {
     return { Bucket: this.#bucket, Key: `${this.#prefix}${name}` };
   }
 
-  #refused(what: string, cause: unknown): ParleyError {
+  #toStorageError(what: string, cause: unknown): ParleyError {
     const name = cause instanceof Error ? cause.name : String(cause);
-    const code = codeOf(cause) ?? name;
+    const code = getErrorCode(cause) ?? name;
     const advice =
       ADVICE[name] ?? 'check that the object store is running and that its URL is correct';
     return new ParleyError(
       'BACKEND_UNAVAILABLE',
-      `the ${this.#kept} in ${this.label} cannot be ${what} (${code}): ${advice}`,
+      `the ${this.#contentLabel} in ${this.label} cannot be ${what} (${code}): ${advice}`,
       {},
       { cause },
     );

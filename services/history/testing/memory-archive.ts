@@ -1,8 +1,8 @@
 /** Test helpers: an archive built from strings, and a sink that records what it receives. */
 import type { Archive } from '../archive.ts';
-import type { PastConversation, PastMessage, PastPerson, PastSink } from '../contract.ts';
+import type { SourceConversation, SourceMessage, SourceUser, HistorySink } from '../contract.ts';
 
-export function memoryArchive(files: Readonly<Record<string, unknown>>): Archive {
+export function createMemoryArchive(files: Readonly<Record<string, unknown>>): Archive {
   const bytes = new Map(
     Object.entries(files).map(([path, content]) => [
       path,
@@ -13,33 +13,33 @@ export function memoryArchive(files: Readonly<Record<string, unknown>>): Archive
   );
   return {
     files: new Map([...bytes].map(([path, { length }]) => [path, length])),
-    open: async (path) => pieces(bytes.get(path) ?? Buffer.alloc(0)),
+    open: async (path) => toChunks(bytes.get(path) ?? Buffer.alloc(0)),
     close: () => undefined,
   };
 }
 
 /** Yields the bytes in chunks with arbitrary boundaries. */
-export async function* pieces(bytes: Uint8Array, length = 7): AsyncGenerator<Uint8Array> {
+export async function* toChunks(bytes: Uint8Array, length = 7): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += length) yield bytes.subarray(at, at + length);
 }
 
-export class KeptHistory implements PastSink {
-  readonly people: PastPerson[] = [];
-  readonly conversations: PastConversation[] = [];
-  readonly messages: (PastMessage & { readonly conversation: string })[] = [];
+export class RecordingSink implements HistorySink {
+  readonly people: SourceUser[] = [];
+  readonly conversations: SourceConversation[] = [];
+  readonly messages: (SourceMessage & { readonly conversation: string })[] = [];
   readonly left: string[] = [];
   fromServer = '';
 
-  person(person: PastPerson): void {
-    this.people.push(person);
+  person(user: SourceUser): void {
+    this.people.push(user);
   }
-  conversation(conversation: PastConversation): void {
+  conversation(conversation: SourceConversation): void {
     this.conversations.push(conversation);
   }
-  message(conversation: string, message: PastMessage): void {
+  message(conversation: string, message: SourceMessage): void {
     this.messages.push({ ...message, conversation });
   }
-  leftOut(what: string, where: string): void {
+  reportSkipped(what: string, where: string): void {
     this.left.push(`${where}: ${what}`);
   }
   server(id: string): void {

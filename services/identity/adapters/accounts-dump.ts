@@ -7,9 +7,9 @@
  * - R {…}: a row as JSON, which PostgreSQL converts back to the column types
  */
 import { ParleyError } from '../../../core/errors.ts';
-import { tablesOf, type TablesOf } from '../../database/account-tables.ts';
+import { listTables, type ComponentSchema } from '../../database/account-tables.ts';
 import type { Database, DatabaseSession } from '../../database/database.ts';
-import { ANY_SILENCE, inTransaction, migrate } from '../../database/migrate.ts';
+import { NO_TIMEOUT, inTransaction, migrate } from '../../database/migrate.ts';
 
 /** A row can be a few hundred KiB. */
 const ROWS_AT_ONCE = 200;
@@ -17,23 +17,23 @@ const ROWS_AT_ONCE = 200;
 /** Returns the number of users. */
 export function dumpAccounts(
   database: Database,
-  parts: readonly TablesOf[],
+  parts: readonly ComponentSchema[],
   write: (line: string) => Promise<void>,
 ): Promise<number> {
   return database.session(async (session) => {
     await session.run('begin isolation level repeatable read read only');
     // Return rows in physical order, so that unchanged data is dumped in the same order as before.
     await session.run('set local synchronize_seqscans = off');
-    const found: TablesOf[] = [];
+    const found: ComponentSchema[] = [];
     for (const part of parts) {
-      const migrations = await migrationsIn(session, part);
+      const migrations = await listAppliedMigrations(session, part);
       if (migrations.length === 0) continue;
       found.push(part);
       await write(`S ${JSON.stringify({ schema: part.schema, migrations })}`);
     }
     let users = 0;
     for (const part of found)
-      for (const table of await tablesOf(session, part)) {
+      for (const table of await listTables(session, part)) {
         const count = await dumpTable(session, table, write);
         if (table === 'users') users = count;
       }
@@ -43,9 +43,9 @@ export function dumpAccounts(
 }
 
 /** Returns the numbers of the applied migrations. An empty list means that there are no tables. */
-async function migrationsIn(
+async function listAppliedMigrations(
   session: DatabaseSession,
-  { schema }: TablesOf,
+  { schema }: ComponentSchema,
 ): Promise<readonly number[]> {
   const table = schema === '' ? 'parley_migrations' : `${schema}.migrations`;
   const [found] = await session.run('select to_regclass($1) is not null as there', [table]);
@@ -86,13 +86,13 @@ export async function hasAccounts(database: Database): Promise<boolean> {
 /** Loads a dump into a database that has no accounts. The load is atomic, except that a failure may leave empty tables. */
 export async function loadAccounts(
   database: Database,
-  parts: readonly TablesOf[],
+  parts: readonly ComponentSchema[],
   lines: AsyncIterable<string>,
 ): Promise<void> {
   const reader = lines[Symbol.asyncIterator]();
   let next = await reader.next();
   for (; next.done !== true && next.value.startsWith('S '); next = await reader.next())
-    await makeTables(database, parts, next.value.slice(2));
+    await createTables(database, parts, next.value.slice(2));
   await database.session((session) =>
     inTransaction(
       session,
@@ -100,7 +100,7 @@ export async function loadAccounts(
         let table = '';
         let rows: string[] = [];
         const flush = async (): Promise<void> => {
-          if (rows.length > 0) await insert(session, table, rows);
+          if (rows.length > 0) await insertRows(session, table, rows);
           rows = [];
         };
         for (; next.done !== true; next = await reader.next()) {
@@ -110,22 +110,22 @@ export async function loadAccounts(
             continue;
           }
           await flush();
-          if (table !== '') await countOn(session, table);
+          if (table !== '') await advanceSequences(session, table);
           table = line.slice(2);
           // Delete rows that the migrations inserted.
           await session.run(`delete from ${table}`);
         }
         await flush();
-        if (table !== '') await countOn(session, table);
+        if (table !== '') await advanceSequences(session, table);
       },
-      ANY_SILENCE,
+      NO_TIMEOUT,
     ),
   );
 }
 
-async function makeTables(
+async function createTables(
   database: Database,
-  parts: readonly TablesOf[],
+  parts: readonly ComponentSchema[],
   line: string,
 ): Promise<void> {
   // Written by `dumpAccounts`, and stored encrypted since then.
@@ -146,7 +146,7 @@ interface MigratedSchema {
   readonly migrations: readonly number[];
 }
 
-async function insert(
+async function insertRows(
   session: DatabaseSession,
   table: string,
   rows: readonly string[],
@@ -159,7 +159,7 @@ async function insert(
 }
 
 /** Advances the table's sequences past the existing values. */
-async function countOn(session: DatabaseSession, table: string): Promise<void> {
+async function advanceSequences(session: DatabaseSession, table: string): Promise<void> {
   const columns = await session.run(
     `select attname as name from pg_attribute where attrelid = $1::regclass and attidentity <> ''`,
     [table],

@@ -5,9 +5,9 @@
 import { Worker } from 'node:worker_threads';
 import { BoundedQueue } from '../../../core/bounded-queue.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { threadFile } from '../../../core/thread-file.ts';
-import type { Passwords } from '../ports.ts';
-import type { ArgonAnswer, ArgonJob, ArgonThreadOptions } from './argon-worker.ts';
+import { resolveThreadFile } from '../../../core/thread-file.ts';
+import type { PasswordHasher } from '../ports.ts';
+import type { ArgonResult, ArgonJob, ArgonThreadOptions } from './argon-worker.ts';
 
 interface ArgonOptions {
   /** One thread per two cores. More would slow down message acknowledgments. */
@@ -21,7 +21,7 @@ interface ArgonOptions {
 
 interface Job {
   readonly job: ArgonJob;
-  readonly resolve: (answer: ArgonAnswer) => void;
+  readonly resolve: (answer: ArgonResult) => void;
   readonly reject: (error: Error) => void;
 }
 
@@ -36,7 +36,7 @@ const IDLE_MS = 30_000;
 /** The minimum duration of one check, used for `retryAfterMs`. */
 const JOB_MS = 15;
 
-export class ArgonPasswords implements Passwords {
+export class ArgonPasswords implements PasswordHasher {
   readonly #options: ArgonOptions;
   readonly #queue: BoundedQueue<Job>;
   readonly #threads = new Set<Thread>();
@@ -62,24 +62,24 @@ export class ArgonPasswords implements Passwords {
   async stop(): Promise<void> {
     this.#isStopped = true;
     for (let job = this.#queue.shift(); job !== undefined; job = this.#queue.shift())
-      job.reject(stopping());
-    await Promise.all([...this.#threads].map((thread) => this.#end(thread)));
+      job.reject(drainingError());
+    await Promise.all([...this.#threads].map((thread) => this.#stopThread(thread)));
   }
 
-  async #run(password: string, passwordHash: string): Promise<ArgonAnswer> {
-    if (this.#isStopped) throw stopping();
+  async #run(password: string, passwordHash: string): Promise<ArgonResult> {
+    if (this.#isStopped) throw drainingError();
     const id = ++this.#lastId;
-    const answer = await new Promise<ArgonAnswer>((resolve, reject) => {
+    const answer = await new Promise<ArgonResult>((resolve, reject) => {
       const isTaken = this.#queue.push({ job: { id, password, passwordHash }, resolve, reject });
-      if (isTaken) this.#next();
-      else reject(this.#overloaded());
+      if (isTaken) this.#dispatch();
+      else reject(this.#overloadedError());
     });
     if (answer.failure === '') return answer;
     throw new ParleyError('INVARIANT', `a password hash could not be used (${answer.failure})`);
   }
 
   /** Assigns queued jobs to idle threads, starting a thread if there are too few. */
-  #next(): void {
+  #dispatch(): void {
     while (this.#queue.size > 0) {
       let thread = [...this.#threads].find((each) => each.running === undefined);
       if (thread === undefined && this.#threads.size < this.#options.threads)
@@ -95,30 +95,30 @@ export class ArgonPasswords implements Passwords {
 
   #startThread(): Thread {
     const options: ArgonThreadOptions = { memoryKib: this.#options.memoryKib ?? MEMORY_KIB };
-    const worker = new Worker(threadFile('./argon-worker', import.meta.url), {
+    const worker = new Worker(resolveThreadFile('./argon-worker', import.meta.url), {
       workerData: options,
     });
     const thread: Thread = { worker, running: undefined, idle: undefined };
     worker.unref();
-    worker.on('message', (answer: ArgonAnswer) => this.#answered(thread, answer));
-    worker.on('error', (cause) => this.#lost(thread, cause));
-    worker.on('exit', () => this.#lost(thread, undefined));
+    worker.on('message', (answer: ArgonResult) => this.#onResult(thread, answer));
+    worker.on('error', (cause) => this.#onThreadExit(thread, cause));
+    worker.on('exit', () => this.#onThreadExit(thread, undefined));
     this.#threads.add(thread);
     return thread;
   }
 
-  #answered(thread: Thread, answer: ArgonAnswer): void {
+  #onResult(thread: Thread, answer: ArgonResult): void {
     const { running } = thread;
     thread.running = undefined;
     thread.worker.unref();
     const idleMs = this.#options.idleMs ?? IDLE_MS;
-    thread.idle = setTimeout(() => void this.#end(thread), idleMs).unref();
+    thread.idle = setTimeout(() => void this.#stopThread(thread), idleMs).unref();
     running?.resolve(answer);
-    this.#next();
+    this.#dispatch();
   }
 
   /** When a thread exits unexpectedly, its job fails. The remaining jobs continue on the next thread. */
-  #lost(thread: Thread, cause: Error | undefined): void {
+  #onThreadExit(thread: Thread, cause: Error | undefined): void {
     if (!this.#threads.delete(thread)) return;
     clearTimeout(thread.idle);
     thread.running?.reject(
@@ -129,22 +129,22 @@ export class ArgonPasswords implements Passwords {
         { cause, retryAfterMs: 1_000 },
       ),
     );
-    if (!this.#isStopped) this.#next();
+    if (!this.#isStopped) this.#dispatch();
   }
 
-  async #end(thread: Thread): Promise<void> {
+  async #stopThread(thread: Thread): Promise<void> {
     if (!this.#threads.delete(thread)) return;
     clearTimeout(thread.idle);
-    thread.running?.reject(stopping());
+    thread.running?.reject(drainingError());
     await thread.worker.terminate();
   }
 
-  #overloaded(): ParleyError {
+  #overloadedError(): ParleyError {
     const retryAfterMs = Math.ceil((this.#queue.size * JOB_MS) / this.#options.threads);
     return new ParleyError('OVERLOADED', 'too many concurrent sign-ins', {}, { retryAfterMs });
   }
 }
 
-function stopping(): ParleyError {
+function drainingError(): ParleyError {
   return new ParleyError('DRAINING', 'the server is stopping');
 }

@@ -14,7 +14,7 @@ export interface ArgonJob {
 }
 
 /** `failure` describes the error, but never includes the input that caused it. */
-export interface ArgonAnswer {
+export interface ArgonResult {
   readonly id: number;
   readonly passwordHash: string;
   readonly isRight: boolean;
@@ -33,9 +33,9 @@ const COST = { memoryCost: memoryKib, timeCost: 2, parallelism: 1 };
 
 invariant(parentPort !== null, 'argon-worker.is-a-thread');
 const port = parentPort;
-port.on('message', (job: ArgonJob) => port.postMessage(answerTo(job)));
+port.on('message', (job: ArgonJob) => port.postMessage(runJob(job)));
 
-function answerTo({ id, password, passwordHash }: ArgonJob): ArgonAnswer {
+function runJob({ id, password, passwordHash }: ArgonJob): ArgonResult {
   try {
     if (passwordHash === '')
       return { id, passwordHash: hashSync(password, COST), isRight: false, failure: '' };

@@ -1,8 +1,8 @@
 /** Copies all accounts from one database to another database that has no accounts. Sessions and tokens remain valid. */
 import { ParleyError } from '../../../core/errors.ts';
-import { tablesOf } from '../../database/account-tables.ts';
+import { listTables } from '../../database/account-tables.ts';
 import type { Database, DatabaseSession } from '../../database/database.ts';
-import { ANY_SILENCE, inTransaction } from '../../database/migrate.ts';
+import { NO_TIMEOUT, inTransaction } from '../../database/migrate.ts';
 import { MIGRATIONS } from './pg-stores.ts';
 
 /** A row can be a few hundred KiB. */
@@ -13,8 +13,8 @@ export function copyAccounts(from: Database, to: Database): Promise<number> {
     inTransaction(
       source,
       () =>
-        to.session((target) => inTransaction(target, () => copyAll(source, target), ANY_SILENCE)),
-      ANY_SILENCE,
+        to.session((target) => inTransaction(target, () => copyAll(source, target), NO_TIMEOUT)),
+      NO_TIMEOUT,
     ),
   );
 }
@@ -27,7 +27,7 @@ async function copyAll(source: DatabaseSession, target: DatabaseSession): Promis
       'the database at PARLEY_POSTGRES_URL already contains accounts; nothing was copied',
     );
   let users = 0;
-  for (const table of await tablesOf(source, { schema: '', migrations: MIGRATIONS })) {
+  for (const table of await listTables(source, { schema: '', migrations: MIGRATIONS })) {
     // A node may already have started on the new database. The keys that it created there have not been used to encrypt
     // anything yet.
     await target.run(`delete from ${table}`);

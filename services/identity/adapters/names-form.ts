@@ -4,13 +4,13 @@
  * long it is, but not any of its letters.
  */
 import { invariant } from '../../../core/invariant.ts';
-import { isFound, queryWords } from '../../../core/search-words.ts';
-import type { Sealer } from '../../database/sealer.ts';
+import { matchesName, splitQuery } from '../../../core/search-words.ts';
+import type { FieldCipher } from '../../database/sealer.ts';
 import type { Row, Value } from '../../database/database.ts';
-import { searchText, searchWords } from './pg-user-words.ts';
-import { textIn } from '../../database/rows.ts';
+import { buildSearchText, getSearchWords } from './pg-user-words.ts';
+import { readText } from '../../database/rows.ts';
 
-export interface ShownNames {
+export interface ProfileNames {
   readonly username: string;
   readonly displayName: string;
   readonly pictureUrl: string;
@@ -32,43 +32,56 @@ const BEGINNING_MAX = 12;
 const BEGINNINGS_MAX = 1_200;
 
 /** Returns the values for `NAME_COLUMNS`. */
-export function sealedForm(sealer: Sealer, userId: string, names: ShownNames): readonly Value[] {
+export function toEncryptedColumns(
+  sealer: FieldCipher,
+  userId: string,
+  names: ProfileNames,
+): readonly Value[] {
   const { username, displayName, pictureUrl, statusText } = names;
-  const sealed = sealer.seal(placeOfNames(userId), {
+  const sealed = sealer.seal(getNamesContext(userId), {
     username,
     displayName,
     pictureUrl,
     statusText,
   });
-  return [null, '', '', '', '', usernameKey(sealer, username), sealed, beginningsOf(sealer, names)];
+  return [
+    null,
+    '',
+    '',
+    '',
+    '',
+    hashUsername(sealer, username),
+    sealed,
+    hashPrefixes(sealer, names),
+  ];
 }
 
-export function clearForm(names: ShownNames): readonly Value[] {
+export function toPlaintextColumns(names: ProfileNames): readonly Value[] {
   const { username, displayName, pictureUrl, statusText } = names;
-  return [username, displayName, searchText(names), pictureUrl, statusText, null, null, null];
+  return [username, displayName, buildSearchText(names), pictureUrl, statusText, null, null, null];
 }
 
 /** `userId` is in PostgreSQL's text format. */
-export function namesIn(sealer: Sealer, row: Row): ShownNames {
+export function readNames(sealer: FieldCipher, row: Row): ProfileNames {
   const { sealed } = row;
   if (sealed instanceof Uint8Array) {
-    const opened = sealer.open(placeOfNames(textIn(row, 'user_id')), sealed);
+    const opened = sealer.open(getNamesContext(readText(row, 'user_id')), sealed);
     invariant(typeof opened === 'object' && opened !== null, 'names.form');
-    // Encrypted values are created only by `sealedForm`.
+    // Encrypted values are created only by `toEncryptedColumns`.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    return opened as ShownNames;
+    return opened as ProfileNames;
   }
   return {
-    username: textIn(row, 'username'),
-    displayName: textIn(row, 'display_name'),
-    pictureUrl: textIn(row, 'profile_pic_url'),
-    statusText: textIn(row, 'status_text'),
+    username: readText(row, 'username'),
+    displayName: readText(row, 'display_name'),
+    pictureUrl: readText(row, 'profile_pic_url'),
+    statusText: readText(row, 'status_text'),
   };
 }
 
 /** Returns the values for the name, platform and sealed columns. */
-export function deviceForm(
-  sealer: Sealer,
+export function toDeviceColumns(
+  sealer: FieldCipher,
   deviceId: string,
   { name, platform }: DeviceNames,
 ): readonly Value[] {
@@ -76,12 +89,12 @@ export function deviceForm(
 }
 
 /** Reads a row with the name, platform and sealed columns. All are null if the device no longer exists. */
-export function deviceNamesIn(
-  sealer: Sealer,
+export function readDeviceNames(
+  sealer: FieldCipher,
   { device_id: id, name, platform, sealed }: Row,
 ): DeviceNames {
   if (sealed instanceof Uint8Array)
-    // Encrypted values are created only by `deviceForm`.
+    // Encrypted values are created only by `toDeviceColumns`.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     return sealer.open(`device ${String(id)}`, sealed) as DeviceNames;
   return {
@@ -90,22 +103,22 @@ export function deviceNamesIn(
   };
 }
 
-export function usernameKey(sealer: Sealer, username: string): Buffer {
+export function hashUsername(sealer: FieldCipher, username: string): Buffer {
   return sealer.hash('username', username);
 }
 
 /** Returns the hashes that a row must have to match the query. Undefined means that the query cannot match any row. */
-export function queryHashes(
-  sealer: Sealer,
+export function hashQuery(
+  sealer: FieldCipher,
   query: string,
 ): { readonly username: readonly string[]; readonly words: readonly string[] | undefined } {
-  const words = queryWords(query);
+  const words = splitQuery(query);
   return {
-    username: [hashOf(sealer, 'name', beginningOf(query.trim().toLowerCase()))],
+    username: [hashText(sealer, 'name', truncatePrefix(query.trim().toLowerCase()))],
     words:
       words.length === 0
         ? undefined
-        : words.map((word) => hashOf(sealer, 'part', beginningOf(word))),
+        : words.map((word) => hashText(sealer, 'part', truncatePrefix(word))),
   };
 }
 
@@ -113,36 +126,36 @@ export function queryHashes(
  * Returns 0 if the username starts with the query, 1 if the query matches parts of the names, and undefined if there is
  * no match.
  */
-export function placeIn(query: string, names: ShownNames): 0 | 1 | undefined {
+export function rankMatch(query: string, names: ProfileNames): 0 | 1 | undefined {
   const wanted = query.trim().toLowerCase();
   if (wanted !== '' && names.username.startsWith(wanted)) return 0;
-  const hasWords = queryWords(query).length > 0;
-  return hasWords && isFound(query, names.username, names.displayName) ? 1 : undefined;
+  const hasWords = splitQuery(query).length > 0;
+  return hasWords && matchesName(query, names.username, names.displayName) ? 1 : undefined;
 }
 
-function beginningsOf(sealer: Sealer, names: ShownNames): readonly string[] {
-  const found = new Set(beginnings(names.username).map((text) => hashOf(sealer, 'name', text)));
-  for (const word of searchWords(names))
-    for (const text of beginnings(word)) {
+function hashPrefixes(sealer: FieldCipher, names: ProfileNames): readonly string[] {
+  const found = new Set(listPrefixes(names.username).map((text) => hashText(sealer, 'name', text)));
+  for (const word of getSearchWords(names))
+    for (const text of listPrefixes(word)) {
       if (found.size >= BEGINNINGS_MAX) return [...found];
-      found.add(hashOf(sealer, 'part', text));
+      found.add(hashText(sealer, 'part', text));
     }
   return [...found];
 }
 
-function beginnings(text: string): string[] {
+function listPrefixes(text: string): string[] {
   const characters = Array.from(text).slice(0, BEGINNING_MAX);
   return characters.map((_, i) => characters.slice(0, i + 1).join(''));
 }
 
-function beginningOf(text: string): string {
+function truncatePrefix(text: string): string {
   return Array.from(text).slice(0, BEGINNING_MAX).join('');
 }
 
-function hashOf(sealer: Sealer, domain: string, text: string): string {
+function hashText(sealer: FieldCipher, domain: string, text: string): string {
   return sealer.hash(domain, text).readBigInt64BE(0).toString();
 }
 
-function placeOfNames(userId: string): string {
+function getNamesContext(userId: string): string {
   return `user ${userId}`;
 }

@@ -1,6 +1,6 @@
 /** Maps the claims of an OpenID Connect provider to a person, including the differences between providers. */
-import { isEmail, isOfDomains } from '../sign-in/email.ts';
-import { isMultiTenantIssuer, type ProviderPerson } from '../sign-in/provider.ts';
+import { isEmail, hasAllowedDomain } from '../sign-in/email.ts';
+import { isMultiTenantIssuer, type ProviderUser } from '../sign-in/provider.ts';
 
 export interface ClaimSettings {
   readonly issuer: string;
@@ -24,7 +24,7 @@ export function mergeClaims(idToken: Claims, userInfo: Claims): Claims {
     : { ...merged, email_verified: idToken['email_verified'] };
 }
 
-export function personIn(claims: Claims, settings: ClaimSettings): ProviderPerson {
+export function toProviderUser(claims: Claims, settings: ClaimSettings): ProviderUser {
   const { issuer, groupsClaim } = settings;
   const text = (name: string): string => {
     const value = claims[name];
@@ -56,11 +56,11 @@ function isEmailVerified(email: string, claims: Claims, settings: ClaimSettings)
   // Entra ID sends "email domain owner verified" instead of `email_verified`.
   if (claims['xms_edov'] !== undefined) return TRUE.has(claims['xms_edov']);
   const { trustedEmailDomains: domains } = settings;
-  return domains.length > 0 && isEmail(email) && isOfDomains(email, domains);
+  return domains.length > 0 && isEmail(email) && hasAllowedDomain(email, domains);
 }
 
 /** If a user has more than 200 groups, Entra ID replaces the claim with a reference (OpenID Connect Core §5.6.2). */
-function readGroups(claims: Claims, name: string): ProviderPerson['groups'] {
+function readGroups(claims: Claims, name: string): ProviderUser['groups'] {
   const references = claims['_claim_names'];
   const isOmitted =
     (typeof references === 'object' && references !== null && Object.hasOwn(references, name)) ||

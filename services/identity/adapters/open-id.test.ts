@@ -1,8 +1,8 @@
 /** Tests complete sign-ins against in-memory providers. Each profile cites the documentation that it is based on. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SILENT } from '../../../core/observe.ts';
-import type { ProviderPerson } from '../sign-in/provider.ts';
+import { NOOP_LOGGER } from '../../../core/observe.ts';
+import type { ProviderUser } from '../sign-in/provider.ts';
 import { OpenIdProvider, type OpenIdSettings } from './open-id.ts';
 
 interface Profile {
@@ -116,17 +116,17 @@ class Fixture {
         ...{ issuer, clientId, clientSecret: 'secret', clientAuth: 'auto', fetch },
         ...{ groupsClaim: 'groups', trustedEmailDomains: [], ...settings },
       },
-      { ...SILENT, warn, info },
+      { ...NOOP_LOGGER, warn, info },
       { nowMs: () => 0 },
     );
   }
 
-  signIn(): Promise<ProviderPerson> {
+  signIn(): Promise<ProviderUser> {
     return this.provider.person(`${RETURN_URL}?code=c&state=${SECRETS.state}`, SECRETS);
   }
 }
 
-const signIn = (profile: Profile, settings?: Partial<OpenIdSettings>): Promise<ProviderPerson> =>
+const signIn = (profile: Profile, settings?: Partial<OpenIdSettings>): Promise<ProviderUser> =>
   new Fixture(profile, settings).signIn();
 
 describe('OpenID Connect providers', () => {

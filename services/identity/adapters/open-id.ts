@@ -7,9 +7,9 @@ import type { Clock } from '../../../core/clock.ts';
 import type { Diagnosis } from '../../../core/diagnosis.ts';
 import { toParleyError, ParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
-import type { Provider, ProviderFailure, ProviderPerson } from '../sign-in/provider.ts';
+import type { Provider, ProviderFailure, ProviderUser } from '../sign-in/provider.ts';
 import type { ProviderSecrets } from '../sign-in/steps.ts';
-import { mergeClaims, personIn, type ClaimSettings } from './open-id-claims.ts';
+import { mergeClaims, toProviderUser, type ClaimSettings } from './open-id-claims.ts';
 import { diagnoseProviderError } from './open-id-errors.ts';
 
 export interface OpenIdSettings extends ClaimSettings {
@@ -39,8 +39,8 @@ export class OpenIdProvider implements Provider {
   readonly #settings: OpenIdSettings;
   readonly #log: Logger;
   readonly #clock: Pick<Clock, 'nowMs'>;
-  #known: client.Configuration | undefined;
-  #failed: (ProviderFailure & { readonly step: Step }) | undefined;
+  #cachedConfig: client.Configuration | undefined;
+  #lastFailure: (ProviderFailure & { readonly step: Step }) | undefined;
 
   constructor(settings: OpenIdSettings, log: Logger, clock: Pick<Clock, 'nowMs'>) {
     this.#settings = settings;
@@ -50,13 +50,13 @@ export class OpenIdProvider implements Provider {
 
   /** The latest failure, unless the failed step has succeeded since. */
   get failure(): ProviderFailure | undefined {
-    return this.#failed;
+    return this.#lastFailure;
   }
 
   page(returnUrl: string, { state, nonce, verifier }: ProviderSecrets): Promise<string> {
-    return this.#asked('page', async () => {
+    return this.#runStep('page', async () => {
       // Fetched every time, because a user redirected to an unavailable provider would be stranded.
-      const configuration = await this.#described();
+      const configuration = await this.#discover();
       const { groupsClaim } = this.#settings;
       const { scopes_supported: scopes = [] } = configuration.serverMetadata();
       // Some providers return groups only for a scope with that name, while others reject unknown scopes.
@@ -73,13 +73,17 @@ export class OpenIdProvider implements Provider {
     });
   }
 
-  person(returnedUrl: string, secrets: ProviderSecrets): Promise<ProviderPerson> {
-    return this.#asked('person', async () => {
+  person(returnedUrl: string, secrets: ProviderSecrets): Promise<ProviderUser> {
+    return this.#runStep('person', async () => {
       // Another node may have started this sign-in.
-      const configuration = this.#known ?? (await this.#described());
+      const configuration = this.#cachedConfig ?? (await this.#discover());
       const returned = new URL(returnedUrl);
-      const flaw = flawOf(returned.searchParams, secrets.state, configuration.serverMetadata());
-      if (flaw !== undefined) throw this.#noAnswer(flaw);
+      const flaw = findCallbackProblem(
+        returned.searchParams,
+        secrets.state,
+        configuration.serverMetadata(),
+      );
+      if (flaw !== undefined) throw this.#rejectCallback(flaw);
       const tokens = await client.authorizationCodeGrant(configuration, returned, {
         pkceCodeVerifier: secrets.verifier,
         expectedState: secrets.state,
@@ -93,7 +97,7 @@ export class OpenIdProvider implements Provider {
         configuration.serverMetadata().userinfo_endpoint === undefined
           ? {}
           : await client.fetchUserInfo(configuration, tokens.access_token, claims.sub);
-      const person = personIn(mergeClaims(claims, more), this.#settings);
+      const person = toProviderUser(mergeClaims(claims, more), this.#settings);
       if (person.groups === undefined)
         this.#log.warn('the identity provider omitted the groups of a user who has too many', {
           objectId: typeof claims['oid'] === 'string' ? claims['oid'] : claims.sub,
@@ -105,38 +109,38 @@ export class OpenIdProvider implements Provider {
 
   /** Fetches the discovery document. Returns undefined on success. Only a sign-in can test the client secret. */
   check(): Promise<Diagnosis | undefined> {
-    return this.#described().then(() => undefined, diagnoseProviderError);
+    return this.#discover().then(() => undefined, diagnoseProviderError);
   }
 
-  async #asked<T>(step: Step, ask: () => Promise<T>): Promise<T> {
+  async #runStep<T>(step: Step, request: () => Promise<T>): Promise<T> {
     try {
-      const answer = await ask();
+      const answer = await request();
       // A successful `page` step does not clear a failure of the next step, because only that step uses the client
       // secret.
-      if (step === 'person' || this.#failed?.step === 'page') this.#failed = undefined;
+      if (step === 'person' || this.#lastFailure?.step === 'page') this.#lastFailure = undefined;
       return answer;
     } catch (thrown) {
-      throw this.#refusalOf(step, thrown);
+      throw this.#toRejection(step, thrown);
     }
   }
 
-  async #described(): Promise<client.Configuration> {
+  async #discover(): Promise<client.Configuration> {
     const { issuer, clientId, deadlineMs = REQUEST_MS, fetch } = this.#settings;
     // The operator opted in to cleartext through the issuer URL.
     // oxlint-disable-next-line typescript/no-deprecated -- marked so to make it stand out
     const execute = issuer.startsWith('http:') ? [client.allowInsecureRequests] : [];
-    this.#known = await client.discovery(
+    this.#cachedConfig = await client.discovery(
       new URL(issuer),
       clientId,
       undefined,
-      clientAuthOf(this.#settings),
+      selectClientAuth(this.#settings),
       { timeout: deadlineMs / 1000, execute, ...(fetch && { [client.customFetch]: fetch }) },
     );
-    return this.#known;
+    return this.#cachedConfig;
   }
 
   /** The details are logged for the operator. The user-facing error only explains what to do next. */
-  #refusalOf(step: Step, thrown: unknown): ParleyError {
+  #toRejection(step: Step, thrown: unknown): ParleyError {
     if (thrown instanceof ParleyError) return thrown;
     // Log at `info` level only, because anyone can put this error in the callback URL.
     if (thrown instanceof client.AuthorizationResponseError && thrown.error === 'invalid_scope')
@@ -152,8 +156,8 @@ export class OpenIdProvider implements Provider {
       );
     const { cause, fix } = diagnoseProviderError(thrown);
     if (thrown instanceof client.ResponseBodyError && BAD_CODE.has(thrown.error))
-      return this.#noAnswer(cause);
-    this.#failed = { step, cause, timeMs: this.#clock.nowMs() };
+      return this.#rejectCallback(cause);
+    this.#lastFailure = { step, cause, timeMs: this.#clock.nowMs() };
     this.#log.warn('cannot use the identity provider (PARLEY_OIDC_ISSUER)', { cause, fix });
     return new ParleyError(
       'BACKEND_UNAVAILABLE',
@@ -164,7 +168,7 @@ export class OpenIdProvider implements Provider {
   }
 
   /** Anyone can send arbitrary callback parameters, so this does not count as a provider failure. */
-  #noAnswer(cause: string): ParleyError {
+  #rejectCallback(cause: string): ParleyError {
     this.#log.info('a sign-in returned from the identity provider with an invalid response', {
       cause,
     });
@@ -179,7 +183,7 @@ export class OpenIdProvider implements Provider {
  * Returns why this is not a valid response to the sign-in, or undefined if it may be valid. The library performs the
  * same checks, but throws the same error as when the provider itself misbehaves.
  */
-function flawOf(
+function findCallbackProblem(
   answer: URLSearchParams,
   state: string,
   server: client.ServerMetadata,
@@ -199,7 +203,11 @@ function flawOf(
  * `auto` uses the header, which is the standard's default (OpenID Connect Core §9), unless the provider supports only
  * the body.
  */
-function clientAuthOf({ clientId, clientSecret, clientAuth }: OpenIdSettings): client.ClientAuth {
+function selectClientAuth({
+  clientId,
+  clientSecret,
+  clientAuth,
+}: OpenIdSettings): client.ClientAuth {
   if (clientSecret === '') return client.None();
   const credentials = btoa(`${escapeCredential(clientId)}:${escapeCredential(clientSecret)}`);
   return (server, metadata, body, headers) => {

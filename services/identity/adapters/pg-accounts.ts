@@ -10,27 +10,27 @@ import {
   type Value,
 } from '../../database/database.ts';
 import {
-  clearForm,
+  toPlaintextColumns,
   NAME_COLUMNS,
-  namesIn,
-  placeIn,
-  queryHashes,
-  sealedForm,
-  usernameKey,
-  type ShownNames,
+  readNames,
+  rankMatch,
+  hashQuery,
+  toEncryptedColumns,
+  hashUsername,
+  type ProfileNames,
 } from './names-form.ts';
-import { subjectHash } from './pg-sign-in.ts';
-import { SEARCH_HITS, searchValues, searchWords } from './pg-user-words.ts';
-import { IS_SEALED, type Sealing } from './sealing.ts';
+import { hashSubject } from './pg-sign-in.ts';
+import { SEARCH_HITS, buildSearchValues, getSearchWords } from './pg-user-words.ts';
+import { IS_ENCRYPTED, type NameEncryption } from './sealing.ts';
 import {
-  idIn,
-  numberIn,
-  oneOfIn,
-  optionalTimeIn,
-  textIn,
-  timeIn,
-  userIdIn,
-  uuidOf,
+  readId,
+  readNumber,
+  readEnum,
+  readOptionalTime,
+  readText,
+  readTime,
+  readUserId,
+  toUuid,
 } from '../../database/rows.ts';
 
 const COLUMNS = `user_id, username, sealed, password_hash, kind, display_name, picture_media_id,
@@ -38,7 +38,7 @@ const COLUMNS = `user_id, username, sealed, password_hash, kind, display_name, p
   last_seen_at, suspended_at, quiet_hours, commands, role, version, is_username_chosen`;
 
 /** Rejects a write if its format does not match the cluster's current format, or if it duplicates a plaintext username. */
-const IS_FREE = `$21::boolean = ${IS_SEALED} and not exists (select 1 from users where username = $20)`;
+const IS_FREE = `$21::boolean = ${IS_ENCRYPTED} and not exists (select 1 from users where username = $20)`;
 const INTO_USERS = `insert into users (user_id, ${NAME_COLUMNS}, password_hash, kind,
   picture_media_id, status, reads_privacy, last_seen_privacy, created_at, updated_at, version,
   is_username_chosen)`;
@@ -116,7 +116,7 @@ const UPDATE: Statement = {
       picture_media_id = $11, status = $12, reads_privacy = $13, last_seen_privacy = $14,
       updated_at = $15, quiet_hours = $19, is_username_chosen = is_username_chosen or $20,
       version = version + 1
-      where user_id = $1 and version = $2 and $18::boolean = ${IS_SEALED}
+      where user_id = $1 and version = $2 and $18::boolean = ${IS_ENCRYPTED}
         and not exists (select 1 from users where username = $17 and user_id <> $1)
       returning ${COLUMNS}),
     words as (select user_id, unnest($16::text[]) collate "C" as word from changed),
@@ -193,11 +193,11 @@ const FOUND_PER_SHOWN = 8;
 
 export class PgAccounts implements AccountStore {
   readonly #database: Database;
-  readonly #sealing: Sealing;
+  readonly #encryption: NameEncryption;
 
-  constructor(database: Database, sealing: Sealing) {
+  constructor(database: Database, sealing: NameEncryption) {
     this.#database = database;
-    this.#sealing = sealing;
+    this.#encryption = sealing;
   }
 
   async insertAccount(
@@ -205,22 +205,22 @@ export class PgAccounts implements AccountStore {
     codeHash: Uint8Array | undefined,
     subject?: string,
   ): Promise<InsertOutcome> {
-    const linked = subject === undefined ? null : subjectHash(this.#sealing.sealer, subject);
+    const linked = subject === undefined ? null : hashSubject(this.#encryption.sealer, subject);
     try {
-      const made = await this.#written((isSealed) =>
+      const made = await this.#writeWithRetry((isSealed) =>
         this.#database.query(codeHash === undefined ? INSERT : INSERT_BY_CODE, [
-          uuidOf('usr', row.userId),
-          ...this.#form(row, isSealed),
+          toUuid('usr', row.userId),
+          ...this.#toNameColumns(row, isSealed),
           row.passwordHash,
           row.kind,
-          mediaUuid(row.pictureMediaId),
+          toMediaUuid(row.pictureMediaId),
           row.status,
           row.readsPrivacy,
           row.lastSeenPrivacy,
           new Date(row.createTimeMs),
           new Date(row.updateTimeMs),
           row.version,
-          isSealed ? [] : searchWords(row),
+          isSealed ? [] : getSearchWords(row),
           row.username,
           isSealed,
           linked,
@@ -229,7 +229,7 @@ export class PgAccounts implements AccountStore {
         ]),
       );
       if (made.length === 1) return 'made';
-      return codeHash === undefined || (await this.#isGoodCode(codeHash)) ? 'taken' : 'no_code';
+      return codeHash === undefined || (await this.#isValidCode(codeHash)) ? 'taken' : 'no_code';
     } catch (thrown) {
       if (thrown instanceof UniqueViolation) return 'taken';
       throw thrown;
@@ -239,62 +239,62 @@ export class PgAccounts implements AccountStore {
   async findByUsername(username: string): Promise<AccountRow | undefined> {
     // U+0000 cannot be stored, so nothing can match. PostgreSQL would reject the parameter.
     if (username.includes('\0')) return undefined;
-    const key = usernameKey(this.#sealing.sealer, username);
+    const key = hashUsername(this.#encryption.sealer, username);
     const [row] = await this.#database.query(BY_USERNAME, [username, key]);
-    return row === undefined ? undefined : this.#accountOf(row);
+    return row === undefined ? undefined : this.#toAccount(row);
   }
 
   async findAccounts(userIds: readonly UserId[]): Promise<readonly AccountRow[]> {
     if (userIds.length === 0) return [];
-    const ids = userIds.map((id) => uuidOf('usr', id));
-    return this.#accounts(await this.#database.query(BY_ID, [ids]));
+    const ids = userIds.map((id) => toUuid('usr', id));
+    return this.#toAccounts(await this.#database.query(BY_ID, [ids]));
   }
 
   async searchAccounts(query: string, limit: number): Promise<readonly AccountRow[]> {
-    const clear = this.#database.query(SEARCH, searchValues(query, limit));
-    if (!this.#sealing.isOn) return (await clear).map((row) => this.#accountOf(row));
-    const { sealer } = this.#sealing;
-    const { username, words } = queryHashes(sealer, query);
-    const key = usernameKey(sealer, query.trim().toLowerCase());
+    const clear = this.#database.query(SEARCH, buildSearchValues(query, limit));
+    if (!this.#encryption.isOn) return (await clear).map((row) => this.#toAccount(row));
+    const { sealer } = this.#encryption;
+    const { username, words } = hashQuery(sealer, query);
+    const key = hashUsername(sealer, query.trim().toLowerCase());
     const values = [key, username, words ?? null, limit * FOUND_PER_SHOWN];
     const found = await this.#database.query(SEARCH_SEALED, values);
     // While old rows are still being migrated, a row may be found in both formats.
     const all = new Map(
-      this.#accounts([...(await clear), ...found]).map((account) => [account.userId, account]),
+      this.#toAccounts([...(await clear), ...found]).map((account) => [account.userId, account]),
     );
     const placed = [...all.values()].flatMap((account) => {
-      const place = placeIn(query, account);
+      const place = rankMatch(query, account);
       return place === undefined ? [] : [{ place, account }];
     });
     const sorted = placed.sort((a, b) => a.place - b.place);
     return sorted.slice(0, limit).map(({ account }) => account);
   }
 
-  async firstAccounts(limit: number): Promise<readonly AccountRow[]> {
-    return this.#accounts(await this.#database.query(FIRST, [limit]));
+  async listFirstAccounts(limit: number): Promise<readonly AccountRow[]> {
+    return this.#toAccounts(await this.#database.query(FIRST, [limit]));
   }
 
   async updateProfile(write: ProfileWrite): Promise<AccountRow | 'stale' | 'taken'> {
     const { fields } = write;
     try {
-      const [row] = await this.#written((isSealed) =>
+      const [row] = await this.#writeWithRetry((isSealed) =>
         this.#database.query(UPDATE, [
-          uuidOf('usr', write.userId),
+          toUuid('usr', write.userId),
           write.version,
-          ...this.#form({ ...fields, userId: write.userId }, isSealed),
-          mediaUuid(fields.pictureMediaId),
+          ...this.#toNameColumns({ ...fields, userId: write.userId }, isSealed),
+          toMediaUuid(fields.pictureMediaId),
           fields.status,
           fields.readsPrivacy,
           fields.lastSeenPrivacy,
           new Date(write.timeMs),
-          isSealed ? [] : searchWords(fields),
+          isSealed ? [] : getSearchWords(fields),
           fields.username,
           isSealed,
           fields.quietHours,
           write.isRenamed,
         ]),
       );
-      if (row !== undefined) return this.#accountOf(row);
+      if (row !== undefined) return this.#toAccount(row);
     } catch (thrown) {
       if (thrown instanceof UniqueViolation) return 'taken';
       throw thrown;
@@ -307,37 +307,40 @@ export class PgAccounts implements AccountStore {
     userId: UserId,
     { replaced, passwordHash }: { readonly replaced: string; readonly passwordHash: string },
   ): Promise<boolean> {
-    const values = [uuidOf('usr', userId), passwordHash, replaced];
+    const values = [toUuid('usr', userId), passwordHash, replaced];
     return (await this.#database.query(SET_PASSWORD, values)).length === 1;
   }
 
-  existing(userIds: readonly UserId[]): Promise<readonly UserId[]> {
-    return this.#usersOf(EXISTING, userIds);
+  filterExisting(userIds: readonly UserId[]): Promise<readonly UserId[]> {
+    return this.#queryUserIds(EXISTING, userIds);
   }
 
-  async disabledUsers(filter: DisabledFilter): Promise<readonly UserId[]> {
-    if ('among' in filter) return this.#usersOf(DISABLED_AMONG, filter.among);
+  async listDisabledUsers(filter: DisabledFilter): Promise<readonly UserId[]> {
+    if ('among' in filter) return this.#queryUserIds(DISABLED_AMONG, filter.among);
     const rows = await this.#database.query(DISABLED_SINCE, [new Date(filter.sinceMs)]);
-    return rows.map((row) => userIdIn(row));
+    return rows.map((row) => readUserId(row));
   }
 
-  hidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]> {
-    return this.#usersOf(HIDING_READS, userIds);
+  filterHidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]> {
+    return this.#queryUserIds(HIDING_READS, userIds);
   }
 
-  async changedProfiles(
+  async listChangedProfiles(
     sinceMs: number,
     limit: number,
   ): Promise<readonly { readonly userId: UserId; readonly updateTimeMs: number }[]> {
     const rows = await this.#database.query(CHANGED_PROFILES, [new Date(sinceMs), limit]);
-    return rows.map((row) => ({ userId: userIdIn(row), updateTimeMs: timeIn(row, 'updated_at') }));
+    return rows.map((row) => ({
+      userId: readUserId(row),
+      updateTimeMs: readTime(row, 'updated_at'),
+    }));
   }
 
   async recordSeen(seen: readonly Seen[]): Promise<void> {
     if (seen.length === 0) return;
     const times = seen.map(({ timeMs }) => new Date(timeMs));
-    const users = seen.map(({ userId }) => uuidOf('usr', userId));
-    const devices = seen.map(({ deviceId }) => uuidOf('dev', deviceId));
+    const users = seen.map(({ userId }) => toUuid('usr', userId));
+    const devices = seen.map(({ deviceId }) => toUuid('dev', deviceId));
     await this.#database.query(SEEN_USERS, [users, times]);
     await this.#database.query(SEEN_DEVICES, [devices, times]);
   }
@@ -346,67 +349,75 @@ export class PgAccounts implements AccountStore {
     await this.#database.query(INSERT_CODE, [codeHash, uses, new Date(timeMs)]);
   }
 
-  async takeSignupCode(codeHash: Uint8Array): Promise<boolean> {
+  async consumeSignupCode(codeHash: Uint8Array): Promise<boolean> {
     return (await this.#database.query(TAKE_CODE, [codeHash])).length === 1;
   }
 
-  async #usersOf(statement: Statement, userIds: readonly UserId[]): Promise<readonly UserId[]> {
+  async #queryUserIds(
+    statement: Statement,
+    userIds: readonly UserId[],
+  ): Promise<readonly UserId[]> {
     if (userIds.length === 0) return [];
-    const rows = await this.#database.query(statement, [userIds.map((id) => uuidOf('usr', id))]);
-    return rows.map((row) => userIdIn(row));
+    const rows = await this.#database.query(statement, [userIds.map((id) => toUuid('usr', id))]);
+    return rows.map((row) => readUserId(row));
   }
 
-  async #isGoodCode(codeHash: Uint8Array): Promise<boolean> {
+  async #isValidCode(codeHash: Uint8Array): Promise<boolean> {
     return (await this.#database.query(GOOD_CODE, [codeHash])).length > 0;
   }
 
   /** If a write did not change any rows, it may have used an outdated format. In that case it is retried once. */
-  async #written(write: (isSealed: boolean) => Promise<readonly Row[]>): Promise<readonly Row[]> {
-    const { isOn } = this.#sealing;
+  async #writeWithRetry(
+    write: (isSealed: boolean) => Promise<readonly Row[]>,
+  ): Promise<readonly Row[]> {
+    const { isOn } = this.#encryption;
     const rows = await write(isOn);
-    return rows.length > 0 || isOn === (await this.#sealing.read()) ? rows : write(!isOn);
+    return rows.length > 0 || isOn === (await this.#encryption.refresh()) ? rows : write(!isOn);
   }
 
-  #form(names: ShownNames & { readonly userId: UserId }, isSealed: boolean): readonly Value[] {
+  #toNameColumns(
+    names: ProfileNames & { readonly userId: UserId },
+    isSealed: boolean,
+  ): readonly Value[] {
     return isSealed
-      ? sealedForm(this.#sealing.sealer, uuidOf('usr', names.userId), names)
-      : clearForm(names);
+      ? toEncryptedColumns(this.#encryption.sealer, toUuid('usr', names.userId), names)
+      : toPlaintextColumns(names);
   }
 
   /** Sorted by username. */
-  #accounts(rows: readonly Row[]): readonly AccountRow[] {
-    const accounts = rows.map((row) => this.#accountOf(row));
+  #toAccounts(rows: readonly Row[]): readonly AccountRow[] {
+    const accounts = rows.map((row) => this.#toAccount(row));
     return accounts.sort((a, b) => (a.username < b.username ? -1 : 1));
   }
 
-  #accountOf(row: Row): AccountRow {
-    const kind = oneOfIn(row, 'kind', ['person', 'bot', 'guest', 'service', 'deleted']);
+  #toAccount(row: Row): AccountRow {
+    const kind = readEnum(row, 'kind', ['person', 'bot', 'guest', 'service', 'deleted']);
     // A legal hold may retain the remaining data for a while, but it is never shown.
     const isGone = kind === 'deleted';
-    const names = isGone ? DELETED_USER : namesIn(this.#sealing.sealer, row);
+    const names = isGone ? DELETED_USER : readNames(this.#encryption.sealer, row);
     const { username, displayName, pictureUrl, statusText } = names;
     return {
-      userId: userIdIn(row),
+      userId: readUserId(row),
       username,
-      passwordHash: isGone ? '' : textIn(row, 'password_hash'),
+      passwordHash: isGone ? '' : readText(row, 'password_hash'),
       kind,
       displayName,
       pictureMediaId:
-        isGone || row['picture_media_id'] === null ? '' : idIn('med', row, 'picture_media_id'),
+        isGone || row['picture_media_id'] === null ? '' : readId('med', row, 'picture_media_id'),
       pictureUrl,
-      status: oneOfIn(row, 'status', ['online', 'away', 'busy', 'invisible']),
+      status: readEnum(row, 'status', ['online', 'away', 'busy', 'invisible']),
       statusText,
-      readsPrivacy: oneOfIn(row, 'reads_privacy', ['all', 'none']),
+      readsPrivacy: readEnum(row, 'reads_privacy', ['all', 'none']),
       lastSeenPrivacy: isGone
         ? 'none'
-        : oneOfIn(row, 'last_seen_privacy', ['all', 'contacts', 'none']),
-      quietHours: textIn(row, 'quiet_hours'),
-      commands: textIn(row, 'commands'),
-      role: oneOfIn(row, 'role', ['', 'admin']),
-      createTimeMs: timeIn(row, 'created_at'),
-      updateTimeMs: timeIn(row, 'updated_at'),
-      lastSeenTimeMs: optionalTimeIn(row, 'last_seen_at'),
-      version: numberIn(row, 'version'),
+        : readEnum(row, 'last_seen_privacy', ['all', 'contacts', 'none']),
+      quietHours: readText(row, 'quiet_hours'),
+      commands: readText(row, 'commands'),
+      role: readEnum(row, 'role', ['', 'admin']),
+      createTimeMs: readTime(row, 'created_at'),
+      updateTimeMs: readTime(row, 'updated_at'),
+      lastSeenTimeMs: readOptionalTime(row, 'last_seen_at'),
+      version: readNumber(row, 'version'),
       isSuspended: row['suspended_at'] !== null,
       isUsernameChosen: row['is_username_chosen'] === true,
     };
@@ -414,13 +425,13 @@ export class PgAccounts implements AccountStore {
 }
 
 /** The profile that other users see. Clients may substitute their own text. */
-const DELETED_USER: ShownNames = {
+const DELETED_USER: ProfileNames = {
   username: '',
   displayName: 'Deleted user',
   pictureUrl: '',
   statusText: '',
 };
 
-function mediaUuid(mediaId: string): string | null {
-  return mediaId === '' ? null : uuidOf('med', mediaId);
+function toMediaUuid(mediaId: string): string | null {
+  return mediaId === '' ? null : toUuid('med', mediaId);
 }

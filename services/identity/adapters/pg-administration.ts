@@ -2,7 +2,7 @@
 import type { SessionId, UserId } from '../../../core/ids.ts';
 import type {
   AdministrationStore,
-  FileUse,
+  StorageUsage,
   InviteRecord,
   Page,
   UserPage,
@@ -10,20 +10,20 @@ import type {
 } from '../administration-store.ts';
 import type { ServiceToken, UserRole } from '../contract.ts';
 import type { ListedSession } from '../ports.ts';
-import type { Sealer } from '../../database/sealer.ts';
+import type { FieldCipher } from '../../database/sealer.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
-import { namesIn, queryHashes, usernameKey } from './names-form.ts';
-import { tokenOf, TOKEN_COLUMNS } from './pg-secrets.ts';
-import { listedSessionOf } from './pg-sessions.ts';
-import { hasInName } from './pg-user-words.ts';
+import { readNames, hashQuery, hashUsername } from './names-form.ts';
+import { toServiceToken, TOKEN_COLUMNS } from './pg-secrets.ts';
+import { toListedSession } from './pg-sessions.ts';
+import { matchesName } from './pg-user-words.ts';
 import {
-  numberIn,
-  oneOfIn,
-  optionalTimeIn,
-  textIn,
-  timeIn,
-  userIdIn,
-  uuidOf,
+  readNumber,
+  readEnum,
+  readOptionalTime,
+  readText,
+  readTime,
+  readUserId,
+  toUuid,
 } from '../../database/rows.ts';
 
 const COUNT: Statement = {
@@ -155,55 +155,55 @@ const FIRST_ID = '00000000-0000-0000-0000-000000000000';
 
 export class PgAdministration implements AdministrationStore {
   readonly #database: Database;
-  readonly #sealer: Sealer;
+  readonly #sealer: FieldCipher;
 
-  constructor(database: Database, sealer: Sealer) {
+  constructor(database: Database, sealer: FieldCipher) {
     this.#database = database;
     this.#sealer = sealer;
   }
 
   async countUsers(): Promise<{ readonly total: number; readonly disabled: number }> {
     const [row = {}] = await this.#database.query(COUNT, []);
-    return { total: numberIn(row, 'total'), disabled: numberIn(row, 'disabled') };
+    return { total: readNumber(row, 'total'), disabled: readNumber(row, 'disabled') };
   }
 
   async countActive(sinceMs: number): Promise<number> {
     const [row = {}] = await this.#database.query(COUNT_ACTIVE, [new Date(sinceMs)]);
-    return numberIn(row, 'active');
+    return readNumber(row, 'active');
   }
 
   async findUser(by: { userId: UserId } | { username: string }): Promise<UserRecord | undefined> {
     const [row] =
       'userId' in by
-        ? await this.#database.query(BY_ID, [uuidOf('usr', by.userId)])
+        ? await this.#database.query(BY_ID, [toUuid('usr', by.userId)])
         : await this.#database.query(BY_USERNAME, [
             by.username,
-            usernameKey(this.#sealer, by.username),
+            hashUsername(this.#sealer, by.username),
           ]);
-    return row === undefined ? undefined : userOf(row, this.#sealer);
+    return row === undefined ? undefined : toUserRecord(row, this.#sealer);
   }
 
   async listUsers(page: UserPage): Promise<readonly UserRecord[]> {
     const { after, search, disabledOnly, limit } = page;
     const found: UserRecord[] = [];
-    let behind = after === undefined ? FIRST_ID : uuidOf('usr', after);
+    let behind = after === undefined ? FIRST_ID : toUuid('usr', after);
     const isByIndex = search !== '' && (await this.#database.query(ARE_MANY, [])).length > 0;
-    const { username, words = username } = queryHashes(this.#sealer, search);
+    const { username, words = username } = hashQuery(this.#sealer, search);
     const [list, hashes] = isByIndex ? [LIST_BEGUN, [username, words]] : [LIST_USERS, []];
     for (;;) {
       const rows = await this.#database.query(list, [behind, disabledOnly, USERS_READ, ...hashes]);
       for (const row of rows) {
-        const user = userOf(row, this.#sealer);
-        if (hasInName(user, search)) found.push(user);
+        const user = toUserRecord(row, this.#sealer);
+        if (matchesName(user, search)) found.push(user);
         if (found.length === limit) return found;
       }
       if (rows.length < USERS_READ) return found;
-      behind = textIn(rows.at(-1) ?? {}, 'user_id');
+      behind = readText(rows.at(-1) ?? {}, 'user_id');
     }
   }
 
   async setDisabled(userId: UserId, timeMs: number | undefined): Promise<boolean> {
-    const user = uuidOf('usr', userId);
+    const user = toUuid('usr', userId);
     const changed =
       timeMs === undefined
         ? await this.#database.query(ENABLE, [user])
@@ -212,21 +212,21 @@ export class PgAdministration implements AdministrationStore {
   }
 
   async setRole(userId: UserId, role: UserRole, timeMs: number): Promise<boolean> {
-    const values = [uuidOf('usr', userId), role, new Date(timeMs)];
+    const values = [toUuid('usr', userId), role, new Date(timeMs)];
     return (await this.#database.query(SET_ROLE, values)).length === 1;
   }
 
-  async fileUse(userId: UserId): Promise<FileUse> {
-    const [row = {}] = await this.#database.query(FILE_USE, [uuidOf('usr', userId)]);
+  async getStorageUsage(userId: UserId): Promise<StorageUsage> {
+    const [row = {}] = await this.#database.query(FILE_USE, [toUuid('usr', userId)]);
     return {
-      usedBytes: numberIn(row, 'used_bytes'),
-      ownBytesMax: row['bytes_max'] === null ? undefined : numberIn(row, 'bytes_max'),
+      usedBytes: readNumber(row, 'used_bytes'),
+      ownBytesMax: row['bytes_max'] === null ? undefined : readNumber(row, 'bytes_max'),
       isGuest: row['kind'] === 'guest',
     };
   }
 
   async setQuota(userId: UserId, bytesMax: number | undefined): Promise<void> {
-    const user = uuidOf('usr', userId);
+    const user = toUuid('usr', userId);
     if (bytesMax === undefined) await this.#database.query(DROP_QUOTA, [user]);
     else await this.#database.query(SET_QUOTA, [user, bytesMax]);
   }
@@ -236,20 +236,20 @@ export class PgAdministration implements AdministrationStore {
     { after, limit }: { readonly after: SessionId | undefined; readonly limit: number },
     timeMs: number,
   ): Promise<readonly ListedSession[]> {
-    const behind = after === undefined ? null : uuidOf('ses', after);
-    const values = [uuidOf('usr', userId), new Date(timeMs), behind, limit];
+    const behind = after === undefined ? null : toUuid('ses', after);
+    const values = [toUuid('usr', userId), new Date(timeMs), behind, limit];
     return (await this.#database.query(LIST_SESSIONS, values)).map((row) =>
-      listedSessionOf(row, this.#sealer),
+      toListedSession(row, this.#sealer),
     );
   }
 
   async listInvites({ after, limit }: Page): Promise<readonly InviteRecord[]> {
-    return (await this.#database.query(LIST_INVITES, [after, limit])).map(inviteOf);
+    return (await this.#database.query(LIST_INVITES, [after, limit])).map(toInviteRecord);
   }
 
   async findInvite(inviteId: string): Promise<InviteRecord | undefined> {
     const [row] = await this.#database.query(FIND_INVITE, [inviteId]);
-    return row === undefined ? undefined : inviteOf(row);
+    return row === undefined ? undefined : toInviteRecord(row);
   }
 
   async revokeInvite(inviteId: string, timeMs: number): Promise<boolean> {
@@ -259,29 +259,29 @@ export class PgAdministration implements AdministrationStore {
 
   async listServiceTokens({ after, limit }: Page): Promise<readonly ServiceToken[]> {
     const values = [after === '' ? null : after, limit];
-    return (await this.#database.query(LIST_TOKENS, values)).map(tokenOf);
+    return (await this.#database.query(LIST_TOKENS, values)).map(toServiceToken);
   }
 }
 
-function userOf(row: Row, sealer: Sealer): UserRecord {
-  const { username, displayName } = namesIn(sealer, row);
+function toUserRecord(row: Row, sealer: FieldCipher): UserRecord {
+  const { username, displayName } = readNames(sealer, row);
   return {
-    userId: userIdIn(row),
+    userId: readUserId(row),
     username,
     displayName,
-    createTimeMs: timeIn(row, 'created_at'),
-    lastSeenTimeMs: optionalTimeIn(row, 'last_seen_at'),
-    disableTimeMs: optionalTimeIn(row, 'suspended_at'),
-    role: oneOfIn(row, 'role', ['', 'admin']),
+    createTimeMs: readTime(row, 'created_at'),
+    lastSeenTimeMs: readOptionalTime(row, 'last_seen_at'),
+    disableTimeMs: readOptionalTime(row, 'suspended_at'),
+    role: readEnum(row, 'role', ['', 'admin']),
   };
 }
 
-function inviteOf(row: Row): InviteRecord {
+function toInviteRecord(row: Row): InviteRecord {
   return {
-    inviteId: textIn(row, 'invite_id'),
-    uses: row['uses'] === null ? undefined : numberIn(row, 'uses'),
-    usesLeft: numberIn(row, 'uses_left'),
-    createTimeMs: timeIn(row, 'created_at'),
-    revokeTimeMs: optionalTimeIn(row, 'revoked_at'),
+    inviteId: readText(row, 'invite_id'),
+    uses: row['uses'] === null ? undefined : readNumber(row, 'uses'),
+    usesLeft: readNumber(row, 'uses_left'),
+    createTimeMs: readTime(row, 'created_at'),
+    revokeTimeMs: readOptionalTime(row, 'revoked_at'),
   };
 }

@@ -1,18 +1,24 @@
 /** Stores bots in PostgreSQL, alongside their accounts. */
 import type { UserId } from '../../../core/ids.ts';
-import type { BotAddress, BotStore, BotTokenRow, CountedBot, FoundBotToken } from '../bot-store.ts';
-import type { Sealer } from '../../database/sealer.ts';
+import type {
+  BotAddress,
+  BotStore,
+  BotTokenRow,
+  BotSummary,
+  BotTokenRecord,
+} from '../bot-store.ts';
+import type { FieldCipher } from '../../database/sealer.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
 import {
-  bytesIn,
-  deviceIdIn,
-  idIn,
-  numberIn,
-  oneOfIn,
-  sessionIdIn,
-  timeIn,
-  userIdIn,
-  uuidOf,
+  readBytes,
+  readDeviceId,
+  readId,
+  readNumber,
+  readEnum,
+  readSessionId,
+  readTime,
+  readUserId,
+  toUuid,
 } from '../../database/rows.ts';
 
 const COLUMNS = `t.user_id, t.device_id, t.session_id, t.scope, t.conversation_id, t.creator_id,
@@ -71,9 +77,9 @@ const LIST: Statement = {
 
 export class PgBots implements BotStore {
   readonly #database: Database;
-  readonly #sealer: Sealer;
+  readonly #sealer: FieldCipher;
 
-  constructor(database: Database, sealer: Sealer) {
+  constructor(database: Database, sealer: FieldCipher) {
     this.#database = database;
     this.#sealer = sealer;
   }
@@ -81,72 +87,72 @@ export class PgBots implements BotStore {
   async insertBotToken(row: BotTokenRow, hash: Uint8Array): Promise<void> {
     await this.#database.query(INSERT, [
       Buffer.from(hash),
-      uuidOf('usr', row.userId),
-      uuidOf('dev', row.deviceId),
-      uuidOf('ses', row.sessionId),
+      toUuid('usr', row.userId),
+      toUuid('dev', row.deviceId),
+      toUuid('ses', row.sessionId),
       row.scope,
-      row.conversationId === '' ? null : uuidOf('cnv', row.conversationId),
-      row.creatorId === undefined ? null : uuidOf('usr', row.creatorId),
+      row.conversationId === '' ? null : toUuid('cnv', row.conversationId),
+      row.creatorId === undefined ? null : toUuid('usr', row.creatorId),
       new Date(row.createTimeMs),
     ]);
   }
 
-  async findBotToken(hash: Uint8Array): Promise<FoundBotToken | undefined> {
+  async findBotToken(hash: Uint8Array): Promise<BotTokenRecord | undefined> {
     const [row] = await this.#database.query(FIND, [Buffer.from(hash)]);
     if (row === undefined) return undefined;
     return {
-      ...tokenOf(row),
+      ...toBotToken(row),
       isRevoked: row['is_revoked'] === true,
       isSuspended: row['is_suspended'] === true,
     };
   }
 
   async listHooks(conversationId: string, limit: number): Promise<readonly BotTokenRow[]> {
-    const where = conversationId === '' ? null : uuidOf('cnv', conversationId);
-    return (await this.#database.query(HOOKS, [where, limit])).map(tokenOf);
+    const where = conversationId === '' ? null : toUuid('cnv', conversationId);
+    return (await this.#database.query(HOOKS, [where, limit])).map(toBotToken);
   }
 
   async setBotUrl(userId: UserId, at: BotAddress | undefined): Promise<void> {
-    const user = uuidOf('usr', userId);
+    const user = toUuid('usr', userId);
     if (at === undefined) await this.#database.query(UNSET_URL, [user]);
-    else await this.#database.query(SET_URL, [user, this.#sealer.seal(placeOfUrl(userId), at)]);
+    else await this.#database.query(SET_URL, [user, this.#sealer.seal(getUrlContext(userId), at)]);
   }
 
   async listBotUrls(limit: number): Promise<readonly (BotAddress & { readonly userId: UserId })[]> {
     const rows = await this.#database.query(URLS, [limit]);
     return rows.map((row) => {
-      const userId = userIdIn(row);
+      const userId = readUserId(row);
       // Encrypted only by `setBotUrl`.
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-      const at = this.#sealer.open(placeOfUrl(userId), bytesIn(row, 'sealed')) as BotAddress;
+      const at = this.#sealer.open(getUrlContext(userId), readBytes(row, 'sealed')) as BotAddress;
       return { userId, ...at };
     });
   }
 
   async setCommands(userId: UserId, commands: string, timeMs: number): Promise<void> {
-    const values = [uuidOf('usr', userId), commands, new Date(timeMs)];
+    const values = [toUuid('usr', userId), commands, new Date(timeMs)];
     await this.#database.query(SET_COMMANDS, values);
   }
 
-  async listBots(after: UserId | undefined, limit: number): Promise<readonly CountedBot[]> {
-    const behind = after === undefined ? null : uuidOf('usr', after);
+  async listBots(after: UserId | undefined, limit: number): Promise<readonly BotSummary[]> {
+    const behind = after === undefined ? null : toUuid('usr', after);
     const rows = await this.#database.query(LIST, [behind, limit]);
-    return rows.map((row) => ({ userId: userIdIn(row), tokens: numberIn(row, 'tokens') }));
+    return rows.map((row) => ({ userId: readUserId(row), tokens: readNumber(row, 'tokens') }));
   }
 }
 
-function placeOfUrl(userId: UserId): string {
+function getUrlContext(userId: UserId): string {
   return `bot url ${userId}`;
 }
 
-function tokenOf(row: Row): BotTokenRow {
+function toBotToken(row: Row): BotTokenRow {
   return {
-    userId: userIdIn(row),
-    deviceId: deviceIdIn(row),
-    sessionId: sessionIdIn(row),
-    scope: oneOfIn(row, 'scope', ['send', 'chat', 'hook']),
-    conversationId: row['conversation_id'] === null ? '' : idIn('cnv', row, 'conversation_id'),
-    creatorId: row['creator_id'] === null ? undefined : userIdIn(row, 'creator_id'),
-    createTimeMs: timeIn(row, 'created_at'),
+    userId: readUserId(row),
+    deviceId: readDeviceId(row),
+    sessionId: readSessionId(row),
+    scope: readEnum(row, 'scope', ['send', 'chat', 'hook']),
+    conversationId: row['conversation_id'] === null ? '' : readId('cnv', row, 'conversation_id'),
+    creatorId: row['creator_id'] === null ? undefined : readUserId(row, 'creator_id'),
+    createTimeMs: readTime(row, 'created_at'),
   };
 }

@@ -4,10 +4,10 @@
  */
 import type { UserId } from '../../../core/ids.ts';
 import type { ContactChange } from '../contract.ts';
-import type { ContactsAsked, ContactStore, KeyedContact } from '../ports.ts';
-import type { Sealer } from '../../database/sealer.ts';
+import type { ContactsQuery, ContactStore, KeyedContact } from '../ports.ts';
+import type { FieldCipher } from '../../database/sealer.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
-import { bytesIn, timeIn, userIdIn, uuidOf } from '../../database/rows.ts';
+import { readBytes, readTime, readUserId, toUuid } from '../../database/rows.ts';
 
 const COLUMNS = 'owner_id, pair_key, sealed, changed_at';
 
@@ -62,88 +62,88 @@ const PRUNE: Statement = {
 
 export class PgContacts implements ContactStore {
   readonly #database: Database;
-  readonly #sealer: Sealer;
+  readonly #sealer: FieldCipher;
 
-  constructor(database: Database, sealer: Sealer) {
+  constructor(database: Database, sealer: FieldCipher) {
     this.#database = database;
     this.#sealer = sealer;
   }
 
   async setContact(change: ContactChange, countMax: number): Promise<ContactChange | 'full'> {
     const { ownerId, userId, state, updateTimeMs } = change;
-    const key = this.#keyOf(ownerId, userId);
-    const sealed = this.#sealer.seal(placeOf(key), { userId, state });
+    const key = this.#hashPair(ownerId, userId);
+    const sealed = this.#sealer.seal(getEncryptionContext(key), { userId, state });
     const isOver = state === 'none';
-    const values = [uuidOf('usr', ownerId), key, sealed, new Date(updateTimeMs), isOver, countMax];
+    const values = [toUuid('usr', ownerId), key, sealed, new Date(updateTimeMs), isOver, countMax];
     const [row] = await this.#database.query(SET, values);
-    return row === undefined ? 'full' : this.#contactOf(row);
+    return row === undefined ? 'full' : this.#toContact(row);
   }
 
-  /** A later change may have reached the log before this one. In that case, `unsettled` returns the later change again. */
-  async settled({ ownerId, userId, updateTimeMs }: ContactChange): Promise<void> {
-    const key = this.#keyOf(ownerId, userId);
-    await this.#database.query(SETTLED, [uuidOf('usr', ownerId), key, new Date(updateTimeMs)]);
+  /** A later change may have reached the log before this one. In that case, `listUnsettled` returns the later change again. */
+  async markSettled({ ownerId, userId, updateTimeMs }: ContactChange): Promise<void> {
+    const key = this.#hashPair(ownerId, userId);
+    await this.#database.query(SETTLED, [toUuid('usr', ownerId), key, new Date(updateTimeMs)]);
   }
 
-  async unsettled(beforeMs: number, limit: number): Promise<readonly ContactChange[]> {
-    return this.#contacts(await this.#database.query(UNSETTLED, [new Date(beforeMs), limit]));
+  async listUnsettled(beforeMs: number, limit: number): Promise<readonly ContactChange[]> {
+    return this.#toContacts(await this.#database.query(UNSETTLED, [new Date(beforeMs), limit]));
   }
 
-  async allSettled({ ownerId, userId, updateTimeMs }: ContactChange): Promise<void> {
-    const key = this.#keyOf(ownerId, userId);
-    await this.#database.query(ALL_SETTLED, [uuidOf('usr', ownerId), key, new Date(updateTimeMs)]);
+  async markAllSettled({ ownerId, userId, updateTimeMs }: ContactChange): Promise<void> {
+    const key = this.#hashPair(ownerId, userId);
+    await this.#database.query(ALL_SETTLED, [toUuid('usr', ownerId), key, new Date(updateTimeMs)]);
   }
 
   async listContacts(
     ownerId: UserId,
-    { sinceMs, after, limit }: ContactsAsked,
+    { sinceMs, after, limit }: ContactsQuery,
   ): Promise<readonly KeyedContact[]> {
     const since = sinceMs === undefined ? null : new Date(sinceMs);
-    const values = [uuidOf('usr', ownerId), Buffer.from(after, 'hex'), since, limit];
-    return this.#contacts(await this.#database.query(LIST, values));
+    const values = [toUuid('usr', ownerId), Buffer.from(after, 'hex'), since, limit];
+    return this.#toContacts(await this.#database.query(LIST, values));
   }
 
-  async between(userId: UserId, others: readonly UserId[]): Promise<readonly ContactChange[]> {
+  async listBetween(userId: UserId, others: readonly UserId[]): Promise<readonly ContactChange[]> {
     const keys = others.flatMap((other) => [
-      this.#keyOf(userId, other),
-      this.#keyOf(other, userId),
+      this.#hashPair(userId, other),
+      this.#hashPair(other, userId),
     ]);
-    return this.#contacts(await this.#database.query(BETWEEN, [keys]));
+    return this.#toContacts(await this.#database.query(BETWEEN, [keys]));
   }
 
-  async changedContacts(sinceMs: number, limit: number): Promise<readonly ContactChange[]> {
-    return this.#contacts(await this.#database.query(CHANGED, [new Date(sinceMs), limit]));
+  async listChangedContacts(sinceMs: number, limit: number): Promise<readonly ContactChange[]> {
+    return this.#toContacts(await this.#database.query(CHANGED, [new Date(sinceMs), limit]));
   }
 
   async pruneContacts(endedBeforeMs: number): Promise<void> {
     await this.#database.query(PRUNE, [new Date(endedBeforeMs)]);
   }
 
-  #keyOf(ownerId: UserId, userId: UserId): Buffer {
+  #hashPair(ownerId: UserId, userId: UserId): Buffer {
     return this.#sealer.hash('contact', `${ownerId} ${userId}`);
   }
 
-  #contacts(rows: readonly Row[]): readonly KeyedContact[] {
-    return rows.map((row) => this.#contactOf(row));
+  #toContacts(rows: readonly Row[]): readonly KeyedContact[] {
+    return rows.map((row) => this.#toContact(row));
   }
 
-  #contactOf(row: Row): KeyedContact {
-    const key = bytesIn(row, 'pair_key');
+  #toContact(row: Row): KeyedContact {
+    const key = readBytes(row, 'pair_key');
     // Encrypted values are created only by `setContact`.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    const opened = this.#sealer.open(placeOf(key), bytesIn(row, 'sealed')) as Pick<
+    const opened = this.#sealer.open(getEncryptionContext(key), readBytes(row, 'sealed')) as Pick<
       ContactChange,
       'userId' | 'state'
     >;
     return {
-      ownerId: userIdIn(row, 'owner_id'),
+      ownerId: readUserId(row, 'owner_id'),
       ...opened,
-      updateTimeMs: timeIn(row, 'changed_at'),
+      updateTimeMs: readTime(row, 'changed_at'),
       key: Buffer.from(key).toString('hex'),
     };
   }
 }
 
-function placeOf(key: Uint8Array): string {
+function getEncryptionContext(key: Uint8Array): string {
   return `contact ${Buffer.from(key).toString('hex')}`;
 }

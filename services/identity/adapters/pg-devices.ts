@@ -1,29 +1,29 @@
 /** Devices in PostgreSQL. */
 import type { DeviceId, UserId } from '../../../core/ids.ts';
 import type { DeviceRow, DeviceStore } from '../ports.ts';
-import type { Sealer } from '../../database/sealer.ts';
+import type { FieldCipher } from '../../database/sealer.ts';
 import type { Database, Row, Statement, Value } from '../../database/database.ts';
-import { deviceForm, deviceNamesIn } from './names-form.ts';
+import { toDeviceColumns, readDeviceNames } from './names-form.ts';
 import {
   CLEAR_PUSH,
-  encryptedPushColumns,
-  hasPushToken,
+  encryptPushColumns,
+  buildTokenCondition,
   isPushEncryptionOn,
   PUSH_SESSION,
-  pushTokenHashes,
+  hashPushToken,
   readPushToken,
 } from './push-columns.ts';
 import {
-  deviceIdIn,
-  numberIn,
-  oneOfIn,
-  optionalTimeIn,
-  sessionIdIn,
-  timeIn,
-  userIdIn,
-  uuidOf,
+  readDeviceId,
+  readNumber,
+  readEnum,
+  readOptionalTime,
+  readSessionId,
+  readTime,
+  readUserId,
+  toUuid,
 } from '../../database/rows.ts';
-import type { Sealing } from './sealing.ts';
+import type { NameEncryption } from './sealing.ts';
 
 const COLUMNS = `device_id, user_id, name, platform, sealed, created_at, updated_at, last_seen_at,
   version, push_provider, push_token, push_sealed, push_preview, ${PUSH_SESSION} as session_id,
@@ -55,7 +55,7 @@ const UPDATE: Statement = {
         push_hash = $13, push_session_version = version + 1, version = version + 1
       where device_id = $1 and user_id = $2 and version = $3 returning ${COLUMNS}),
     others as (update devices set ${CLEAR_PUSH}
-      where $8 <> '' and ${hasPushToken(14)} and device_id <> $1 and exists (select 1 from changed))
+      where $8 <> '' and ${buildTokenCondition(14)} and device_id <> $1 and exists (select 1 from changed))
     select * from changed`,
 };
 const REMOVE: Statement = {
@@ -65,18 +65,18 @@ const REMOVE: Statement = {
 
 export class PgDevices implements DeviceStore {
   readonly #database: Database;
-  readonly #sealing: Sealing;
+  readonly #encryption: NameEncryption;
 
-  constructor(database: Database, sealing: Sealing) {
+  constructor(database: Database, sealing: NameEncryption) {
     this.#database = database;
-    this.#sealing = sealing;
+    this.#encryption = sealing;
   }
 
   async insertDevice(row: DeviceRow): Promise<void> {
     await this.#database.query(INSERT, [
-      uuidOf('dev', row.deviceId),
-      uuidOf('usr', row.userId),
-      ...this.#form(row),
+      toUuid('dev', row.deviceId),
+      toUuid('usr', row.userId),
+      ...this.#toColumns(row),
       new Date(row.createTimeMs),
       new Date(row.updateTimeMs),
       row.version,
@@ -84,73 +84,73 @@ export class PgDevices implements DeviceStore {
   }
 
   async findDevice(userId: UserId, deviceId: DeviceId): Promise<DeviceRow | undefined> {
-    const ids = [uuidOf('dev', deviceId), uuidOf('usr', userId)];
+    const ids = [toUuid('dev', deviceId), toUuid('usr', userId)];
     const [row] = await this.#database.query(FIND, ids);
-    return row === undefined ? undefined : this.#deviceOf(row);
+    return row === undefined ? undefined : this.#toDevice(row);
   }
 
   async listDevices(userId: UserId): Promise<readonly DeviceRow[]> {
-    const rows = await this.#database.query(LIST, [uuidOf('usr', userId)]);
-    return rows.map((row) => this.#deviceOf(row));
+    const rows = await this.#database.query(LIST, [toUuid('usr', userId)]);
+    return rows.map((row) => this.#toDevice(row));
   }
 
   async updateDevice(row: DeviceRow, version: number): Promise<DeviceRow | undefined> {
-    const { sealer } = this.#sealing;
-    const id = uuidOf('dev', row.deviceId);
+    const { sealer } = this.#encryption;
+    const id = toUuid('dev', row.deviceId);
     const { provider = '', preview = '', token = '', sessionId } = row.push ?? {};
     const isEncrypted = token !== '' && (await isPushEncryptionOn(this.#database));
     const [written] = await this.#database.query(UPDATE, [
       id,
-      uuidOf('usr', row.userId),
+      toUuid('usr', row.userId),
       version,
-      ...this.#form(row),
+      ...this.#toColumns(row),
       new Date(row.updateTimeMs),
       provider,
       preview,
-      sessionId === undefined ? null : uuidOf('ses', sessionId),
-      ...(isEncrypted ? encryptedPushColumns(sealer, id, token) : [token, null, null]),
-      ...pushTokenHashes(sealer, token),
+      sessionId === undefined ? null : toUuid('ses', sessionId),
+      ...(isEncrypted ? encryptPushColumns(sealer, id, token) : [token, null, null]),
+      ...hashPushToken(sealer, token),
     ]);
-    return written === undefined ? undefined : this.#deviceOf(written);
+    return written === undefined ? undefined : this.#toDevice(written);
   }
 
   async removeDevice(userId: UserId, deviceId: DeviceId): Promise<boolean> {
-    const ids = [uuidOf('dev', deviceId), uuidOf('usr', userId)];
+    const ids = [toUuid('dev', deviceId), toUuid('usr', userId)];
     const rows = await this.#database.query(REMOVE, ids);
     return rows.length === 1;
   }
 
   /** A row written in plaintext while another node was enabling encryption is encrypted along with the older rows. */
-  #form(row: DeviceRow): readonly Value[] {
-    const { sealer, isOn } = this.#sealing;
+  #toColumns(row: DeviceRow): readonly Value[] {
+    const { sealer, isOn } = this.#encryption;
     return isOn
-      ? deviceForm(sealer, uuidOf('dev', row.deviceId), row)
+      ? toDeviceColumns(sealer, toUuid('dev', row.deviceId), row)
       : [row.name, row.platform, null];
   }
 
-  #deviceOf(row: Row): DeviceRow {
+  #toDevice(row: Row): DeviceRow {
     return {
-      deviceId: deviceIdIn(row),
-      userId: userIdIn(row),
-      ...deviceNamesIn(this.#sealing.sealer, row),
-      createTimeMs: timeIn(row, 'created_at'),
-      updateTimeMs: timeIn(row, 'updated_at'),
-      lastSeenTimeMs: optionalTimeIn(row, 'last_seen_at'),
-      push: pushIn(this.#sealing.sealer, row),
-      version: numberIn(row, 'version'),
+      deviceId: readDeviceId(row),
+      userId: readUserId(row),
+      ...readDeviceNames(this.#encryption.sealer, row),
+      createTimeMs: readTime(row, 'created_at'),
+      updateTimeMs: readTime(row, 'updated_at'),
+      lastSeenTimeMs: readOptionalTime(row, 'last_seen_at'),
+      push: readPushRegistration(this.#encryption.sealer, row),
+      version: readNumber(row, 'version'),
     };
   }
 }
 
-function pushIn(sealer: Sealer, row: Row): DeviceRow['push'] {
+function readPushRegistration(sealer: FieldCipher, row: Row): DeviceRow['push'] {
   // Null if there is no registration, or if its session was revoked or pruned.
-  const expireTimeMs = optionalTimeIn(row, 'push_expires_at');
+  const expireTimeMs = readOptionalTime(row, 'push_expires_at');
   if (expireTimeMs === undefined) return undefined;
   return {
     expireTimeMs,
-    provider: oneOfIn(row, 'push_provider', ['apns', 'fcm', 'webpush', 'unified']),
+    provider: readEnum(row, 'push_provider', ['apns', 'fcm', 'webpush', 'unified']),
     token: readPushToken(sealer, row),
-    preview: oneOfIn(row, 'push_preview', ['full', 'sender', 'none']),
-    sessionId: row['session_id'] === null ? undefined : sessionIdIn(row),
+    preview: readEnum(row, 'push_preview', ['full', 'sender', 'none']),
+    sessionId: row['session_id'] === null ? undefined : readSessionId(row),
   };
 }

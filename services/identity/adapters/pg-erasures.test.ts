@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { DatabaseSession } from '../../database/database.ts';
-import { ownTables } from './pg-erasures.ts';
+import { listServerTables } from './pg-erasures.ts';
 
 describe('tables that are rewritten when an account is erased', () => {
   it('include only the server’s tables, not those of another program in the same database', async () => {
@@ -19,7 +19,7 @@ describe('tables that are rewritten when an account is erased', () => {
             ],
     };
     const migrations = [{ number: 1, name: 'accounts', sql: 'create table users (id uuid)' }];
-    const names = (await ownTables(session, migrations)).map(({ name }) => name);
+    const names = (await listServerTables(session, migrations)).map(({ name }) => name);
     assert.deepEqual(names, ['users', 'parley_push.unread']);
   });
 });

@@ -7,20 +7,20 @@ import {
   type ErasureStore,
   type HeldName,
 } from '../erasure-store.ts';
-import { tablesOf } from '../../database/account-tables.ts';
+import { listTables } from '../../database/account-tables.ts';
 import type { Database, DatabaseSession, Row, Statement } from '../../database/database.ts';
 import { inTransaction, type Migration } from '../../database/migrate.ts';
-import { namesIn, sealedForm, usernameKey } from './names-form.ts';
+import { readNames, toEncryptedColumns, hashUsername } from './names-form.ts';
 import {
-  numberIn,
-  oneOfIn,
-  optionalTimeIn,
-  textIn,
-  timeIn,
-  userIdIn,
-  uuidOf,
+  readNumber,
+  readEnum,
+  readOptionalTime,
+  readText,
+  readTime,
+  readUserId,
+  toUuid,
 } from '../../database/rows.ts';
-import type { Sealing } from './sealing.ts';
+import type { NameEncryption } from './sealing.ts';
 
 const COLUMNS =
   'user_id, asked_by, asked_at, messages, stage, walked, parts, due_at, ends_at' as const;
@@ -109,47 +109,62 @@ const TABLES = `select c.oid::regclass::text as name, n.nspname = current_schema
 
 export class PgErasures implements ErasureStore {
   readonly #database: Database;
-  readonly #sealing: Sealing;
+  readonly #encryption: NameEncryption;
   readonly #migrations: readonly Migration[];
 
   /** `migrations` are the migrations that created the account tables. */
-  constructor(database: Database, sealing: Sealing, migrations: readonly Migration[]) {
+  constructor(database: Database, sealing: NameEncryption, migrations: readonly Migration[]) {
     this.#database = database;
-    this.#sealing = sealing;
+    this.#encryption = sealing;
     this.#migrations = migrations;
   }
 
   async begin(row: ErasureRow): Promise<boolean> {
-    const { userId, askedBy, askTimeMs, messages, stage, dueMs = askTimeMs, endTimeMs } = row;
+    const {
+      userId,
+      askedBy: requestedBy,
+      askTimeMs: requestTimeMs,
+      messages,
+      stage,
+      dueMs = requestTimeMs,
+      endTimeMs,
+    } = row;
     const times = [new Date(dueMs), new Date(endTimeMs)];
-    const values = [uuidOf('usr', userId), askedBy, new Date(askTimeMs), messages, stage, ...times];
+    const values = [
+      toUuid('usr', userId),
+      requestedBy,
+      new Date(requestTimeMs),
+      messages,
+      stage,
+      ...times,
+    ];
     return (await this.#database.query(BEGIN, values)).length === 1;
   }
 
   async find(userId: UserId): Promise<ErasureRow | undefined> {
-    const [row] = await this.#database.query(FIND, [uuidOf('usr', userId)]);
-    return row === undefined ? undefined : erasureOf(row);
+    const [row] = await this.#database.query(FIND, [toUuid('usr', userId)]);
+    return row === undefined ? undefined : toErasure(row);
   }
 
-  async again(userId: UserId, messages: boolean, nowMs: number): Promise<boolean> {
-    const values = [uuidOf('usr', userId), messages, new Date(nowMs)];
+  async restart(userId: UserId, messages: boolean, nowMs: number): Promise<boolean> {
+    const values = [toUuid('usr', userId), messages, new Date(nowMs)];
     return (await this.#database.query(AGAIN, values)).length === 1;
   }
 
   async list(after: UserId | undefined, limit: number): Promise<readonly ErasureRow[]> {
-    const behind = after === undefined ? null : uuidOf('usr', after);
-    return (await this.#database.query(LIST, [behind, limit])).map(erasureOf);
+    const behind = after === undefined ? null : toUuid('usr', after);
+    return (await this.#database.query(LIST, [behind, limit])).map(toErasure);
   }
 
   async claim(nowMs: number, untilMs: number): Promise<ErasureRow | undefined> {
     const [row] = await this.#database.query(CLAIM, [new Date(nowMs), new Date(untilMs)]);
-    return row === undefined ? undefined : erasureOf(row);
+    return row === undefined ? undefined : toErasure(row);
   }
 
   async save(row: ErasureRow, claimedMs: number): Promise<boolean> {
     const { userId, stage, walked, parts, dueMs } = row;
     const saved = await this.#database.query(SAVE, [
-      uuidOf('usr', userId),
+      toUuid('usr', userId),
       stage,
       walked === '' ? null : walked,
       JSON.stringify(parts),
@@ -168,13 +183,13 @@ export class PgErasures implements ErasureStore {
     await this.#database.query(RELEASE_FILES, [encodeUuid(conversation), ...values]);
   }
 
-  async heldNames(userIds: readonly string[]): Promise<readonly HeldName[]> {
-    const rows = await this.#database.query(HELD_NAMES, [userIds.map((id) => uuidOf('usr', id))]);
+  async findHeldNames(userIds: readonly string[]): Promise<readonly HeldName[]> {
+    const rows = await this.#database.query(HELD_NAMES, [userIds.map((id) => toUuid('usr', id))]);
     return rows.flatMap((row) => {
-      const { username, displayName } = namesIn(this.#sealing.sealer, row);
+      const { username, displayName } = readNames(this.#encryption.sealer, row);
       return username + displayName === ''
         ? []
-        : [{ userId: userIdIn(row), username, displayName }];
+        : [{ userId: readUserId(row), username, displayName }];
     });
   }
 
@@ -182,28 +197,30 @@ export class PgErasures implements ErasureStore {
     userId: UserId,
     { keepsName }: { readonly keepsName: boolean },
   ): Promise<readonly Omit<ErasedPart, 'timeMs'>[]> {
-    const user = uuidOf('usr', userId);
+    const user = toUuid('usr', userId);
     return this.#database.session((session) =>
       inTransaction(session, async () => {
-        const parts = [{ what: PROFILE_PART, count: await this.#blank(session, user, keepsName) }];
+        const parts = [
+          { what: PROFILE_PART, count: await this.#anonymizeUser(session, user, keepsName) },
+        ];
         const [files = {}] = await session.run(DISCARD_FILES, [user]);
-        parts.push({ what: 'files', count: numberIn(files, 'count') });
+        parts.push({ what: 'files', count: readNumber(files, 'count') });
         for (const { name, owner } of await session.run(BELONGINGS))
-          parts.push(await deleteOf(session, { name, owner }, user));
+          parts.push(await deleteUserRows(session, { name, owner }, user));
         for (const [name, owner] of ELSEWHERE) {
           const [there] = await session.run('select to_regclass($1) is not null as is_there', [
             name,
           ]);
           if (there?.['is_there'] === true)
-            parts.push(await deleteOf(session, { name, owner }, user));
+            parts.push(await deleteUserRows(session, { name, owner }, user));
         }
         return parts.filter(({ count }) => count > 0);
       }),
     );
   }
 
-  async eraseRest(userId: UserId): Promise<void> {
-    const user = uuidOf('usr', userId);
+  async eraseRemainder(userId: UserId): Promise<void> {
+    const user = toUuid('usr', userId);
     await this.#database.shortSession((session) =>
       inTransaction(session, async () => {
         await session.run('delete from sessions where user_id = $1', [user]);
@@ -212,10 +229,10 @@ export class PgErasures implements ErasureStore {
     );
   }
 
-  async endTraces(timeMs: number): Promise<readonly UserId[]> {
+  async purgeTraces(timeMs: number): Promise<readonly UserId[]> {
     return this.#database.session(async (session) => {
       const ended = await session.run("select user_id from erasures where stage = 'traces'");
-      const large = await rewrite(session, this.#migrations);
+      const large = await rewriteTables(session, this.#migrations);
       const what =
         large.length === 0
           ? 'tables rewritten'
@@ -223,25 +240,32 @@ export class PgErasures implements ErasureStore {
       await session.run(
         `update erasures set stage = 'done', due_at = null, parts = parts || $2::jsonb
           where user_id = any($1::uuid[])`,
-        [ended.map((row) => textIn(row, 'user_id')), JSON.stringify([{ what, count: 0, timeMs }])],
+        [
+          ended.map((row) => readText(row, 'user_id')),
+          JSON.stringify([{ what, count: 0, timeMs }]),
+        ],
       );
-      return ended.map((row) => userIdIn(row));
+      return ended.map((row) => readUserId(row));
     });
   }
 
   /** The username hash is kept so that the name stays reserved for now. */
-  async #blank(session: DatabaseSession, user: string, keepsName: boolean): Promise<number> {
+  async #anonymizeUser(
+    session: DatabaseSession,
+    user: string,
+    keepsName: boolean,
+  ): Promise<number> {
     const [row] = await session.run('select * from users where user_id = $1 for update', [user]);
     if (row === undefined) return 0;
-    const { sealer } = this.#sealing;
-    const { username, displayName } = namesIn(sealer, row);
+    const { sealer } = this.#encryption;
+    const { username, displayName } = readNames(sealer, row);
     const kept = keepsName ? { ...BLANK, username, displayName } : BLANK;
     const taken =
       row['username_key'] instanceof Uint8Array
         ? Buffer.from(row['username_key'])
-        : usernameKey(sealer, username);
+        : hashUsername(sealer, username);
     // Use only the encrypted names from the result, because the empty username must not be reserved.
-    const sealed = sealedForm(sealer, user, kept)[6] ?? null;
+    const sealed = toEncryptedColumns(sealer, user, kept)[6] ?? null;
     await session.run(
       `update users set username = null, display_name = '', search_text = '', profile_pic_url = '',
         status_text = '', username_key = $2, sealed = $3, beginnings = '{}', password_hash = '',
@@ -254,7 +278,7 @@ export class PgErasures implements ErasureStore {
   }
 }
 
-async function deleteOf(
+async function deleteUserRows(
   session: DatabaseSession,
   { name, owner }: { readonly name: unknown; readonly owner: unknown },
   user: string,
@@ -263,44 +287,45 @@ async function deleteOf(
     select count(*) as count from gone`;
   const [row] = await session.run(text, [user]);
   const what = String(name).replace(/^.*\./, '').replaceAll('_', ' ');
-  return { what, count: numberIn(row ?? {}, 'count') };
+  return { what, count: readNumber(row ?? {}, 'count') };
 }
 
 /** Returns the server's own tables, smallest first. Other programs may have tables next to the account tables. */
-export async function ownTables(
+export async function listServerTables(
   session: DatabaseSession,
   migrations: readonly Migration[],
 ): Promise<readonly Row[]> {
-  const own = new Set(await tablesOf(session, { schema: '', migrations }));
+  const own = new Set(await listTables(session, { schema: '', migrations }));
   const tables = await session.run(TABLES);
-  return tables.filter((row) => row['may_be_foreign'] !== true || own.has(textIn(row, 'name')));
+  return tables.filter((row) => row['may_be_foreign'] !== true || own.has(readText(row, 'name')));
 }
 
 /** Returns the tables that are too large to rewrite. */
-async function rewrite(
+async function rewriteTables(
   session: DatabaseSession,
   migrations: readonly Migration[],
 ): Promise<readonly string[]> {
-  const tables = await ownTables(session, migrations);
+  const tables = await listServerTables(session, migrations);
   const large = tables.filter((row) => Number(row['bytes']) > REWRITTEN_BYTES_MAX);
   await session.run(`set lock_timeout = ${LOCK_MS}`);
   try {
     for (const row of tables)
-      if (!large.includes(row)) await session.run(`vacuum (full, analyze) ${textIn(row, 'name')}`);
+      if (!large.includes(row))
+        await session.run(`vacuum (full, analyze) ${readText(row, 'name')}`);
     // This table holds column samples, which the analysis has just refreshed.
     await session.run('vacuum full pg_statistic');
   } finally {
     await session.run('reset lock_timeout');
   }
-  await endOwnLog(session);
-  return large.map((row) => textIn(row, 'name'));
+  await recycleWal(session);
+  return large.map((row) => readText(row, 'name'));
 }
 
 /**
  * PostgreSQL's WAL contains old rows until its files are removed, so speed up their removal. An external database may
  * not allow this, in which case its operator manages the WAL.
  */
-async function endOwnLog(session: DatabaseSession): Promise<void> {
+async function recycleWal(session: DatabaseSession): Promise<void> {
   try {
     await session.run('select pg_switch_wal()');
     await session.run('checkpoint');
@@ -309,16 +334,16 @@ async function endOwnLog(session: DatabaseSession): Promise<void> {
   }
 }
 
-function erasureOf(row: Row): ErasureRow {
+function toErasure(row: Row): ErasureRow {
   return {
-    userId: userIdIn(row),
-    askedBy: textIn(row, 'asked_by'),
-    askTimeMs: timeIn(row, 'asked_at'),
+    userId: readUserId(row),
+    askedBy: readText(row, 'asked_by'),
+    askTimeMs: readTime(row, 'asked_at'),
     messages: row['messages'] === true,
-    stage: oneOfIn(row, 'stage', ['chats', 'account', 'rest', 'traces', 'done']),
-    walked: row['walked'] === null ? '' : textIn(row, 'walked'),
+    stage: readEnum(row, 'stage', ['chats', 'account', 'rest', 'traces', 'done']),
+    walked: row['walked'] === null ? '' : readText(row, 'walked'),
     parts: row['parts'] as readonly ErasedPart[],
-    dueMs: optionalTimeIn(row, 'due_at'),
-    endTimeMs: timeIn(row, 'ends_at'),
+    dueMs: readOptionalTime(row, 'due_at'),
+    endTimeMs: readTime(row, 'ends_at'),
   };
 }

@@ -1,17 +1,17 @@
 /** Stores 2FA factors and recovery codes in PostgreSQL. Factor secrets are encrypted, and codes are stored as keyed hashes. */
 import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
-import type { Sealer } from '../../database/sealer.ts';
+import type { FieldCipher } from '../../database/sealer.ts';
 import type { FactorRow, FactorStore } from '../sign-in/factor-store.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
 import {
-  bytesIn,
-  numberIn,
-  optionalTimeIn,
-  textIn,
-  timeIn,
-  userIdIn,
-  uuidOf,
+  readBytes,
+  readNumber,
+  readOptionalTime,
+  readText,
+  readTime,
+  readUserId,
+  toUuid,
 } from '../../database/rows.ts';
 
 const COLUMNS = 'factor_id, user_id, sealed, counter, created_at, used_at, needs_password';
@@ -62,30 +62,30 @@ const COUNT_CODES: Statement = {
 
 export class PgFactors implements FactorStore {
   readonly #database: Database;
-  readonly #sealer: Sealer;
+  readonly #sealer: FieldCipher;
 
-  constructor(database: Database, sealer: Sealer) {
+  constructor(database: Database, sealer: FieldCipher) {
     this.#database = database;
     this.#sealer = sealer;
   }
 
   async listFactors(userId: UserId): Promise<readonly FactorRow[]> {
-    const rows = await this.#database.query(LIST, [uuidOf('usr', userId)]);
-    return rows.map((row) => this.#factorOf(row));
+    const rows = await this.#database.query(LIST, [toUuid('usr', userId)]);
+    return rows.map((row) => this.#toFactor(row));
   }
 
   async findPasskey(credentialId: string): Promise<FactorRow | undefined> {
-    const [row] = await this.#database.query(BY_KEY, [this.#keyHash(credentialId)]);
-    return row === undefined ? undefined : this.#factorOf(row);
+    const [row] = await this.#database.query(BY_KEY, [this.#hashCredentialId(credentialId)]);
+    return row === undefined ? undefined : this.#toFactor(row);
   }
 
   async insertFactor(row: FactorRow): Promise<boolean> {
     const { factorId, userId, name, proof, counter, createTimeMs } = row;
     const rows = await this.#database.query(INSERT, [
       factorId,
-      uuidOf('usr', userId),
+      toUuid('usr', userId),
       proof.kind,
-      proof.kind === 'passkey' ? this.#keyHash(proof.credentialId) : null,
+      proof.kind === 'passkey' ? this.#hashCredentialId(proof.credentialId) : null,
       this.#sealer.seal(`factor ${factorId}`, { name, proof }),
       counter,
       new Date(createTimeMs),
@@ -103,36 +103,36 @@ export class PgFactors implements FactorStore {
   }
 
   async removeFactor(userId: UserId, factorId: string): Promise<boolean> {
-    const values = [uuidOf('usr', userId), factorId];
+    const values = [toUuid('usr', userId), factorId];
     return (await this.#database.query(REMOVE, values)).length === 1;
   }
 
   async setRecoveryCodes(userId: UserId, codes: readonly string[]): Promise<void> {
-    const hashes = codes.map((code) => this.#codeHash(userId, code));
-    await this.#database.query(SET_CODES, [uuidOf('usr', userId), hashes]);
+    const hashes = codes.map((code) => this.#hashRecoveryCode(userId, code));
+    await this.#database.query(SET_CODES, [toUuid('usr', userId), hashes]);
   }
 
-  async takeRecoveryCode(userId: UserId, code: string): Promise<boolean> {
-    const values = [uuidOf('usr', userId), this.#codeHash(userId, code)];
+  async consumeRecoveryCode(userId: UserId, code: string): Promise<boolean> {
+    const values = [toUuid('usr', userId), this.#hashRecoveryCode(userId, code)];
     return (await this.#database.query(TAKE_CODE, values)).length === 1;
   }
 
   async countRecoveryCodes(userId: UserId): Promise<number> {
-    const [row = {}] = await this.#database.query(COUNT_CODES, [uuidOf('usr', userId)]);
-    return numberIn(row, 'codes');
+    const [row = {}] = await this.#database.query(COUNT_CODES, [toUuid('usr', userId)]);
+    return readNumber(row, 'codes');
   }
 
-  #keyHash(credentialId: string): Uint8Array {
+  #hashCredentialId(credentialId: string): Uint8Array {
     return this.#sealer.hash('passkey', credentialId);
   }
 
-  #codeHash(userId: UserId, code: string): Uint8Array {
+  #hashRecoveryCode(userId: UserId, code: string): Uint8Array {
     return this.#sealer.hash('recovery code', `${userId} ${code}`);
   }
 
-  #factorOf(row: Row): FactorRow {
-    const factorId = textIn(row, 'factor_id');
-    const opened = this.#sealer.open(`factor ${factorId}`, bytesIn(row, 'sealed'));
+  #toFactor(row: Row): FactorRow {
+    const factorId = readText(row, 'factor_id');
+    const opened = this.#sealer.open(`factor ${factorId}`, readBytes(row, 'sealed'));
     if (typeof opened !== 'object' || opened === null)
       throw new ParleyError(
         'CORRUPT_ENTRY',
@@ -142,10 +142,10 @@ export class PgFactors implements FactorStore {
       // Only insertFactor can have encrypted this value.
       ...(opened as Pick<FactorRow, 'name' | 'proof'>),
       factorId,
-      userId: userIdIn(row),
-      counter: numberIn(row, 'counter'),
-      createTimeMs: timeIn(row, 'created_at'),
-      useTimeMs: optionalTimeIn(row, 'used_at'),
+      userId: readUserId(row),
+      counter: readNumber(row, 'counter'),
+      createTimeMs: readTime(row, 'created_at'),
+      useTimeMs: readOptionalTime(row, 'used_at'),
       needsPassword: row['needs_password'] === true,
     };
   }

@@ -1,13 +1,13 @@
 /** Stores legal holds in PostgreSQL. The reason and the creator are encrypted. */
 import { createHash } from 'node:crypto';
-import { readU53, sameBytes, viewOf, writeU53 } from '../../../core/bytes.ts';
+import { readU53, sameBytes, toDataView, writeU53 } from '../../../core/bytes.ts';
 import { decodeId, decodeUuid, encodeId, encodeUuid, ID_BYTES } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
-import type { HeldIds, HoldingLog, HoldRow, HoldStore } from '../hold-store.ts';
-import type { Sealer } from '../../database/sealer.ts';
+import type { HeldIds, LogState, HoldRow, HoldStore } from '../hold-store.ts';
+import type { FieldCipher } from '../../database/sealer.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
 import { inTransaction } from '../../database/migrate.ts';
-import { bytesIn, textIn, timeIn, uuidOf } from '../../database/rows.ts';
+import { readBytes, readText, readTime, toUuid } from '../../database/rows.ts';
 
 const ADD: Statement = {
   name: 'holds_add',
@@ -25,8 +25,8 @@ const LIST: Statement = {
 };
 const IDS = 'select held_id from holds order by held_id';
 const HELD: Statement = { name: 'holds_ids', text: IDS, isRead: true };
-const TOLD = 'select shard, digest from hold_shards';
-const SHARDS: Statement = { name: 'holds_shards', text: TOLD, isRead: true };
+const SHARD_DIGESTS = 'select shard, digest from hold_shards';
+const SHARDS: Statement = { name: 'holds_shards', text: SHARD_DIGESTS, isRead: true };
 const HOLD_FILES: Statement = {
   name: 'holds_files',
   text: `update media m set held = not held where held <> (m.uploader_id = any($1::uuid[]) or exists (
@@ -39,20 +39,20 @@ const FREE_FILES: Statement = {
 };
 
 /** An arbitrary lock ID that is not used by any other lock. */
-const TELLING_LOCK = 7_237_041_513;
+const NOTIFY_LOCK = 7_237_041_513;
 
 export class PgHolds implements HoldStore {
   readonly #database: Database;
-  readonly #sealer: Sealer;
+  readonly #sealer: FieldCipher;
 
-  constructor(database: Database, sealer: Sealer) {
+  constructor(database: Database, sealer: FieldCipher) {
     this.#database = database;
     this.#sealer = sealer;
   }
 
   async addHold({ heldId, reason, addedBy, addTimeMs }: HoldRow): Promise<boolean> {
     const kind = heldId.slice(0, 3);
-    const id = uuidOf(kind === 'usr' ? 'usr' : 'cnv', heldId);
+    const id = toUuid(kind === 'usr' ? 'usr' : 'cnv', heldId);
     const sealed = this.#sealer.seal(`hold ${id}`, { reason, addedBy });
     const values = [id, kind, sealed, new Date(addTimeMs)];
     return (await this.#database.query(ADD, values)).length === 1;
@@ -62,35 +62,39 @@ export class PgHolds implements HoldStore {
     const raw = decodeId('usr', heldId) ?? decodeId('cnv', heldId);
     invariant(raw !== undefined, 'holds.id');
     const [row] = await this.#database.query(REMOVE, [encodeUuid(raw)]);
-    return row === undefined ? undefined : this.#holdOf(row);
+    return row === undefined ? undefined : this.#toHold(row);
   }
 
   async listHolds(): Promise<readonly HoldRow[]> {
-    return (await this.#database.query(LIST, [])).map((row) => this.#holdOf(row));
+    return (await this.#database.query(LIST, [])).map((row) => this.#toHold(row));
   }
 
-  async heldIds(log: HoldingLog): Promise<HeldIds> {
-    const [ids, told] = await Promise.all([
+  async getHeldIds(log: LogState): Promise<HeldIds> {
+    const [ids, notified] = await Promise.all([
       this.#database.query(HELD, []),
       this.#database.query(SHARDS, []),
     ]);
-    return heldOf(ids, told, log);
+    return toHeldIds(ids, notified, log);
   }
 
-  async tellShards(
-    log: HoldingLog,
-    tell: (shard: number, held: Uint8Array) => Promise<boolean>,
+  async syncShards(
+    log: LogState,
+    notify: (shard: number, held: Uint8Array) => Promise<boolean>,
   ): Promise<void> {
     await this.#database.shortSession((session) =>
       inTransaction(session, async () => {
-        await session.run('select pg_advisory_xact_lock($1)', [TELLING_LOCK]);
-        const { held, behind } = heldOf(await session.run(IDS), await session.run(TOLD), log);
-        const took = await Promise.all(behind.map((shard) => tell(shard, held)));
+        await session.run('select pg_advisory_xact_lock($1)', [NOTIFY_LOCK]);
+        const { held, behind } = toHeldIds(
+          await session.run(IDS),
+          await session.run(SHARD_DIGESTS),
+          log,
+        );
+        const took = await Promise.all(behind.map((shard) => notify(shard, held)));
         for (const shard of behind.filter((_, i) => took[i]))
           await session.run(
             `insert into hold_shards (shard, digest) values ($1, $2)
               on conflict (shard) do update set digest = excluded.digest`,
-            [shard, toldOf(held, log.epoch)],
+            [shard, encodeDigest(held, log.epoch)],
           );
       }),
     );
@@ -102,40 +106,40 @@ export class PgHolds implements HoldStore {
       return;
     }
     await this.#database.query(HOLD_FILES, [
-      users.map((id) => uuidOf('usr', id)),
-      conversations.map((id) => uuidOf('cnv', id)),
+      users.map((id) => toUuid('usr', id)),
+      conversations.map((id) => toUuid('cnv', id)),
     ]);
   }
 
-  #holdOf(row: Row): HoldRow {
-    const id = textIn(row, 'held_id');
+  #toHold(row: Row): HoldRow {
+    const id = readText(row, 'held_id');
     // Encrypted values are created only by `addHold`.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    const opened = this.#sealer.open(`hold ${id}`, bytesIn(row, 'sealed')) as Pick<
+    const opened = this.#sealer.open(`hold ${id}`, readBytes(row, 'sealed')) as Pick<
       HoldRow,
       'reason' | 'addedBy'
     >;
-    const prefix = textIn(row, 'kind') === 'usr' ? 'usr' : 'cnv';
+    const prefix = readText(row, 'kind') === 'usr' ? 'usr' : 'cnv';
     const heldId = encodeId(prefix, decodeUuid(id) ?? new Uint8Array(ID_BYTES));
-    return { heldId, ...opened, addTimeMs: timeIn(row, 'added_at') };
+    return { heldId, ...opened, addTimeMs: readTime(row, 'added_at') };
   }
 }
 
-export function heldOf(
+export function toHeldIds(
   ids: readonly Row[],
-  told: readonly Row[],
-  { shards, epoch }: HoldingLog,
+  notified: readonly Row[],
+  { shards, epoch }: LogState,
 ): HeldIds {
-  const raws = ids.flatMap((row) => decodeUuid(textIn(row, 'held_id')) ?? []);
+  const raws = ids.flatMap((row) => decodeUuid(readText(row, 'held_id')) ?? []);
   const held = new Uint8Array(Buffer.concat(raws));
-  const known = new Map(told.map((row) => [Number(row['shard']), bytesIn(row, 'digest')]));
-  const wanted = toldOf(held, epoch);
+  const known = new Map(notified.map((row) => [Number(row['shard']), readBytes(row, 'digest')]));
+  const wanted = encodeDigest(held, epoch);
   const behind = Array.from({ length: shards }, (_, shard) => shard).filter((shard) => {
     const last = known.get(shard);
     // A shard that was never notified has no holds.
     if (last === undefined) return held.length > 0;
     const isSame = sameBytes(last.subarray(0, HASH_BYTES), wanted.subarray(0, HASH_BYTES));
-    return !isSame || epochIn(last) < epoch;
+    return !isSame || readDigestEpoch(last) < epoch;
   });
   return { held, behind };
 }
@@ -143,13 +147,13 @@ export function heldOf(
 const HASH_BYTES = 32;
 
 /** Builds the record for a notified shard: a hash of the ids, and the epoch of its log. */
-export function toldOf(held: Uint8Array, epoch: number): Uint8Array {
-  const told = new Uint8Array(HASH_BYTES + 8);
-  told.set(createHash('sha256').update(held).digest());
-  writeU53(viewOf(told), HASH_BYTES, epoch);
-  return told;
+export function encodeDigest(held: Uint8Array, epoch: number): Uint8Array {
+  const notified = new Uint8Array(HASH_BYTES + 8);
+  notified.set(createHash('sha256').update(held).digest());
+  writeU53(toDataView(notified), HASH_BYTES, epoch);
+  return notified;
 }
 
-function epochIn(told: Uint8Array): number {
-  return told.length > HASH_BYTES ? readU53(viewOf(told), HASH_BYTES) : 0;
+function readDigestEpoch(notified: Uint8Array): number {
+  return notified.length > HASH_BYTES ? readU53(toDataView(notified), HASH_BYTES) : 0;
 }

@@ -1,10 +1,10 @@
 /** Public keys and key packages in PostgreSQL. */
 import type { UserId } from '../../../core/ids.ts';
 import type { AccountKeys, ClaimedPackage } from '../key-forms.ts';
-import type { KeysAsked, KeysPut, PublicKeyStore } from '../key-stores.ts';
+import type { KeysQuery, KeysWrite, PublicKeyStore } from '../key-stores.ts';
 import type { Database, DatabaseSession, Statement } from '../../database/database.ts';
 import { inTransaction } from '../../database/migrate.ts';
-import { bytesIn, numberIn, timeIn, userIdIn, uuidOf } from '../../database/rows.ts';
+import { readBytes, readNumber, readTime, readUserId, toUuid } from '../../database/rows.ts';
 
 /** Locks the row until the transaction ends, which serializes key uploads from two devices. */
 const PUT_KEY = `insert into account_keys as known (user_id, account_key, last_package, since_at)
@@ -77,25 +77,25 @@ export class PgPublicKeys implements PublicKeyStore {
     this.#database = database;
   }
 
-  putKeys(put: KeysPut): Promise<number | 'other-key'> {
+  putKeys(put: KeysWrite): Promise<number | 'other-key'> {
     return this.#database.shortSession((session) =>
       inTransaction(session, () => putInSession(session, put)),
     );
   }
 
-  async findKeys(asked: KeysAsked): Promise<readonly AccountKeys[]> {
+  async findKeys(request: KeysQuery): Promise<readonly AccountKeys[]> {
     const rows = await this.#database.query(FIND, [
-      asked.userIds.map((userId) => uuidOf('usr', userId)),
-      uuidOf('usr', asked.callerId),
-      new Date(asked.timeMs),
-      new Date(asked.activeSinceMs),
+      request.userIds.map((userId) => toUuid('usr', userId)),
+      toUuid('usr', request.callerId),
+      new Date(request.timeMs),
+      new Date(request.activeSinceMs),
     ]);
     return rows.map((row) => ({
-      userId: userIdIn(row),
-      accountKey: new Uint8Array(bytesIn(row, 'account_key')),
+      userId: readUserId(row),
+      accountKey: new Uint8Array(readBytes(row, 'account_key')),
       ready: row['is_ready'] === true,
-      sinceTimeMs: timeIn(row, 'since_at'),
-      packages: numberIn(row, 'packages'),
+      sinceTimeMs: readTime(row, 'since_at'),
+      packages: readNumber(row, 'packages'),
     }));
   }
 
@@ -103,17 +103,20 @@ export class PgPublicKeys implements PublicKeyStore {
     userIds: readonly UserId[],
     timeMs: number,
   ): Promise<readonly ClaimedPackage[]> {
-    const users = userIds.map((userId) => uuidOf('usr', userId));
+    const users = userIds.map((userId) => toUuid('usr', userId));
     const rows = await this.#database.query(CLAIM, [users, new Date(timeMs)]);
     return rows.map((row) => ({
-      userId: userIdIn(row),
-      package: new Uint8Array(bytesIn(row, 'package')),
+      userId: readUserId(row),
+      package: new Uint8Array(readBytes(row, 'package')),
     }));
   }
 }
 
-async function putInSession(session: DatabaseSession, put: KeysPut): Promise<number | 'other-key'> {
-  const user = uuidOf('usr', put.userId);
+async function putInSession(
+  session: DatabaseSession,
+  put: KeysWrite,
+): Promise<number | 'other-key'> {
+  const user = toUuid('usr', put.userId);
   const time = new Date(put.timeMs);
   const [key] = await session.run(PUT_KEY, [
     user,
@@ -129,7 +132,7 @@ async function putInSession(session: DatabaseSession, put: KeysPut): Promise<num
   }
   if (put.packages.length > 0) await session.run(PUT_PACKAGES, [user, put.packages, time]);
   await session.run(PRUNE_PACKAGES, [user, new Date(put.claimsKeptSinceMs), put.packagesMax]);
-  await session.run(PUT_DEVICE, [uuidOf('dev', put.deviceId), user]);
+  await session.run(PUT_DEVICE, [toUuid('dev', put.deviceId), user]);
   const [left] = await session.run(LEFT, [user]);
-  return left === undefined ? 0 : numberIn(left, 'packages');
+  return left === undefined ? 0 : readNumber(left, 'packages');
 }

@@ -1,11 +1,18 @@
 /** Stores reports in PostgreSQL. The reported user, the text and the messages are encrypted. */
 import { ParleyError } from '../../../core/errors.ts';
 import { decodeId } from '../../../core/ids.ts';
-import type { MadeReport } from '../contract.ts';
-import type { NewReport, ReportAct, ReportRow, ReportStore } from '../report-store.ts';
-import type { Sealer } from '../../database/sealer.ts';
+import type { CreatedReport } from '../contract.ts';
+import type { NewReport, ReportAction, ReportRow, ReportStore } from '../report-store.ts';
+import type { FieldCipher } from '../../database/sealer.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
-import { bytesIn, idIn, optionalTimeIn, timeIn, userIdIn, uuidOf } from '../../database/rows.ts';
+import {
+  readBytes,
+  readId,
+  readOptionalTime,
+  readTime,
+  readUserId,
+  toUuid,
+} from '../../database/rows.ts';
 
 const COLUMNS = 'report_id, reporter_id, sealed, created_at, closed_at';
 
@@ -51,24 +58,24 @@ const PRUNE: Statement = {
   text: 'delete from reports where closed_at < $1',
 };
 
-type Sealed = Pick<ReportRow, 'userId' | 'conversationId' | 'messages' | 'text'>;
+type EncryptedFields = Pick<ReportRow, 'userId' | 'conversationId' | 'messages' | 'text'>;
 
 export class PgReports implements ReportStore {
   readonly #database: Database;
-  readonly #sealer: Sealer;
+  readonly #sealer: FieldCipher;
 
-  constructor(database: Database, sealer: Sealer) {
+  constructor(database: Database, sealer: FieldCipher) {
     this.#database = database;
     this.#sealer = sealer;
   }
 
-  async insertReport(report: NewReport): Promise<MadeReport | 'limited'> {
+  async insertReport(report: NewReport): Promise<CreatedReport | 'limited'> {
     const { row, requestId, sinceMs, countMax } = report;
     const { reportId, reporterId, createTimeMs, userId, conversationId, messages, text } = row;
-    const sealed: Sealed = { userId, conversationId, messages, text };
+    const sealed: EncryptedFields = { userId, conversationId, messages, text };
     const values = [
-      uuidOf('rpt', reportId),
-      uuidOf('usr', reporterId),
+      toUuid('rpt', reportId),
+      toUuid('usr', reporterId),
       this.#sealer.hash('report', `${reporterId} ${requestId}`),
       this.#sealer.seal(`report ${reportId}`, sealed),
       new Date(createTimeMs),
@@ -80,8 +87,8 @@ export class PgReports implements ReportStore {
       const [made] = await this.#database.query(INSERT, values);
       if (made !== undefined)
         return {
-          reportId: idIn('rpt', made, 'report_id'),
-          createTimeMs: timeIn(made, 'created_at'),
+          reportId: readId('rpt', made, 'report_id'),
+          createTimeMs: readTime(made, 'created_at'),
         };
     }
     return 'limited';
@@ -92,36 +99,36 @@ export class PgReports implements ReportStore {
     readonly limit: number;
     readonly includesClosed: boolean;
   }): Promise<readonly ReportRow[]> {
-    const behind = page.after === '' ? null : uuidIn(page.after);
+    const behind = page.after === '' ? null : parseReportId(page.after);
     const rows = await this.#database.query(LIST, [behind, page.includesClosed, page.limit]);
-    return rows.map((row) => this.#reportOf(row));
+    return rows.map((row) => this.#toReport(row));
   }
 
   async findReport(reportId: string): Promise<ReportRow | undefined> {
-    const [row] = await this.#database.query(FIND, [uuidIn(reportId)]);
-    return row === undefined ? undefined : this.#reportOf(row);
+    const [row] = await this.#database.query(FIND, [parseReportId(reportId)]);
+    return row === undefined ? undefined : this.#toReport(row);
   }
 
   async closeReport(reportId: string, timeMs: number): Promise<boolean> {
-    const closed = await this.#database.query(CLOSE, [uuidIn(reportId), new Date(timeMs)]);
+    const closed = await this.#database.query(CLOSE, [parseReportId(reportId), new Date(timeMs)]);
     return closed.length === 1;
   }
 
-  async noteAct(reportId: string, { timeMs, ...act }: ReportAct): Promise<void> {
+  async recordAction(reportId: string, { timeMs, ...act }: ReportAction): Promise<void> {
     const sealed = this.#sealer.seal(`act on ${reportId}`, act);
-    await this.#database.query(INSERT_ACT, [uuidIn(reportId), new Date(timeMs), sealed]);
+    await this.#database.query(INSERT_ACT, [parseReportId(reportId), new Date(timeMs), sealed]);
   }
 
-  async listActs(reportId: string): Promise<readonly ReportAct[]> {
-    const rows = await this.#database.query(LIST_ACTS, [uuidIn(reportId)]);
+  async listActions(reportId: string): Promise<readonly ReportAction[]> {
+    const rows = await this.#database.query(LIST_ACTS, [parseReportId(reportId)]);
     return rows.map((row) => {
-      // Encrypted values are created only by `noteAct`.
+      // Encrypted values are created only by `recordAction`.
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-      const act = this.#sealer.open(`act on ${reportId}`, bytesIn(row, 'sealed')) as Omit<
-        ReportAct,
+      const act = this.#sealer.open(`act on ${reportId}`, readBytes(row, 'sealed')) as Omit<
+        ReportAction,
         'timeMs'
       >;
-      return { timeMs: timeIn(row, 'acted_at'), ...act };
+      return { timeMs: readTime(row, 'acted_at'), ...act };
     });
   }
 
@@ -129,23 +136,23 @@ export class PgReports implements ReportStore {
     await this.#database.query(PRUNE, [new Date(closedBeforeMs)]);
   }
 
-  #reportOf(row: Row): ReportRow {
-    const reportId = idIn('rpt', row, 'report_id');
+  #toReport(row: Row): ReportRow {
+    const reportId = readId('rpt', row, 'report_id');
     return {
       reportId,
-      reporterId: userIdIn(row, 'reporter_id'),
-      createTimeMs: timeIn(row, 'created_at'),
-      closeTimeMs: optionalTimeIn(row, 'closed_at'),
+      reporterId: readUserId(row, 'reporter_id'),
+      createTimeMs: readTime(row, 'created_at'),
+      closeTimeMs: readOptionalTime(row, 'closed_at'),
       // Encrypted values are created only by `insertReport`.
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-      ...(this.#sealer.open(`report ${reportId}`, bytesIn(row, 'sealed')) as Sealed),
+      ...(this.#sealer.open(`report ${reportId}`, readBytes(row, 'sealed')) as EncryptedFields),
     };
   }
 }
 
 /** Operators type these ids by hand. */
-function uuidIn(reportId: string): string {
-  if (decodeId('rpt', reportId) !== undefined) return uuidOf('rpt', reportId);
+function parseReportId(reportId: string): string {
+  if (decodeId('rpt', reportId) !== undefined) return toUuid('rpt', reportId);
   throw new ParleyError(
     'BAD_ID',
     'invalid report id (expected rpt_…); run "report list" to see reports',

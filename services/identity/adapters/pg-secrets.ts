@@ -2,7 +2,7 @@
 import { SERVICE_SCOPES, type ServiceToken } from '../contract.ts';
 import type { KeyStore, ServiceTokenStore, StoredKey } from '../ports.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
-import { bytesIn, oneOfIn, optionalTimeIn, textIn, timeIn } from '../../database/rows.ts';
+import { readBytes, readEnum, readOptionalTime, readText, readTime } from '../../database/rows.ts';
 
 const LIST_KEYS: Statement = {
   name: 'identity_keys_list',
@@ -26,11 +26,11 @@ export class PgKeys implements KeyStore {
   async listKeys(): Promise<readonly StoredKey[]> {
     const rows = await this.#database.query(LIST_KEYS, []);
     return rows.map((row) => ({
-      keyId: textIn(row, 'key_id'),
-      kind: oneOfIn(row, 'kind', ['sign', 'refresh']),
-      wrapped: bytesIn(row, 'wrapped'),
-      publicKey: textIn(row, 'public_key'),
-      createTimeMs: timeIn(row, 'created_at'),
+      keyId: readText(row, 'key_id'),
+      kind: readEnum(row, 'kind', ['sign', 'refresh']),
+      wrapped: readBytes(row, 'wrapped'),
+      publicKey: readText(row, 'public_key'),
+      createTimeMs: readTime(row, 'created_at'),
     }));
   }
 
@@ -78,28 +78,28 @@ export class PgServiceTokens implements ServiceTokenStore {
 
   async findServiceToken(hash: Uint8Array): Promise<ServiceToken | undefined> {
     const [row] = await this.#database.query(FIND_TOKEN, [Buffer.from(hash)]);
-    return row === undefined ? undefined : tokenOf(row);
+    return row === undefined ? undefined : toServiceToken(row);
   }
 
   async listServiceTokens(): Promise<readonly ServiceToken[]> {
     const rows = await this.#database.query(LIST_TOKENS, []);
-    return rows.map(tokenOf);
+    return rows.map(toServiceToken);
   }
 
   async revokeServiceToken(tokenId: string, timeMs: number): Promise<ServiceToken | undefined> {
     const [row] = await this.#database.query(REVOKE_TOKEN, [tokenId, new Date(timeMs)]);
-    return row === undefined ? undefined : tokenOf(row);
+    return row === undefined ? undefined : toServiceToken(row);
   }
 }
 
-export function tokenOf(row: Row): ServiceToken {
-  const scopes = textIn(row, 'scopes').split(' ');
-  const revokeTimeMs = optionalTimeIn(row, 'revoked_at');
+export function toServiceToken(row: Row): ServiceToken {
+  const scopes = readText(row, 'scopes').split(' ');
+  const revokeTimeMs = readOptionalTime(row, 'revoked_at');
   return {
-    tokenId: textIn(row, 'token_id'),
-    name: textIn(row, 'name'),
+    tokenId: readText(row, 'token_id'),
+    name: readText(row, 'name'),
     scopes: SERVICE_SCOPES.filter((scope) => scopes.includes(scope)),
-    createTimeMs: timeIn(row, 'created_at'),
+    createTimeMs: readTime(row, 'created_at'),
     ...(revokeTimeMs === undefined ? {} : { revokeTimeMs }),
   };
 }

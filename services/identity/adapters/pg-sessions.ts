@@ -5,16 +5,16 @@
 import type { SessionId, UserId } from '../../../core/ids.ts';
 import type { Revocation } from '../contract.ts';
 import type { ListedSession, RevokeMatch, Rotation, SessionRow, SessionStore } from '../ports.ts';
-import type { Sealer } from '../../database/sealer.ts';
+import type { FieldCipher } from '../../database/sealer.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
-import { deviceNamesIn } from './names-form.ts';
+import { readDeviceNames } from './names-form.ts';
 import {
-  deviceIdIn,
-  numberIn,
-  sessionIdIn,
-  timeIn,
-  userIdIn,
-  uuidOf,
+  readDeviceId,
+  readNumber,
+  readSessionId,
+  readTime,
+  readUserId,
+  toUuid,
 } from '../../database/rows.ts';
 
 const COLUMNS = `session_id, user_id, device_id, refresh_count, rotated_at, refresh_expires_at,
@@ -97,18 +97,18 @@ const PRUNE: Statement = {
 
 export class PgSessions implements SessionStore {
   readonly #database: Database;
-  readonly #sealer: Sealer;
+  readonly #sealer: FieldCipher;
 
-  constructor(database: Database, sealer: Sealer) {
+  constructor(database: Database, sealer: FieldCipher) {
     this.#database = database;
     this.#sealer = sealer;
   }
 
   async insertSession(row: SessionRow): Promise<void> {
     await this.#database.query(INSERT, [
-      uuidOf('ses', row.sessionId),
-      uuidOf('usr', row.userId),
-      uuidOf('dev', row.deviceId),
+      toUuid('ses', row.sessionId),
+      toUuid('usr', row.userId),
+      toUuid('dev', row.deviceId),
       row.refreshCount,
       new Date(row.rotateTimeMs),
       new Date(row.refreshExpireTimeMs),
@@ -121,64 +121,64 @@ export class PgSessions implements SessionStore {
   async rotate(rotation: Rotation): Promise<SessionRow | undefined> {
     const { sessionId, refreshCount, timeMs, refreshTtlMs } = rotation;
     const [row] = await this.#database.query(ROTATE, [
-      uuidOf('ses', sessionId),
+      toUuid('ses', sessionId),
       refreshCount,
       new Date(timeMs),
       new Date(timeMs + refreshTtlMs),
     ]);
-    return row === undefined ? undefined : sessionOf(row);
+    return row === undefined ? undefined : toSession(row);
   }
 
   async skipToken(rotation: Omit<Rotation, 'refreshCount'>): Promise<SessionRow | undefined> {
     const { sessionId, timeMs, refreshTtlMs } = rotation;
-    const values = [uuidOf('ses', sessionId), new Date(timeMs), new Date(timeMs + refreshTtlMs)];
+    const values = [toUuid('ses', sessionId), new Date(timeMs), new Date(timeMs + refreshTtlMs)];
     const [row] = await this.#database.query(SKIP, values);
-    return row === undefined ? undefined : sessionOf(row);
+    return row === undefined ? undefined : toSession(row);
   }
 
   async findSession(sessionId: SessionId): Promise<SessionRow | undefined> {
-    const [row] = await this.#database.query(FIND, [uuidOf('ses', sessionId)]);
-    return row === undefined ? undefined : sessionOf(row);
+    const [row] = await this.#database.query(FIND, [toUuid('ses', sessionId)]);
+    return row === undefined ? undefined : toSession(row);
   }
 
   async listSessions(userId: UserId, timeMs: number): Promise<readonly ListedSession[]> {
-    const rows = await this.#database.query(LIST, [uuidOf('usr', userId), new Date(timeMs)]);
-    return rows.map((row) => listedSessionOf(row, this.#sealer));
+    const rows = await this.#database.query(LIST, [toUuid('usr', userId), new Date(timeMs)]);
+    return rows.map((row) => toListedSession(row, this.#sealer));
   }
 
   async countSessions(
     userId: UserId,
   ): Promise<{ readonly total: number; readonly revoked: number }> {
-    const [row = {}] = await this.#database.query(COUNT, [uuidOf('usr', userId)]);
-    return { total: numberIn(row, 'total'), revoked: numberIn(row, 'revoked') };
+    const [row = {}] = await this.#database.query(COUNT, [toUuid('usr', userId)]);
+    return { total: readNumber(row, 'total'), revoked: readNumber(row, 'revoked') };
   }
 
   async revoke(match: RevokeMatch, timeMs: number): Promise<readonly Revocation[]> {
     const { userId, sessionId, deviceId, exceptSessionId } = match;
     const rows = await this.#database.query(REVOKE, [
       new Date(timeMs),
-      uuidOf('usr', userId),
-      sessionId === undefined ? null : uuidOf('ses', sessionId),
-      deviceId === undefined ? null : uuidOf('dev', deviceId),
-      exceptSessionId === undefined ? null : uuidOf('ses', exceptSessionId),
+      toUuid('usr', userId),
+      sessionId === undefined ? null : toUuid('ses', sessionId),
+      deviceId === undefined ? null : toUuid('dev', deviceId),
+      exceptSessionId === undefined ? null : toUuid('ses', exceptSessionId),
     ]);
-    return rows.map(revocationOf);
+    return rows.map(toRevocation);
   }
 
-  async pendingRevocations(limit: number): Promise<readonly Revocation[]> {
+  async listPendingRevocations(limit: number): Promise<readonly Revocation[]> {
     const rows = await this.#database.query(PENDING, [limit]);
-    return rows.map(revocationOf);
+    return rows.map(toRevocation);
   }
 
   async markAnnounced(sessionIds: readonly SessionId[], timeMs: number): Promise<void> {
     if (sessionIds.length === 0) return;
-    const ids = sessionIds.map((id) => uuidOf('ses', id));
+    const ids = sessionIds.map((id) => toUuid('ses', id));
     await this.#database.query(ANNOUNCED, [ids, new Date(timeMs)]);
   }
 
-  async revokedSince(timeMs: number): Promise<readonly Revocation[]> {
+  async listRevokedSince(timeMs: number): Promise<readonly Revocation[]> {
     const rows = await this.#database.query(REVOKED_SINCE, [new Date(timeMs)]);
-    return rows.map(revocationOf);
+    return rows.map(toRevocation);
   }
 
   async prune(expiredBeforeMs: number): Promise<void> {
@@ -187,35 +187,35 @@ export class PgSessions implements SessionStore {
 }
 
 /** Reads a row with the session columns and the device's names. */
-export function listedSessionOf(row: Row, sealer: Sealer): ListedSession {
-  const { name, platform } = deviceNamesIn(sealer, row);
-  return { ...sessionOf(row), deviceName: name, platform };
+export function toListedSession(row: Row, sealer: FieldCipher): ListedSession {
+  const { name, platform } = readDeviceNames(sealer, row);
+  return { ...toSession(row), deviceName: name, platform };
 }
 
-function sessionOf(row: Row): SessionRow {
+function toSession(row: Row): SessionRow {
   return {
-    sessionId: sessionIdIn(row),
-    userId: userIdIn(row),
-    deviceId: deviceIdIn(row),
-    refreshCount: numberIn(row, 'refresh_count'),
-    rotateTimeMs: timeIn(row, 'rotated_at'),
-    refreshExpireTimeMs: timeIn(row, 'refresh_expires_at'),
-    expireTimeMs: timeIn(row, 'expires_at'),
-    createTimeMs: timeIn(row, 'created_at'),
-    lastSeenTimeMs: timeIn(row, 'last_seen_at'),
+    sessionId: readSessionId(row),
+    userId: readUserId(row),
+    deviceId: readDeviceId(row),
+    refreshCount: readNumber(row, 'refresh_count'),
+    rotateTimeMs: readTime(row, 'rotated_at'),
+    refreshExpireTimeMs: readTime(row, 'refresh_expires_at'),
+    expireTimeMs: readTime(row, 'expires_at'),
+    createTimeMs: readTime(row, 'created_at'),
+    lastSeenTimeMs: readTime(row, 'last_seen_at'),
     isRevoked: row['revoked_at'] !== null,
   };
 }
 
-function revocationOf(row: Row): Revocation {
+function toRevocation(row: Row): Revocation {
   const isSuspended = row['is_suspended'] === true;
   const isRemoved = row['is_removed'] === true;
   return {
     ...(isSuspended || isRemoved
       ? { reason: isSuspended ? 'ACCOUNT_SUSPENDED' : 'DEVICE_UNKNOWN' }
       : {}),
-    userId: userIdIn(row),
-    sessionId: sessionIdIn(row),
-    timeMs: timeIn(row, 'revoked_at'),
+    userId: readUserId(row),
+    sessionId: readSessionId(row),
+    timeMs: readTime(row, 'revoked_at'),
   };
 }

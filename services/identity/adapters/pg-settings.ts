@@ -1,8 +1,8 @@
 /** Uses PostgreSQL to store the cluster-wide settings that apply without a restart. server/live/ interprets them. */
 import type { Database, Row, Statement } from '../../database/database.ts';
-import { textIn, timeIn } from '../../database/rows.ts';
+import { readText, readTime } from '../../database/rows.ts';
 
-export interface SetValue {
+export interface StoredSetting {
   /** The environment variable name. */
   readonly name: string;
   /** Undefined if the setting was reset. */
@@ -32,8 +32,8 @@ export class PgSettings {
     this.#database = database;
   }
 
-  async read(): Promise<readonly SetValue[]> {
-    return (await this.#database.query(READ, [])).map(valueOf);
+  async read(): Promise<readonly StoredSetting[]> {
+    return (await this.#database.query(READ, [])).map(toStoredSetting);
   }
 
   /** Writes all changes atomically. */
@@ -43,11 +43,11 @@ export class PgSettings {
   }
 }
 
-function valueOf(row: Row): SetValue {
+function toStoredSetting(row: Row): StoredSetting {
   const { value } = row;
   return {
-    name: textIn(row, 'name'),
+    name: readText(row, 'name'),
     value: typeof value === 'string' ? value : undefined,
-    timeMs: timeIn(row, 'set_at'),
+    timeMs: readTime(row, 'set_at'),
   };
 }

@@ -1,11 +1,11 @@
 /** Stores sign-in steps and provider accounts in PostgreSQL. */
 import type { UserId } from '../../../core/ids.ts';
-import type { Sealer } from '../../database/sealer.ts';
-import { foldedEmail } from '../sign-in/email.ts';
+import type { FieldCipher } from '../../database/sealer.ts';
+import { normalizeEmail } from '../sign-in/email.ts';
 import type { SignInStore } from '../sign-in/sign-in-store.ts';
 import type { Database, Statement } from '../../database/database.ts';
 import { inTransaction } from '../../database/migrate.ts';
-import { bytesIn, userIdIn, uuidOf } from '../../database/rows.ts';
+import { readBytes, readUserId, toUuid } from '../../database/rows.ts';
 
 const INSERT_STEP: Statement = {
   name: 'sign_in_steps_insert',
@@ -63,15 +63,15 @@ const WITH_EMAIL: Statement = {
 
 export class PgSignIn implements SignInStore {
   readonly #database: Database;
-  readonly #sealer: Sealer;
+  readonly #sealer: FieldCipher;
 
-  constructor(database: Database, sealer: Sealer) {
+  constructor(database: Database, sealer: FieldCipher) {
     this.#database = database;
     this.#sealer = sealer;
   }
 
   async insertStep(ticketHash: Uint8Array, step: object, expireTimeMs: number): Promise<void> {
-    const sealed = this.#sealer.seal(placeOf(ticketHash), step);
+    const sealed = this.#sealer.seal(getEncryptionContext(ticketHash), step);
     await this.#database.query(INSERT_STEP, [ticketHash, sealed, new Date(expireTimeMs)]);
   }
 
@@ -83,11 +83,11 @@ export class PgSignIn implements SignInStore {
     const values = [ticketHash, triesMax, new Date(timeMs)];
     const [row] = await this.#database.query(TRY_STEP, values);
     if (row === undefined) return undefined;
-    const step = this.#sealer.open(placeOf(ticketHash), bytesIn(row, 'sealed'));
+    const step = this.#sealer.open(getEncryptionContext(ticketHash), readBytes(row, 'sealed'));
     return typeof step === 'object' && step !== null ? step : undefined;
   }
 
-  async takeStep(ticketHash: Uint8Array): Promise<boolean> {
+  async consumeStep(ticketHash: Uint8Array): Promise<boolean> {
     return (await this.#database.query(TAKE_STEP, [ticketHash])).length === 1;
   }
 
@@ -96,61 +96,61 @@ export class PgSignIn implements SignInStore {
   }
 
   async findProviderAccount(subject: string): Promise<UserId | undefined> {
-    const values = [subjectHash(this.#sealer, subject)];
+    const values = [hashSubject(this.#sealer, subject)];
     const [row] = await this.#database.query(FIND_PROVIDER, values);
-    return row === undefined ? undefined : userIdIn(row);
+    return row === undefined ? undefined : readUserId(row);
   }
 
   async linkProviderAccount(subject: string, userId: UserId): Promise<boolean> {
-    const id = uuidOf('usr', userId);
+    const id = toUuid('usr', userId);
     const linked = await this.#database.shortSession((session) =>
       inTransaction(session, async () => {
         // This takes a lock instead of a unique index, because older versions stored several links for one account.
         await session.run('select 1 from users where user_id = $1 for no key update', [id]);
-        return session.run(LINK_PROVIDER, [subjectHash(this.#sealer, subject), id]);
+        return session.run(LINK_PROVIDER, [hashSubject(this.#sealer, subject), id]);
       }),
     );
     return linked.length === 1;
   }
 
   async unlinkProviderAccounts(userId: UserId): Promise<boolean> {
-    return (await this.#database.query(UNLINK_PROVIDER, [uuidOf('usr', userId)])).length > 0;
+    return (await this.#database.query(UNLINK_PROVIDER, [toUuid('usr', userId)])).length > 0;
   }
 
   async hasProviderAccount(userId: UserId): Promise<boolean> {
-    return (await this.#database.query(HAS_PROVIDER, [uuidOf('usr', userId)])).length === 1;
+    return (await this.#database.query(HAS_PROVIDER, [toUuid('usr', userId)])).length === 1;
   }
 
   async findEmail(userId: UserId): Promise<string | undefined> {
-    const id = uuidOf('usr', userId);
+    const id = toUuid('usr', userId);
     const [row] = await this.#database.query(FIND_EMAIL, [id]);
     if (row === undefined) return undefined;
-    return String(this.#sealer.open(`email ${id}`, bytesIn(row, 'sealed')));
+    return String(this.#sealer.open(`email ${id}`, readBytes(row, 'sealed')));
   }
 
   async setEmail(userId: UserId, email: string | undefined): Promise<void> {
-    const id = uuidOf('usr', userId);
+    const id = toUuid('usr', userId);
     if (email === undefined) await this.#database.query(REMOVE_EMAIL, [id]);
     else {
-      const values = [id, this.#emailHash(email), this.#sealer.seal(`email ${id}`, email)];
+      const values = [id, this.#hashEmail(email), this.#sealer.seal(`email ${id}`, email)];
       await this.#database.query(SET_EMAIL, values);
     }
   }
 
-  async usersWithEmail(email: string, limit: number): Promise<readonly UserId[]> {
-    const rows = await this.#database.query(WITH_EMAIL, [this.#emailHash(email), limit]);
-    return rows.map((row) => userIdIn(row));
+  async findUsersByEmail(email: string, limit: number): Promise<readonly UserId[]> {
+    const rows = await this.#database.query(WITH_EMAIL, [this.#hashEmail(email), limit]);
+    return rows.map((row) => readUserId(row));
   }
 
-  #emailHash(email: string): Uint8Array {
-    return this.#sealer.hash('email', foldedEmail(email));
+  #hashEmail(email: string): Uint8Array {
+    return this.#sealer.hash('email', normalizeEmail(email));
   }
 }
 
-export function subjectHash(sealer: Sealer, subject: string): Uint8Array {
+export function hashSubject(sealer: FieldCipher, subject: string): Uint8Array {
   return sealer.hash('provider', subject);
 }
 
-function placeOf(ticketHash: Uint8Array): string {
+function getEncryptionContext(ticketHash: Uint8Array): string {
   return `sign-in step ${Buffer.from(ticketHash).toString('hex')}`;
 }

@@ -39,8 +39,8 @@ import { PgSettings } from './pg-settings.ts';
 import { PgVaults } from './pg-vaults.ts';
 import { beginPushEncryption } from './push-columns.ts';
 import { refoldNames } from './refold-names.ts';
-import { Sealing } from './sealing.ts';
-import { NAMES, PUSH_TOKENS, sealRows, type SealingOutcome } from './seal-rows.ts';
+import { NameEncryption } from './sealing.ts';
+import { NAMES, PUSH_TOKENS, encryptRows, type EncryptionOutcome } from './seal-rows.ts';
 
 export const MIGRATIONS: readonly Migration[] = [
   ACCOUNTS,
@@ -88,15 +88,15 @@ export class PgStores implements IdentityStores {
   readonly holds: PgHolds;
   readonly factors: PgFactors;
   readonly #database: Database;
-  readonly #sealing: Sealing;
+  readonly #encryption: NameEncryption;
   readonly #keyWrap: KeyWrap;
 
   constructor(options: PgStoresOptions) {
     const database = new Database(options);
-    const sealing = new Sealing(database);
+    const sealing = new NameEncryption(database);
     const { sealer } = sealing;
     this.#database = database;
-    this.#sealing = sealing;
+    this.#encryption = sealing;
     this.#keyWrap = options.keyWrap;
     this.accounts = new PgAccounts(database, sealing);
     this.administration = new PgAdministration(database, sealer);
@@ -120,30 +120,30 @@ export class PgStores implements IdentityStores {
   /** Migrates the schema to this version. Safe if several nodes start at once. */
   async start(): Promise<void> {
     await migrate(this.#database, MIGRATIONS);
-    await this.#sealing.open(this.#keyWrap);
+    await this.#encryption.open(this.#keyWrap);
   }
 
   /** Switches to writing encrypted names. Call it only when every node can read them. */
-  beginSealing(): Promise<void> {
-    return this.#sealing.begin();
+  beginNameEncryption(): Promise<void> {
+    return this.#encryption.enable();
   }
 
   /** Encrypts existing names. Safe to repeat and to run on several nodes. */
-  sealNames(signal: AbortSignal): Promise<SealingOutcome> {
-    return sealRows(this.#database, this.#sealing.sealer, NAMES, signal);
+  encryptNames(signal: AbortSignal): Promise<EncryptionOutcome> {
+    return encryptRows(this.#database, this.#encryption.sealer, NAMES, signal);
   }
 
   /** Encrypts all stored and future push tokens. Call it only when every node can read them. Idempotent. */
-  async encryptPushTokens(signal: AbortSignal): Promise<SealingOutcome> {
+  async encryptPushTokens(signal: AbortSignal): Promise<EncryptionOutcome> {
     await beginPushEncryption(this.#database);
-    return sealRows(this.#database, this.#sealing.sealer, PUSH_TOKENS, signal);
+    return encryptRows(this.#database, this.#encryption.sealer, PUSH_TOKENS, signal);
   }
 
   /**
    * Backfills existing rows after an upgrade, in the background. This can take minutes on a large table. Safe to repeat
    * and to run on several nodes.
    */
-  async catchUp(signal: AbortSignal): Promise<void> {
+  async runBackfills(signal: AbortSignal): Promise<void> {
     await refoldNames(this.#database, signal);
   }
 

@@ -2,8 +2,8 @@
  * The user search index: one row per name part (core/search-words.ts), in byte order, so that a prefix search is an
  * index range scan under any database locale.
  */
-import { withTwo } from '../../../core/message-words.ts';
-import { folded, nameParts, queryWords } from '../../../core/search-words.ts';
+import { expandDigraphs } from '../../../core/message-words.ts';
+import { foldText, splitName, splitQuery } from '../../../core/search-words.ts';
 import type { Value } from '../../database/database.ts';
 
 interface Names {
@@ -41,9 +41,9 @@ export const SEARCH_HITS: string = `select user_id, min(place) as place from (
   ) as found group by user_id`;
 
 /** Returns the parameters for `SEARCH_HITS`. $8 is the number of users to return. */
-export function searchValues(query: string, limit: number): readonly Value[] {
+export function buildSearchValues(query: string, limit: number): readonly Value[] {
   const username = query.trim().toLowerCase();
-  const words = queryWords(query).map(cut);
+  const words = splitQuery(query).map(truncateWord);
   const [longest = '', ...others] = words.toSorted((a, b) => b.length - a.length);
   const counted = others.slice(0, OTHERS_MAX);
   return [
@@ -55,27 +55,27 @@ export function searchValues(query: string, limit: number): readonly Value[] {
   ];
 }
 
-export function searchText(names: Names): string {
-  return `${names.username} ${folded(names.displayName).trim()}`.trim();
+export function buildSearchText(names: Names): string {
+  return `${names.username} ${foldText(names.displayName).trim()}`.trim();
 }
 
 /**
  * Implements search for operators. Returns whether the folded text is a substring of the names. For example, `uller`
  * and `ueller` both match `Müller`.
  */
-export function hasInName(names: Names, search: string): boolean {
-  if (searchText(names).includes(search)) return true;
+export function matchesName(names: Names, search: string): boolean {
+  if (buildSearchText(names).includes(search)) return true;
   const written = names.displayName.toLowerCase().normalize('NFC');
-  const other = withTwo(written);
-  return other !== written && folded(other).includes(search);
+  const other = expandDigraphs(written);
+  return other !== written && foldText(other).includes(search);
 }
 
-export function searchWords(names: Names): string[] {
-  const parts = [...nameParts(names.username), ...nameParts(names.displayName)];
-  return [...new Set(parts.map(cut))].slice(0, WORDS_MAX);
+export function getSearchWords(names: Names): string[] {
+  const parts = [...splitName(names.username), ...splitName(names.displayName)];
+  return [...new Set(parts.map(truncateWord))].slice(0, WORDS_MAX);
 }
 
-function cut(word: string): string {
+function truncateWord(word: string): string {
   return word.length <= WORD_CHARACTERS_MAX
     ? word
     : Array.from(word).slice(0, WORD_CHARACTERS_MAX).join('');

@@ -1,8 +1,8 @@
 /** Stores vaults in PostgreSQL. A deleted entry is kept as an empty entry, so that its version numbers are never reused. */
 import type { VaultEntry } from '../key-forms.ts';
-import type { EntriesAsked, EntryPut, VaultStore } from '../key-stores.ts';
+import type { EntriesQuery, EntryWrite, VaultStore } from '../key-stores.ts';
 import type { Database, Statement, Value } from '../../database/database.ts';
-import { bytesIn, numberIn, textIn, uuidOf } from '../../database/rows.ts';
+import { readBytes, readNumber, readText, toUuid } from '../../database/rows.ts';
 
 /** The overhead charged per entry, so that a vault cannot hold an unlimited number of empty entries. */
 const ENTRY_BYTES = 256;
@@ -56,42 +56,42 @@ export class PgVaults implements VaultStore {
     this.#database = database;
   }
 
-  async putEntry(put: EntryPut): Promise<number | undefined> {
+  async putEntry(put: EntryWrite): Promise<number | undefined> {
     const { version, deviceId } = put;
     const [row] =
       version === 0
         ? await this.#database.query(ADD, [
-            ...placeOf(put),
-            deviceId === undefined ? null : uuidOf('dev', deviceId),
+            ...toEntryValues(put),
+            deviceId === undefined ? null : toUuid('dev', deviceId),
           ])
-        : await this.#database.query(CHANGE, [...placeOf(put), version]);
-    return row === undefined ? undefined : numberIn(row, 'version');
+        : await this.#database.query(CHANGE, [...toEntryValues(put), version]);
+    return row === undefined ? undefined : readNumber(row, 'version');
   }
 
-  async findObstacle(put: EntryPut): ReturnType<VaultStore['findObstacle']> {
-    const [row = {}] = await this.#database.query(OBSTACLE, placeOf(put));
+  async diagnosePut(put: EntryWrite): ReturnType<VaultStore['diagnosePut']> {
+    const [row = {}] = await this.#database.query(OBSTACLE, toEntryValues(put));
     return {
-      version: numberIn(row, 'version'),
+      version: readNumber(row, 'version'),
       isWritten: row['is_written'] === true,
       hasRoom: row['has_room'] === true,
     };
   }
 
-  async listEntries(asked: EntriesAsked): ReturnType<VaultStore['listEntries']> {
-    const { userId, names, prefix, after, limit, bytesMax } = asked;
-    const values = [uuidOf('usr', userId), after, names, prefix, limit, bytesMax];
+  async listEntries(request: EntriesQuery): ReturnType<VaultStore['listEntries']> {
+    const { userId, names, prefix, after, limit, bytesMax } = request;
+    const values = [toUuid('usr', userId), after, names, prefix, limit, bytesMax];
     const rows = await this.#database.query(LIST, values);
     const entries = rows.map(
       (row): VaultEntry => ({
-        name: textIn(row, 'name'),
-        version: numberIn(row, 'version'),
-        sealed: new Uint8Array(bytesIn(row, 'sealed')),
+        name: readText(row, 'name'),
+        version: readNumber(row, 'version'),
+        sealed: new Uint8Array(readBytes(row, 'sealed')),
       }),
     );
     return { entries, hasMore: typeof rows.at(-1)?.['following'] === 'string' };
   }
 }
 
-function placeOf({ userId, name, sealed, bytesMax }: EntryPut): readonly Value[] {
-  return [uuidOf('usr', userId), name, sealed, bytesMax];
+function toEntryValues({ userId, name, sealed, bytesMax }: EntryWrite): readonly Value[] {
+  return [toUuid('usr', userId), name, sealed, bytesMax];
 }

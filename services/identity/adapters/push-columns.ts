@@ -3,9 +3,9 @@
  * it, and encrypted in `push_sealed` from then on. A row in `backfills` switches all nodes to the encrypted form.
  */
 import { createHash } from 'node:crypto';
-import type { Sealer } from '../../database/sealer.ts';
+import type { FieldCipher } from '../../database/sealer.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
-import { textIn } from '../../database/rows.ts';
+import { readText } from '../../database/rows.ts';
 
 /**
  * The session that registered the token of device `d`. Null if the row was last written by an older version, because
@@ -39,8 +39,8 @@ export async function isPushEncryptionOn(database: Database): Promise<boolean> {
 }
 
 /** Returns the values for `push_token`, `push_sealed` and `push_hash`. `deviceId` is a UUID. */
-export function encryptedPushColumns(
-  sealer: Sealer,
+export function encryptPushColumns(
+  sealer: FieldCipher,
   deviceId: string,
   token: string,
 ): readonly [string, Buffer, Buffer] {
@@ -48,21 +48,21 @@ export function encryptedPushColumns(
 }
 
 /** Reads either form from a row with `device_id`, `push_token` and `push_sealed`. */
-export function readPushToken(sealer: Sealer, row: Row): string {
+export function readPushToken(sealer: FieldCipher, row: Row): string {
   const { push_sealed: sealed } = row;
-  if (!(sealed instanceof Uint8Array)) return textIn(row, 'push_token');
-  return String(sealer.open(`push ${textIn(row, 'device_id')}`, sealed));
+  if (!(sealed instanceof Uint8Array)) return readText(row, 'push_token');
+  return String(sealer.open(`push ${readText(row, 'device_id')}`, sealed));
 }
 
 /**
  * Builds a condition that finds a token in either form. `first` is the parameter number of the first of the two
- * `pushTokenHashes`.
+ * `hashPushToken`.
  */
-export function hasPushToken(first: number): string {
+export function buildTokenCondition(first: number): string {
   return `((push_provider <> '' and md5(push_token) = $${first}) or push_hash = $${first + 1})`;
 }
 
 /** Hashes keep the token itself out of PostgreSQL's statement log. */
-export function pushTokenHashes(sealer: Sealer, token: string): readonly [string, Buffer] {
+export function hashPushToken(sealer: FieldCipher, token: string): readonly [string, Buffer] {
   return [createHash('md5').update(token).digest('hex'), sealer.hash('push', token)];
 }

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { toParleyError } from '../../../core/errors.ts';
 import type { Database, DatabaseSession, Value } from '../../database/database.ts';
 import { inTransaction } from '../../database/migrate.ts';
-import { searchText, searchWords } from './pg-user-words.ts';
+import { buildSearchText, getSearchWords } from './pg-user-words.ts';
 
 /** Rename this whenever the folding changes, so that all names are folded again. */
 const BACKFILL = 'user words 3';
@@ -71,7 +71,7 @@ async function refoldBatch(session: DatabaseSession): Promise<boolean> {
     [String(at['position'])],
   );
   const isLast = users.length < BATCH;
-  if (users.length > 0) await session.run(REFOLD, refolded(users));
+  if (users.length > 0) await session.run(REFOLD, toRefoldedValues(users));
   await session.run(
     `update backfills set position = $2, finished_at = case when $3 then now() end where name = $1`,
     [BACKFILL, String(users.at(-1)?.['user_id'] ?? at['position']), isLast],
@@ -79,17 +79,17 @@ async function refoldBatch(session: DatabaseSession): Promise<boolean> {
   return !isLast;
 }
 
-function refolded(users: readonly Readonly<Record<string, unknown>>[]): readonly Value[] {
+function toRefoldedValues(users: readonly Readonly<Record<string, unknown>>[]): readonly Value[] {
   const ids = users.map((user) => String(user['user_id']));
   const names = users.map((user) => ({
     username: String(user['username']),
     displayName: String(user['display_name']),
   }));
-  const words = names.map(searchWords);
+  const words = names.map(getSearchWords);
   return [
     ids,
     users.map((user) => String(user['version'])),
-    names.map(searchText),
+    names.map(buildSearchText),
     words.flatMap((own, i) => own.map(() => ids[i] ?? '')),
     words.flat(),
   ];

@@ -4,12 +4,18 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toParleyError } from '../../../core/errors.ts';
-import type { Sealer } from '../../database/sealer.ts';
+import type { FieldCipher } from '../../database/sealer.ts';
 import type { Database, DatabaseSession, Row } from '../../database/database.ts';
 import { inTransaction } from '../../database/migrate.ts';
-import { deviceForm, deviceNamesIn, NAME_COLUMNS, namesIn, sealedForm } from './names-form.ts';
-import { encryptedPushColumns } from './push-columns.ts';
-import { textIn } from '../../database/rows.ts';
+import {
+  toDeviceColumns,
+  readDeviceNames,
+  NAME_COLUMNS,
+  readNames,
+  toEncryptedColumns,
+} from './names-form.ts';
+import { encryptPushColumns } from './push-columns.ts';
+import { readText } from '../../database/rows.ts';
 
 /** Batches are small because each account requires about 50 keyed hashes, which block other work in this process. */
 const BATCH = 100;
@@ -18,23 +24,23 @@ const REWRITTEN_BYTES_MAX = 64 * 1024 * 1024;
 const REWRITE_DUE = `insert into backfills (name, position) values ($1, '00000000-0000-0000-0000-000000000000')
   on conflict (name) do update set finished_at = null`;
 
-interface SealingJob {
+interface EncryptionJob {
   /** Each function encrypts up to BATCH rows and returns their count. */
-  readonly batches: readonly ((session: DatabaseSession, sealer: Sealer) => Promise<number>)[];
+  readonly batches: readonly ((session: DatabaseSession, sealer: FieldCipher) => Promise<number>)[];
   /** The tables to rewrite afterwards, so that no plain text remains in their files. */
   readonly tables: readonly string[];
   /** The row of `backfills` that records a pending rewrite. */
   readonly rewriteName: string;
 }
 
-export const NAMES: SealingJob = {
-  batches: [sealUsers, sealDevices],
+export const NAMES: EncryptionJob = {
+  batches: [encryptUsers, encryptDevices],
   tables: ['users', 'user_words', 'devices'],
   rewriteName: 'rewrite-sealed-names',
 };
 
-export const PUSH_TOKENS: SealingJob = {
-  batches: [sealPushTokens],
+export const PUSH_TOKENS: EncryptionJob = {
+  batches: [encryptPushTokens],
   tables: ['devices'],
   rewriteName: 'rewrite-sealed-push-tokens',
 };
@@ -44,28 +50,28 @@ export const PUSH_TOKENS: SealingJob = {
  * contain any plaintext names. `traces`: the free space in large tables may still contain plaintext names until the
  * tables are rewritten.
  */
-export type SealingOutcome = 'nothing' | 'sealed' | 'traces';
+export type EncryptionOutcome = 'nothing' | 'sealed' | 'traces';
 
-export async function sealRows(
+export async function encryptRows(
   database: Database,
-  sealer: Sealer,
-  job: SealingJob,
+  sealer: FieldCipher,
+  job: EncryptionJob,
   signal: AbortSignal,
-): Promise<SealingOutcome> {
-  const inBatches = async (batch: typeof sealUsers): Promise<void> => {
+): Promise<EncryptionOutcome> {
+  const inBatches = async (batch: typeof encryptUsers): Promise<void> => {
     const sealed = async (session: DatabaseSession): Promise<number> => {
       const found = await batch(session, sealer);
       if (found > 0) await session.run(REWRITE_DUE, [job.rewriteName]);
       return found;
     };
     for (let found = BATCH; found === BATCH; )
-      found = await patient(signal, () =>
+      found = await withRetry(signal, () =>
         database.session((session) => inTransaction(session, () => sealed(session)), signal),
       );
   };
   try {
     for (const batch of job.batches) await inBatches(batch);
-    return await patient(signal, () =>
+    return await withRetry(signal, () =>
       database.session((session) => rewriteIfDue(session, job), signal),
     );
   } catch (thrown) {
@@ -76,7 +82,7 @@ export async function sealRows(
 }
 
 /** Retries while the database is unavailable. */
-async function patient<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+async function withRetry<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
   for (;;)
     try {
       return await work();
@@ -89,50 +95,50 @@ async function patient<T>(signal: AbortSignal, work: () => Promise<T>): Promise<
 }
 
 /** Rows that are being changed concurrently are encrypted by that change or by a later batch. */
-async function sealUsers(session: DatabaseSession, sealer: Sealer): Promise<number> {
+async function encryptUsers(session: DatabaseSession, sealer: FieldCipher): Promise<number> {
   const rows = await session.run(
     `select user_id, username, display_name, profile_pic_url, status_text, sealed from users
       where sealed is null order by user_id limit ${BATCH} for update skip locked`,
   );
-  for (const row of rows) await sealUser(session, sealer, row);
+  for (const row of rows) await encryptUser(session, sealer, row);
   return rows.length;
 }
 
-async function sealUser(session: DatabaseSession, sealer: Sealer, row: Row): Promise<void> {
-  const userId = textIn(row, 'user_id');
+async function encryptUser(session: DatabaseSession, sealer: FieldCipher, row: Row): Promise<void> {
+  const userId = readText(row, 'user_id');
   await session.run(
     `update users set (${NAME_COLUMNS}) = ($2, $3, $4, $5, $6, $7, $8, $9::bigint[])
       where user_id = $1`,
-    [userId, ...sealedForm(sealer, userId, namesIn(sealer, row))],
+    [userId, ...toEncryptedColumns(sealer, userId, readNames(sealer, row))],
   );
   await session.run('delete from user_words where user_id = $1', [userId]);
 }
 
-async function sealDevices(session: DatabaseSession, sealer: Sealer): Promise<number> {
+async function encryptDevices(session: DatabaseSession, sealer: FieldCipher): Promise<number> {
   const rows = await session.run(
     `select device_id, name, platform, sealed from devices
       where sealed is null order by device_id limit ${BATCH} for update skip locked`,
   );
   for (const row of rows) {
-    const deviceId = textIn(row, 'device_id');
+    const deviceId = readText(row, 'device_id');
     await session.run(
       'update devices set (name, platform, sealed) = ($2, $3, $4) where device_id = $1',
-      [deviceId, ...deviceForm(sealer, deviceId, deviceNamesIn(sealer, row))],
+      [deviceId, ...toDeviceColumns(sealer, deviceId, readDeviceNames(sealer, row))],
     );
   }
   return rows.length;
 }
 
-async function sealPushTokens(session: DatabaseSession, sealer: Sealer): Promise<number> {
+async function encryptPushTokens(session: DatabaseSession, sealer: FieldCipher): Promise<number> {
   const rows = await session.run(
     `select device_id, push_token from devices where push_provider <> '' and push_token <> ''
       limit ${BATCH} for update skip locked`,
   );
   for (const row of rows) {
-    const deviceId = textIn(row, 'device_id');
+    const deviceId = readText(row, 'device_id');
     await session.run(
       'update devices set (push_token, push_sealed, push_hash) = ($2, $3, $4) where device_id = $1',
-      [deviceId, ...encryptedPushColumns(sealer, deviceId, textIn(row, 'push_token'))],
+      [deviceId, ...encryptPushColumns(sealer, deviceId, readText(row, 'push_token'))],
     );
   }
   return rows.length;
@@ -141,22 +147,22 @@ async function sealPushTokens(session: DatabaseSession, sealer: Sealer): Promise
 /** An earlier startup may have been interrupted after encrypting all rows but before the rewrite. */
 async function rewriteIfDue(
   session: DatabaseSession,
-  { tables, rewriteName }: SealingJob,
-): Promise<SealingOutcome> {
+  { tables, rewriteName }: EncryptionJob,
+): Promise<EncryptionOutcome> {
   const due = await session.run('select 1 from backfills where name = $1 and finished_at is null', [
     rewriteName,
   ]);
   if (due.length === 0) return 'nothing';
-  const outcome = await rewrite(session, tables);
+  const outcome = await rewriteTables(session, tables);
   await session.run('update backfills set finished_at = now() where name = $1', [rewriteName]);
   return outcome;
 }
 
 /** PostgreSQL keeps old row versions in its files until their pages are rewritten. */
-async function rewrite(
+async function rewriteTables(
   session: DatabaseSession,
   tables: readonly string[],
-): Promise<SealingOutcome> {
+): Promise<EncryptionOutcome> {
   const [size] = await session.run(
     `select sum(pg_total_relation_size(name::regclass)) as bytes from unnest($1::text[]) as name`,
     [tables],

@@ -6,20 +6,20 @@
 import { randomBytes } from 'node:crypto';
 import { ParleyError } from '../../../core/errors.ts';
 import type { KeyWrap } from '../ports.ts';
-import { Sealer } from '../../database/sealer.ts';
+import { FieldCipher } from '../../database/sealer.ts';
 import type { Database, Statement } from '../../database/database.ts';
 import { inTransaction } from '../../database/migrate.ts';
-import { bytesIn } from '../../database/rows.ts';
+import { readBytes } from '../../database/rows.ts';
 
 const MODE = 'sealed names';
 const KEY_ID = 'names-1';
 
 /** An SQL condition that is true once names are encrypted. */
-export const IS_SEALED: string = `exists (select 1 from backfills where name = '${MODE}')`;
+export const IS_ENCRYPTED: string = `exists (select 1 from backfills where name = '${MODE}')`;
 
 const READ: Statement = {
   name: 'sealing_read',
-  text: `select ${IS_SEALED} as is_sealed`,
+  text: `select ${IS_ENCRYPTED} as is_sealed`,
   isRead: true,
 };
 const FIND_KEY: Statement = {
@@ -33,8 +33,8 @@ const INSERT_KEY: Statement = {
     on conflict (key_id) do nothing`,
 };
 
-export class Sealing {
-  readonly sealer: Sealer = new Sealer();
+export class NameEncryption {
+  readonly sealer: FieldCipher = new FieldCipher();
   readonly #database: Database;
   #isOn = false;
 
@@ -51,7 +51,7 @@ export class Sealing {
   async open(wrap: KeyWrap): Promise<void> {
     const found = async (): Promise<Uint8Array | undefined> => {
       const [row] = await this.#database.query(FIND_KEY, [KEY_ID]);
-      return row === undefined ? undefined : bytesIn(row, 'wrapped');
+      return row === undefined ? undefined : readBytes(row, 'wrapped');
     };
     let wrapped = await found();
     if (wrapped === undefined) {
@@ -60,7 +60,7 @@ export class Sealing {
       wrapped = await found();
     }
     try {
-      this.sealer.use(wrap.unwrap(wrapped ?? new Uint8Array(0)));
+      this.sealer.setSecret(wrap.unwrap(wrapped ?? new Uint8Array(0)));
     } catch (cause) {
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
@@ -69,10 +69,10 @@ export class Sealing {
         { cause },
       );
     }
-    await this.read();
+    await this.refresh();
   }
 
-  async read(): Promise<boolean> {
+  async refresh(): Promise<boolean> {
     const [row] = await this.#database.query(READ, []);
     this.#isOn = row?.['is_sealed'] === true;
     return this.#isOn;
@@ -82,8 +82,8 @@ export class Sealing {
    * Switches all nodes to writing encrypted names. Waits for in-flight writes first, so that a user cannot sign up with
    * a name that another user is concurrently registering in plain text.
    */
-  async begin(): Promise<void> {
-    if (await this.read()) return;
+  async enable(): Promise<void> {
+    if (await this.refresh()) return;
     await this.#database.session((session) =>
       inTransaction(session, async () => {
         await session.run('lock table users in share row exclusive mode');
@@ -94,6 +94,6 @@ export class Sealing {
         );
       }),
     );
-    await this.read();
+    await this.refresh();
   }
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createInterface } from 'node:readline';
 import { describe, it } from 'mocha';
-import { SILENT } from '../../../core/observe.ts';
+import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { withSilentListener } from '../../../core/testing/silent-listener.ts';
 import { SmtpMailer } from './smtp-mailer.ts';
 
@@ -14,7 +14,7 @@ const REPLIES: Readonly<Record<string, string>> = {
 /** Returns the warnings that are logged when the server responds to `command` with `reply`. */
 async function sendRejected(command: string, reply: string): Promise<string> {
   const warnings: unknown[] = [];
-  const log = { ...SILENT, warn: (...line: unknown[]): void => void warnings.push(line) };
+  const log = { ...NOOP_LOGGER, warn: (...line: unknown[]): void => void warnings.push(line) };
   await withSilentListener(
     async ({ address }) => {
       const settings = { from: 'chat@example.org', publicUrl: 'https://chat.example.org' };

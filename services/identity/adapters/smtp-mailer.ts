@@ -66,7 +66,7 @@ export class SmtpMailer implements Mailer {
 
   async send({ to, subject, text }: Email): Promise<void> {
     try {
-      await this.#session((transporter) =>
+      await this.#withTransporter((transporter) =>
         transporter.sendMail({
           from: this.#settings.from,
           to: { name: '', address: to },
@@ -77,20 +77,20 @@ export class SmtpMailer implements Mailer {
         }),
       );
     } catch (cause) {
-      throw this.#convert(cause as SmtpError);
+      throw this.#convertError(cause as SmtpError);
     }
   }
 
   /** Connects, starts TLS and authenticates without sending an email. Returns undefined on success. */
   check(): Promise<Diagnosis | undefined> {
-    return this.#session((transporter) => transporter.verify()).then(
+    return this.#withTransporter((transporter) => transporter.verify()).then(
       () => undefined,
       (error: SmtpError) => this.#diagnose(error),
     );
   }
 
   /** Manages the socket directly, because the library supports only idle timeouts, which a slow reply resets with every byte. */
-  async #session(work: (transporter: Transporter) => Promise<unknown>): Promise<void> {
+  async #withTransporter(work: (transporter: Transporter) => Promise<unknown>): Promise<void> {
     const { url, publicUrl, deadlineMs = DEADLINE_MS } = this.#settings;
     const { protocol, hostname, port: givenPort, username, password } = new URL(url);
     const isSecure = protocol === 'smtps:';
@@ -105,7 +105,7 @@ export class SmtpMailer implements Mailer {
         port,
         connection,
         secure: isSecure,
-        name: ehloName(publicUrl),
+        name: getEhloName(publicUrl),
         // A local Postfix offers STARTTLS with a self-signed certificate. For other hosts, TLS is required if a
         // password is used.
         ...(!isSecure && LOOPBACK.test(hostname)
@@ -126,7 +126,7 @@ export class SmtpMailer implements Mailer {
     }
   }
 
-  #convert(cause: SmtpError): ParleyError {
+  #convertError(cause: SmtpError): ParleyError {
     if (isRecipientRejected(cause)) {
       this.#log.info('the mail server rejected a recipient', { cause: describeReply(cause) });
       const message = 'the mail server does not accept this address';
@@ -186,7 +186,7 @@ function redact(reply: string): string {
 }
 
 /** An IP address is written as an address literal (RFC 5321 §4.1.3). */
-function ehloName(publicUrl: string): string {
+function getEhloName(publicUrl: string): string {
   const { hostname } = new URL(publicUrl);
   return isIPv4(hostname) ? `[${hostname}]` : hostname.replace(/^\[/, '[IPv6:');
 }

@@ -4,22 +4,22 @@ import { ParleyError } from '../../../core/errors.ts';
 
 const DIGITS = 6;
 
-export function newCode(): string {
+export function generateCode(): string {
   return String(randomInt(10 ** DIGITS)).padStart(DIGITS, '0');
 }
 
 /** Accepts a typed or pasted code, even if it contains spaces or is split into two halves. Throws CODE_WRONG. */
-export function mustBeCode(given: string, code: string): void {
-  const typed = Buffer.from(digitsIn(given));
+export function verifyCode(given: string, code: string): void {
+  const typed = Buffer.from(normalizeCode(given));
   const wanted = Buffer.from(code);
-  if (typed.length !== wanted.length || !timingSafeEqual(typed, wanted)) throw wrongCode();
+  if (typed.length !== wanted.length || !timingSafeEqual(typed, wanted)) throw wrongCodeError();
 }
 
-export function digitsIn(text: string): string {
+export function normalizeCode(text: string): string {
   return text.normalize('NFKC').replaceAll(/[\s\-–.]+/g, '');
 }
 
-export function wrongCode(): ParleyError {
+export function wrongCodeError(): ParleyError {
   return new ParleyError('CODE_WRONG', 'this code is incorrect or has already been used', {
     field: 'code',
   });

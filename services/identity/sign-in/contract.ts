@@ -1,12 +1,12 @@
 /** The interface for sign-in methods other than a plain password. Edge adapters translate it to their own protocols. */
-import type { Caller, DeviceInput, Origin, SignedIn } from '../contract.ts';
+import type { Caller, DeviceInput, Origin, SignInResult } from '../contract.ts';
 import type { FactorKind } from './factor-store.ts';
-import type { ForgottenRequest, ResetRequest } from './forgotten-passwords.ts';
+import type { ForgotPasswordRequest, ResetRequest } from './forgotten-passwords.ts';
 import type { SetEmailRequest } from './own-email.ts';
 import type { AddFactorRequest, NewFactor } from './second-factors.ts';
 
 /** The information that a sign-in page needs before the user is authenticated. */
-export interface SignInWays {
+export interface SignInMethods {
   readonly passwords: boolean;
   /** The SSO provider. `name` is its button label, or '' if the operator did not set one. */
   readonly provider?: { readonly name: string };
@@ -23,7 +23,7 @@ export interface ProviderPage {
 }
 
 /** A passkey challenge, as JSON for the browser. */
-export interface PasskeyAsked {
+export interface PasskeyChallenge {
   readonly ticket: string;
   readonly options: string;
 }
@@ -39,7 +39,7 @@ export interface ContinueRequest {
 }
 
 /** The result of a completed sign-in. */
-export interface Entered extends SignedIn {
+export interface Entered extends SignInResult {
   /** Recovery codes for a second factor that was set up during this sign-in. Shown only once. */
   readonly recoveryCodes: readonly string[];
 }
@@ -54,7 +54,7 @@ export interface Factor {
 }
 
 /** The sign-in methods of the caller's own account. */
-export interface OwnWays {
+export interface AccountSignInMethods {
   /** Empty if the account has no email address. */
   readonly email: string;
   readonly hasPassword: boolean;
@@ -64,21 +64,21 @@ export interface OwnWays {
 
 /** Methods reject with ParleyErrors, as in IdentityService. */
 export interface SignInService {
-  signInWays(): Promise<SignInWays>;
+  getSignInMethods(): Promise<SignInMethods>;
   /** Rejects with BAD_FIELD if the return URL is a third-party page, or BACKEND_UNAVAILABLE if the provider is unavailable. */
   beginProvider(request: { readonly returnUrl: string }): Promise<ProviderPage>;
-  beginPasskey(): Promise<PasskeyAsked>;
+  beginPasskey(): Promise<PasskeyChallenge>;
   /**
    * Rejects with STEP_EXPIRED, CODE_WRONG, NOT_ADMITTED, SIGNUP_CLOSED or USERNAME_TAKEN. SECOND_FACTOR_REQUIRED means
    * that one more step is needed.
    */
   continueSignIn(request: ContinueRequest, origin: Origin): Promise<Entered>;
   /** Returns immediately, with the same result whether or not the account exists. */
-  forgotPassword(request: ForgottenRequest, origin: Origin): Promise<void>;
+  forgotPassword(request: ForgotPasswordRequest, origin: Origin): Promise<void>;
   /** Rejects with STEP_EXPIRED, WEAK_PASSWORD or SECOND_FACTOR_REQUIRED. */
-  resetForgotten(request: ResetRequest, origin: Origin): Promise<SignedIn>;
+  resetForgottenPassword(request: ResetRequest, origin: Origin): Promise<SignInResult>;
 
-  ownWays(caller: Caller): Promise<OwnWays>;
+  getAccountMethods(caller: Caller): Promise<AccountSignInMethods>;
   /** Returns the ticket for the code sent to the new address, or '' if the address was removed. */
   setEmail(caller: Caller, request: SetEmailRequest): Promise<string>;
   confirmEmail(
@@ -96,5 +96,5 @@ export interface SignInService {
     request: { readonly factorId: string; readonly password: string },
   ): Promise<void>;
   /** Replaces all previous recovery codes. */
-  newRecoveryCodes(caller: Caller, password: string): Promise<readonly string[]>;
+  regenerateRecoveryCodes(caller: Caller, password: string): Promise<readonly string[]>;
 }

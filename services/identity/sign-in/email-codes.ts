@@ -1,13 +1,13 @@
 /** Verifies ownership of an email address by sending a code that the user must enter. */
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { newCode } from './codes.ts';
-import { foldedEmail, type Email, type Mailer } from './email.ts';
-import { textsIn } from './email-texts.ts';
+import { generateCode } from './codes.ts';
+import { normalizeEmail, type Email, type Mailer } from './email.ts';
+import { getEmailTemplates } from './email-texts.ts';
 import type { Step, Steps } from './steps.ts';
-import { Tally } from './tally.ts';
+import { WindowLimiter } from './tally.ts';
 
-interface EmailCodesParts {
+interface EmailCodesOptions {
   readonly steps: Steps;
   /** Undefined if no mail server is configured. */
   readonly mailer: Mailer | undefined;
@@ -29,39 +29,39 @@ const TO_ONE_MAX = 10;
 const BY_ONE_MAX = 50;
 
 export class EmailCodes {
-  readonly #parts: EmailCodesParts;
-  readonly #to: Tally;
-  readonly #by: Tally;
+  readonly #options: EmailCodesOptions;
+  readonly #recipientLimiter: WindowLimiter;
+  readonly #requesterLimiter: WindowLimiter;
 
-  constructor(parts: EmailCodesParts) {
-    this.#parts = parts;
+  constructor(options: EmailCodesOptions) {
+    this.#options = options;
     const rule = { windowMs: HOUR_MS, what: 'emails in one hour' };
-    this.#to = new Tally(parts.clock, { ...rule, max: TO_ONE_MAX });
-    this.#by = new Tally(parts.clock, { ...rule, max: BY_ONE_MAX });
+    this.#recipientLimiter = new WindowLimiter(options.clock, { ...rule, max: TO_ONE_MAX });
+    this.#requesterLimiter = new WindowLimiter(options.clock, { ...rule, max: BY_ONE_MAX });
   }
 
   get isOffered(): boolean {
-    return this.#parts.mailer !== undefined;
+    return this.#options.mailer !== undefined;
   }
 
   /** Sends a code and returns the ticket of the step that waits for it. */
   async send(request: SendRequest, stepOf: (code: string) => Step): Promise<string> {
-    const { steps, host } = this.#parts;
+    const { steps, host } = this.#options;
     const { email, language } = request;
-    const code = newCode();
-    await this.deliver({ to: email, ...textsIn(language).code(code, host) }, request.by);
+    const code = generateCode();
+    await this.deliver({ to: email, ...getEmailTemplates(language).code(code, host) }, request.by);
     return steps.begin(stepOf(code));
   }
 
   /** Rejects with FEATURE_DISABLED, RATE_LIMITED or any Mailer error. */
   async deliver(email: Email, by: string): Promise<void> {
-    const { mailer } = this.#parts;
+    const { mailer } = this.#options;
     if (mailer === undefined)
       throw new ParleyError('FEATURE_DISABLED', 'this server is not configured to send email', {
         feature: 'email',
       });
-    this.#by.take(by);
-    this.#to.take(foldedEmail(email.to));
+    this.#requesterLimiter.take(by);
+    this.#recipientLimiter.take(normalizeEmail(email.to));
     await mailer.send(email);
   }
 }

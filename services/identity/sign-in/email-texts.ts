@@ -1,7 +1,7 @@
 /** Email templates, localized in the requester's language. */
 import type { Email } from './email.ts';
 
-type Text = Omit<Email, 'to'>;
+type EmailContent = Omit<Email, 'to'>;
 
 /** A password reset link. */
 export interface ResetLink {
@@ -9,14 +9,14 @@ export interface ResetLink {
   readonly url: string;
 }
 
-interface Texts {
-  code(code: string, host: string): Text;
-  reset(links: readonly ResetLink[], host: string): Text;
-  changed(username: string, host: string): Text;
-  invitation(url: string, host: string): Text;
+interface EmailTemplates {
+  code(code: string, host: string): EmailContent;
+  reset(links: readonly ResetLink[], host: string): EmailContent;
+  addressChanged(username: string, host: string): EmailContent;
+  invitation(url: string, host: string): EmailContent;
 }
 
-const en: Texts = {
+const en: EmailTemplates = {
   code: (code, host) => ({
     subject: `${code} is your code for ${host}`,
     text: `Your verification code for ${host}:\n\n    ${code}\n\nThe code expires in 15 minutes. Do not share it with anyone.\nIf you did not request it, you can ignore this email.\n`,
@@ -25,7 +25,7 @@ const en: Texts = {
     subject: `Reset your password for ${host}`,
     text: `Choose a new password for ${host}:\n\n${links.map(({ username, url }) => `${username}\n    ${url}`).join('\n\n')}\n\nThe link works once and expires in one hour. Resetting your password signs out all your devices.\nIf someone else knew your password, also check your two-factor authentication settings.\nIf you did not request this, you can ignore this email. Your password will not change.\n`,
   }),
-  changed: (username, host) => ({
+  addressChanged: (username, host) => ({
     subject: `This email address was removed from your account at ${host}`,
     text: `The account ${username} at ${host} no longer uses this email address.\n\nIf you did not make this change, change your password and sign out all other devices in Settings,\nor contact your admin.\n`,
   }),
@@ -35,7 +35,7 @@ const en: Texts = {
   }),
 };
 
-const de: Texts = {
+const de: EmailTemplates = {
   code: (code, host) => ({
     subject: `${code} ist dein Code für ${host}`,
     text: `Dein Bestätigungscode für ${host}:\n\n    ${code}\n\nDer Code ist 15 Minuten gültig. Gib ihn nicht weiter.\nWenn du ihn nicht angefordert hast, kannst du diese E-Mail ignorieren.\n`,
@@ -44,7 +44,7 @@ const de: Texts = {
     subject: `Passwort für ${host} zurücksetzen`,
     text: `Wähle ein neues Passwort für ${host}:\n\n${links.map(({ username, url }) => `${username}\n    ${url}`).join('\n\n')}\n\nDer Link ist eine Stunde gültig und funktioniert einmal. Beim Zurücksetzen werden alle deine Geräte abgemeldet.\nWenn jemand anderes dein Passwort kannte, prüfe in den Einstellungen auch die Zwei-Faktor-Authentifizierung.\nWenn du das nicht angefordert hast, kannst du diese E-Mail ignorieren. Dein Passwort bleibt unverändert.\n`,
   }),
-  changed: (username, host) => ({
+  addressChanged: (username, host) => ({
     subject: `Diese E-Mail-Adresse wurde aus deinem Konto bei ${host} entfernt`,
     text: `Das Konto ${username} bei ${host} verwendet diese E-Mail-Adresse nicht mehr.\n\nWenn du das nicht warst, ändere dein Passwort und melde in den Einstellungen alle anderen Geräte ab,\noder wende dich an deinen Admin.\n`,
   }),
@@ -55,12 +55,12 @@ const de: Texts = {
 };
 
 /** `language` is a browser language tag such as `de-AT`. Unsupported languages fall back to English. */
-export function textsIn(language: string): Texts {
+export function getEmailTemplates(language: string): EmailTemplates {
   return language.toLowerCase().startsWith('de') ? de : en;
 }
 
 /** Written in both languages, because the request does not specify a language and may not come from the account's owner. */
-export function factorAddedText(username: string, host: string): Text {
+export function buildFactorAddedEmail(username: string, host: string): EmailContent {
   return {
     subject: `A two-factor method was added to your account at ${host}`,
     text: `A passkey or an authenticator app was added to the account ${username} at ${host}.

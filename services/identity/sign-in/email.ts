@@ -30,12 +30,12 @@ export function isEmail(text: string): boolean {
 }
 
 /** Normalizes an address for comparison. Variants that nearly all mail servers treat as the same mailbox produce the same result. */
-export function foldedEmail(address: string): string {
+export function normalizeEmail(address: string): string {
   return address.normalize('NFC').toLowerCase();
 }
 
 /** An empty `domains` list allows any domain. */
-export function isOfDomains(address: string, domains: readonly string[]): boolean {
-  const domain = foldedEmail(address).replace(/^.*@/, '');
+export function hasAllowedDomain(address: string, domains: readonly string[]): boolean {
+  const domain = normalizeEmail(address).replace(/^.*@/, '');
   return domains.length === 0 || domains.some((each) => each.toLowerCase() === domain);
 }

@@ -47,6 +47,6 @@ export interface FactorStore {
   /** Replaces the previous codes. An empty list just deletes them. */
   setRecoveryCodes(userId: UserId, codes: readonly string[]): Promise<void>;
   /** Returns false if the code is invalid or already used. */
-  takeRecoveryCode(userId: UserId, code: string): Promise<boolean>;
+  consumeRecoveryCode(userId: UserId, code: string): Promise<boolean>;
   countRecoveryCodes(userId: UserId): Promise<number>;
 }

@@ -2,46 +2,46 @@ import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../../core/errors.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
-import type { Act } from '../../audit/contract.ts';
-import { AccountActs } from '../account-acts.ts';
-import { newAccount, type Accounts } from '../accounts.ts';
+import type { AuditEvent } from '../../audit/contract.ts';
+import { AccountAudit } from '../account-acts.ts';
+import { buildAccountRow, type Accounts } from '../accounts.ts';
 import type { AccountStore } from '../ports.ts';
 import type { Email } from './email.ts';
 import type { EmailCodes } from './email-codes.ts';
-import { ForgottenPasswords } from './forgotten-passwords.ts';
+import { PasswordResetService } from './forgotten-passwords.ts';
 import type { SignInStore } from './sign-in-store.ts';
-import type { ForgottenStep, Steps } from './steps.ts';
+import type { PasswordResetStep, Steps } from './steps.ts';
 
 describe('a password reset by link', () => {
-  const row = newAccount({ username: 'ann', displayName: '', passwordHash: 'old' }, 1);
+  const row = buildAccountRow({ username: 'ann', displayName: '', passwordHash: 'old' }, 1);
   const request = { ticket: 'ticket', newPassword: 'correct horse battery' };
   const origin = { address: '203.0.113.7' };
-  let noted: Act[];
+  let noted: AuditEvent[];
   /** Of the account by now. The link went to ann@example.org. */
   let email: string;
-  let forgotten: ForgottenPasswords;
+  let forgotten: PasswordResetService;
 
   beforeEach(() => {
     noted = [];
     email = 'ann@example.org';
     const accountStore = {} as AccountStore;
     const link = { is: 'forgotten', userId: row.userId, email: 'ann@example.org' };
-    forgotten = new ForgottenPasswords({
+    forgotten = new PasswordResetService({
       accounts: {
-        hashed: () => Promise.resolve('new'),
-        account: () => Promise.resolve(row),
+        hashNewPassword: () => Promise.resolve('new'),
+        getAccount: () => Promise.resolve(row),
         resetPassword: () => Promise.resolve(row),
         signInWithPassword: () =>
           Promise.reject(new ParleyError('SECOND_FACTOR_REQUIRED', 'one more step')),
       } as Partial<Accounts> as Accounts,
-      acts: new AccountActs({
-        audit: { note: (act) => void noted.push(act) },
+      acts: new AccountAudit({
+        audit: { enqueue: (act) => void noted.push(act) },
         accounts: accountStore,
         clock: new VirtualTime(),
       }),
       steps: {
-        try: () => Promise.resolve({ ...link, passwordHash: 'old' }),
-        done: () => Promise.resolve(),
+        attempt: () => Promise.resolve({ ...link, passwordHash: 'old' }),
+        complete: () => Promise.resolve(),
       } as unknown as Steps,
       accountStore,
       store: { findEmail: () => Promise.resolve(email) } as Partial<SignInStore> as SignInStore,
@@ -76,28 +76,28 @@ describe('password reset email', () => {
   it('goes to the exact address of each account when addresses differ only in case', async () => {
     const emails = { ann: 'ann@example.org', bob: 'Ann@example.org', cem: 'ann@example.org' };
     const accounts = Object.entries(emails).map(([username, email]) => ({
-      ...newAccount({ username, displayName: '', passwordHash: 'hash' }, 1),
+      ...buildAccountRow({ username, displayName: '', passwordHash: 'hash' }, 1),
       email,
     }));
     const byId = new Map(accounts.map((account) => [account.userId, account]));
     const sent: Email[] = [];
     let sending = Promise.resolve();
-    new ForgottenPasswords({
-      accounts: { mustTakePasswords: () => undefined } as Partial<Accounts> as Accounts,
-      acts: { resetPassword: () => undefined },
+    new PasswordResetService({
+      accounts: { assertPasswordsEnabled: () => undefined } as Partial<Accounts> as Accounts,
+      acts: { recordPasswordReset: () => undefined },
       steps: {
-        begin: async ({ userId }: ForgottenStep) => `ticket-${byId.get(userId)?.username}`,
+        begin: async ({ userId }: PasswordResetStep) => `ticket-${byId.get(userId)?.username}`,
       } as unknown as Steps,
       accountStore: { findAccounts: async () => accounts } as unknown as AccountStore,
       store: {
-        usersWithEmail: async () => [...byId.keys()],
+        findUsersByEmail: async () => [...byId.keys()],
         findEmail: async (userId) => byId.get(userId)?.email,
       } as Partial<SignInStore> as SignInStore,
       codes: { deliver: async (email: Email) => void sent.push(email) } as unknown as EmailCodes,
       background: (_name, work) => void (sending = work()),
       host: 'chat.example.org',
       publicUrl: 'https://chat.example.org',
-    }).ask({ account: 'ANN@example.org', language: 'en' }, { address: '203.0.113.7' });
+    }).requestLink({ account: 'ANN@example.org', language: 'en' }, { address: '203.0.113.7' });
     await sending;
     assert.deepEqual(
       sent.map(({ to, text }) => [to, text.match(/ticket-\w+/g)]),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { EmailCodes } from './email-codes.ts';
-import { Newcomers } from './newcomers.ts';
+import { SignupPolicy } from './newcomers.ts';
 
 const ACCOUNT = { username: 'ann', displayName: '', passwordHash: 'hash' };
 
@@ -10,7 +10,7 @@ describe('new accounts', () => {
   it('are limited per hour for each public address, without affecting other addresses or private networks', async () => {
     const clock = new VirtualTime();
     const rules = { signupDomains: [], signupsPerHour: 2 };
-    const newcomers = new Newcomers({ codes: {} as EmailCodes, clock, rules });
+    const newcomers = new SignupPolicy({ codes: {} as EmailCodes, clock, rules });
     const from = (address: string): Promise<void> =>
       newcomers.admit(ACCOUNT, { username: 'ann', password: '' }, { address });
     for (const address of ['93.184.216.34', '2a00:1450:4001:80b::/64']) {

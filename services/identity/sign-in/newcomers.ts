@@ -4,33 +4,37 @@ import { ParleyError } from '../../../core/errors.ts';
 import type { Origin, SignUpRequest } from '../contract.ts';
 import { isPublic } from '../../outside/public-address.ts';
 import type { EmailCodes } from './email-codes.ts';
-import { checkEmail, isOfDomains } from './email.ts';
-import type { NewcomerStep } from './steps.ts';
-import { Tally } from './tally.ts';
+import { checkEmail, hasAllowedDomain } from './email.ts';
+import type { SignupStep } from './steps.ts';
+import { WindowLimiter } from './tally.ts';
 
-export interface NewcomerRules {
+export interface SignupRules {
   /** New accounts need an email address in one of these domains. If empty, no address is required. */
   readonly signupDomains: readonly string[];
   readonly signupsPerHour: number;
 }
 
-interface NewcomersParts {
+interface SignupPolicyOptions {
   readonly codes: EmailCodes;
   readonly clock: Clock;
-  readonly rules: NewcomerRules;
+  readonly rules: SignupRules;
 }
 
 const HOUR_MS = 60 * 60_000;
 
-export class Newcomers {
-  readonly #parts: NewcomersParts;
-  readonly #perAddress: Tally;
+export class SignupPolicy {
+  readonly #options: SignupPolicyOptions;
+  readonly #addressLimiter: WindowLimiter;
 
-  constructor(parts: NewcomersParts) {
-    this.#parts = parts;
-    const { clock, rules } = parts;
+  constructor(options: SignupPolicyOptions) {
+    this.#options = options;
+    const { clock, rules } = options;
     const what = 'sign-ups from this address';
-    this.#perAddress = new Tally(clock, { max: rules.signupsPerHour, windowMs: HOUR_MS, what });
+    this.#addressLimiter = new WindowLimiter(clock, {
+      max: rules.signupsPerHour,
+      windowMs: HOUR_MS,
+      what,
+    });
   }
 
   /**
@@ -38,17 +42,17 @@ export class Newcomers {
    * the emailed code, and with NOT_ADMITTED or RATE_LIMITED if the sign-up is denied.
    */
   async admit(
-    account: NewcomerStep['account'],
+    account: SignupStep['account'],
     request: SignUpRequest,
     origin: Origin,
   ): Promise<void> {
     // Private addresses are exempt, because tests use them and so do all users behind an unconfigured proxy.
     const address = origin.address.replace(/\/64$/, '');
-    if (address !== '' && isPublic(address)) this.#perAddress.take(address);
-    const email = this.#emailOf(request);
+    if (address !== '' && isPublic(address)) this.#addressLimiter.take(address);
+    const email = this.#validateEmail(request);
     if (email === undefined) return;
     const { inviteCode = '', language = '' } = request;
-    const ticket = await this.#parts.codes.send(
+    const ticket = await this.#options.codes.send(
       { email, language, by: origin.address },
       (code) => ({ is: 'newcomer', account, inviteCode, email, code }),
     );
@@ -59,18 +63,18 @@ export class Newcomers {
     );
   }
 
-  #emailOf({ email: given = '' }: SignUpRequest): string | undefined {
-    const { signupDomains: domains } = this.#parts.rules;
+  #validateEmail({ email: given = '' }: SignUpRequest): string | undefined {
+    const { signupDomains: domains } = this.#options.rules;
     if (given === '' && domains.length === 0) return undefined;
     if (given !== '') {
       const email = checkEmail(given);
-      if (isOfDomains(email, domains)) return email;
+      if (hasAllowedDomain(email, domains)) return email;
     }
-    throw wrongDomain(domains);
+    throw wrongDomainError(domains);
   }
 }
 
-export function wrongDomain(domains: readonly string[]): ParleyError {
+export function wrongDomainError(domains: readonly string[]): ParleyError {
   const named = domains.join(' or ');
   return new ParleyError('NOT_ADMITTED', `sign-up requires an email address at ${named}`, {
     field: 'email',

@@ -2,14 +2,14 @@
 import { ParleyError } from '../../../core/errors.ts';
 import type { Accounts } from '../accounts.ts';
 import type { Caller } from '../contract.ts';
-import { mustBeCode } from './codes.ts';
+import { verifyCode } from './codes.ts';
 import type { EmailCodes } from './email-codes.ts';
 import { checkEmail } from './email.ts';
-import { textsIn } from './email-texts.ts';
+import { getEmailTemplates } from './email-texts.ts';
 import type { SignInStore } from './sign-in-store.ts';
 import type { Steps } from './steps.ts';
 
-interface OwnEmailParts {
+interface AccountEmailOptions {
   readonly accounts: Accounts;
   readonly store: SignInStore;
   readonly steps: Steps;
@@ -25,22 +25,22 @@ export interface SetEmailRequest {
   readonly language: string;
 }
 
-export class OwnEmail {
-  readonly #parts: OwnEmailParts;
+export class AccountEmail {
+  readonly #options: AccountEmailOptions;
 
-  constructor(parts: OwnEmailParts) {
-    this.#parts = parts;
+  constructor(options: AccountEmailOptions) {
+    this.#options = options;
   }
 
   /** Returns the ticket for `confirm`, or '' if no confirmation is needed. */
   async set(caller: Caller, request: SetEmailRequest): Promise<string> {
-    const { accounts, codes } = this.#parts;
+    const { accounts, codes } = this.#options;
     const { userId } = caller;
     const email = request.email.trim() === '' ? '' : checkEmail(request.email);
     // Anyone who controls the address can use it to reset the password.
-    await accounts.mustBeOwner(caller, request.password);
+    await accounts.reauthenticate(caller, request.password);
     if (email === '') {
-      await this.#keep(caller, undefined, request.language);
+      await this.#save(caller, undefined, request.language);
       return '';
     }
     const { language } = request;
@@ -50,24 +50,27 @@ export class OwnEmail {
   }
 
   async confirm(caller: Caller, request: { ticket: string; code: string }): Promise<void> {
-    const { steps } = this.#parts;
-    const step = await steps.try(request.ticket, ['email']);
+    const { steps } = this.#options;
+    const step = await steps.attempt(request.ticket, ['email']);
     if (step.userId !== caller.userId)
       throw new ParleyError('STEP_EXPIRED', 'this code is for another account');
-    mustBeCode(request.code, step.code);
-    await steps.done(request.ticket);
-    await this.#keep(caller, step.email, step.language);
+    verifyCode(request.code, step.code);
+    await steps.complete(request.ticket);
+    await this.#save(caller, step.email, step.language);
   }
 
   /** Notifies the previous address, in case someone else made this change. */
-  async #keep({ userId }: Caller, email: string | undefined, language: string): Promise<void> {
-    const { store, accounts, codes, background, host } = this.#parts;
+  async #save({ userId }: Caller, email: string | undefined, language: string): Promise<void> {
+    const { store, accounts, codes, background, host } = this.#options;
     const before = await store.findEmail(userId);
     await store.setEmail(userId, email);
     if (before === undefined || before === email) return;
-    const { username } = await accounts.account(userId);
+    const { username } = await accounts.getAccount(userId);
     background('notifying a removed email address', () =>
-      codes.deliver({ to: before, ...textsIn(language).changed(username, host) }, userId),
+      codes.deliver(
+        { to: before, ...getEmailTemplates(language).addressChanged(username, host) },
+        userId,
+      ),
     );
   }
 }

@@ -1,7 +1,7 @@
 /** Allowed redirect targets: pages of this server and of clients that the operator has allowed. */
 import { ParleyError } from '../../../core/errors.ts';
 
-export interface Pages {
+export interface RedirectRules {
   /** The URL at which users reach this server. If empty, the server is assumed to be reachable only on this machine. */
   readonly publicUrl: string;
   readonly allowedOrigins: readonly string[];
@@ -13,14 +13,17 @@ const OWN_MACHINE = /^(localhost|127(\.\d+){3}|\[::1\])$/;
  * Throws BAD_FIELD for an invalid URL. Loopback redirects to an application on the user's own machine are allowed (RFC
  * 8252 §7.3).
  */
-export function pageOf(returnUrl: string, { publicUrl, allowedOrigins }: Pages): string {
+export function checkReturnUrl(
+  returnUrl: string,
+  { publicUrl, allowedOrigins }: RedirectRules,
+): string {
   const url = URL.canParse(returnUrl) ? new URL(returnUrl) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol))
-    throw badPage('returnUrl is not a valid page URL');
+    throw badReturnUrlError('returnUrl is not a valid page URL');
   const origins = [...(publicUrl === '' ? [] : [publicUrl]), ...allowedOrigins];
   const isAllowed = origins.some((each) => new URL(each).origin === url.origin);
   if (!isAllowed && !OWN_MACHINE.test(url.hostname))
-    throw badPage(
+    throw badReturnUrlError(
       publicUrl === ''
         ? `cannot redirect users back to ${url.origin}: set PARLEY_PUBLIC_URL to the URL where they reach this server`
         : `${url.origin} is neither this server’s origin (PARLEY_PUBLIC_URL) nor listed in PARLEY_ALLOWED_ORIGINS`,
@@ -30,11 +33,11 @@ export function pageOf(returnUrl: string, { publicUrl, allowedOrigins }: Pages):
   return url.href;
 }
 
-function badPage(message: string): ParleyError {
+function badReturnUrlError(message: string): ParleyError {
   return new ParleyError('BAD_FIELD', message, { field: 'returnUrl' });
 }
 
 /** Returns the URL of the sign-up page for this code. `site` is the address that users open. */
-export function signupLink(code: string, site: string): string {
+export function buildSignupLink(code: string, site: string): string {
   return new URL(`/?invite=${encodeURIComponent(code)}`, site).href;
 }

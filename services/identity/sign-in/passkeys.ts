@@ -8,14 +8,14 @@ import type {
   RegistrationResponseJSON as Registration,
 } from '@simplewebauthn/server';
 import { ParleyError } from '../../../core/errors.ts';
-import { wrongCode } from './codes.ts';
+import { wrongCodeError } from './codes.ts';
 import type { FactorRow, PasskeySecret } from './factor-store.ts';
-import type { Pages } from './pages.ts';
+import type { RedirectRules } from './pages.ts';
 
 /** Loaded on the first passkey request. */
 type Library = typeof webAuthn;
 
-export interface Asked {
+export interface Challenge {
   readonly challenge: string;
   /** Passed to the browser. */
   readonly options: string;
@@ -29,40 +29,40 @@ interface Owner {
 const OWN_MACHINE = 'localhost';
 
 export class Passkeys {
-  readonly #pages: Pages;
+  readonly #rules: RedirectRules;
   #loading: Promise<Library> | undefined;
 
-  constructor(pages: Pages) {
-    this.#pages = pages;
+  constructor(pages: RedirectRules) {
+    this.#rules = pages;
   }
 
-  async askNew(owner: Owner, known: readonly FactorRow[]): Promise<Asked> {
-    const { generateRegistrationOptions } = await this.#library();
+  async beginRegistration(owner: Owner, known: readonly FactorRow[]): Promise<Challenge> {
+    const { generateRegistrationOptions } = await this.#loadLibrary();
     const options = await generateRegistrationOptions({
       rpName: this.#host,
       rpID: this.#host,
       userName: owner.username,
       userDisplayName: owner.displayName || owner.username,
-      excludeCredentials: credentialsOf(known),
+      excludeCredentials: toCredentials(known),
       authenticatorSelection: { residentKey: 'preferred', userVerification: 'preferred' },
     });
     return { challenge: options.challenge, options: JSON.stringify(options) };
   }
 
-  async take(
+  async verifyRegistration(
     answer: string,
     challenge: string,
   ): Promise<{ readonly proof: PasskeySecret; readonly counter: number }> {
-    const { verifyRegistrationResponse } = await this.#library();
-    const response = readAnswer<Registration>(answer);
-    const { registrationInfo } = await judged(() =>
+    const { verifyRegistrationResponse } = await this.#loadLibrary();
+    const response = parseResponse<Registration>(answer);
+    const { registrationInfo } = await runVerification(() =>
       verifyRegistrationResponse({
         response,
-        ...this.#expected(challenge, response.response.clientDataJSON),
+        ...this.#getExpectations(challenge, response.response.clientDataJSON),
         requireUserVerification: false,
       }),
     );
-    if (registrationInfo === undefined) throw wrongCode();
+    if (registrationInfo === undefined) throw wrongCodeError();
     const { id, publicKey, counter, transports = [] } = registrationInfo.credential;
     const key = Buffer.from(publicKey).toString('base64url');
     return { counter, proof: { kind: 'passkey', credentialId: id, publicKey: key, transports } };
@@ -72,48 +72,48 @@ export class Passkeys {
    * If `known` is empty, any passkey for this server is accepted, but the authenticator must verify the user by
    * fingerprint, face or PIN.
    */
-  async ask(known: readonly FactorRow[]): Promise<Asked> {
-    const { generateAuthenticationOptions } = await this.#library();
+  async beginAuthentication(known: readonly FactorRow[]): Promise<Challenge> {
+    const { generateAuthenticationOptions } = await this.#loadLibrary();
     const isAlone = known.length === 0;
     const options = await generateAuthenticationOptions({
       rpID: this.#host,
       userVerification: isAlone ? 'required' : 'preferred',
-      ...(isAlone ? {} : { allowCredentials: credentialsOf(known) }),
+      ...(isAlone ? {} : { allowCredentials: toCredentials(known) }),
     });
     return { challenge: options.challenge, options: JSON.stringify(options) };
   }
 
   /** Returns the passkey's signature counter. Rejects with CODE_WRONG. */
-  async check(
+  async verifyAuthentication(
     answer: string,
-    asked: { readonly challenge: string; readonly isAlone: boolean },
+    request: { readonly challenge: string; readonly isAlone: boolean },
     { proof, counter }: FactorRow,
   ): Promise<number> {
-    if (proof.kind !== 'passkey') throw wrongCode();
-    const { verifyAuthenticationResponse } = await this.#library();
-    const response = readAnswer<Authentication>(answer);
-    const { verified, authenticationInfo } = await judged(() =>
+    if (proof.kind !== 'passkey') throw wrongCodeError();
+    const { verifyAuthenticationResponse } = await this.#loadLibrary();
+    const response = parseResponse<Authentication>(answer);
+    const { verified, authenticationInfo } = await runVerification(() =>
       verifyAuthenticationResponse({
         response,
-        ...this.#expected(asked.challenge, response.response.clientDataJSON),
+        ...this.#getExpectations(request.challenge, response.response.clientDataJSON),
         credential: {
           id: proof.credentialId,
           publicKey: new Uint8Array(Buffer.from(proof.publicKey, 'base64url')),
           counter,
         },
-        requireUserVerification: asked.isAlone,
+        requireUserVerification: request.isAlone,
       }),
     );
-    if (!verified) throw wrongCode();
+    if (!verified) throw wrongCodeError();
     return authenticationInfo.newCounter;
   }
 
   get #host(): string {
-    const { publicUrl } = this.#pages;
+    const { publicUrl } = this.#rules;
     return publicUrl === '' ? OWN_MACHINE : new URL(publicUrl).hostname;
   }
 
-  #expected(
+  #getExpectations(
     challenge: string,
     clientData: string,
   ): {
@@ -121,10 +121,10 @@ export class Passkeys {
     readonly expectedOrigin: string[];
     readonly expectedRPID: string;
   } {
-    const { publicUrl, allowedOrigins } = this.#pages;
+    const { publicUrl, allowedOrigins } = this.#rules;
     const named = [...(publicUrl === '' ? [] : [new URL(publicUrl).origin]), ...allowedOrigins];
     // Any port is allowed on the local machine.
-    const own = originIn(clientData);
+    const own = readOrigin(clientData);
     const isOwn = this.#host === OWN_MACHINE && new URL(own).hostname === OWN_MACHINE;
     return {
       expectedChallenge: challenge,
@@ -133,31 +133,31 @@ export class Passkeys {
     };
   }
 
-  #library(): Promise<Library> {
+  #loadLibrary(): Promise<Library> {
     this.#loading ??= import('@simplewebauthn/server');
     return this.#loading;
   }
 }
 
 /** Returns the ID of the passkey that produced this response. Throws CODE_WRONG. */
-export function credentialIn(answer: string): string {
-  return readAnswer<Authentication>(answer).id;
+export function readCredentialId(answer: string): string {
+  return parseResponse<Authentication>(answer).id;
 }
 
-function credentialsOf(known: readonly FactorRow[]): { id: string }[] {
+function toCredentials(known: readonly FactorRow[]): { id: string }[] {
   return known.flatMap(({ proof }) =>
     proof.kind === 'passkey' ? [{ id: proof.credentialId }] : [],
   );
 }
 
-interface Answer {
+interface CredentialResponse {
   readonly id: string;
   readonly response: { readonly clientDataJSON: string };
 }
 
-function readAnswer<T extends Answer>(text: string): T {
+function parseResponse<T extends CredentialResponse>(text: string): T {
   try {
-    const answer = JSON.parse(text) as Partial<Answer> | null;
+    const answer = JSON.parse(text) as Partial<CredentialResponse> | null;
     const isWhole =
       typeof answer?.id === 'string' && typeof answer.response?.clientDataJSON === 'string';
     // The library validates the rest.
@@ -169,7 +169,7 @@ function readAnswer<T extends Answer>(text: string): T {
   throw new ParleyError('BAD_FIELD', 'malformed passkey response', { field: 'passkey' });
 }
 
-function originIn(clientData: string): string {
+function readOrigin(clientData: string): string {
   try {
     const { origin } = JSON.parse(Buffer.from(clientData, 'base64url').toString()) as {
       origin?: unknown;
@@ -178,11 +178,11 @@ function originIn(clientData: string): string {
   } catch {
     // Falls through to the error below.
   }
-  throw wrongCode();
+  throw wrongCodeError();
 }
 
 /** The library throws on any verification failure. */
-async function judged<T>(work: () => Promise<T>): Promise<T> {
+async function runVerification<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (cause) {

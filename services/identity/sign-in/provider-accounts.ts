@@ -6,13 +6,13 @@ import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
 import { truncate } from '../../../core/texts.ts';
-import { inviteHash, newAccount, signupClosed } from '../accounts.ts';
+import { requireInviteHash, buildAccountRow, signupClosed } from '../accounts.ts';
 import type { SignupMode, UserRole } from '../contract.ts';
 import type { AccountRow, AccountStore, RoleStore } from '../ports.ts';
 import { checkName } from '../text-rules.ts';
-import { isEmail, isOfDomains } from './email.ts';
-import { wrongDomain } from './newcomers.ts';
-import type { ProviderPerson } from './provider.ts';
+import { isEmail, hasAllowedDomain } from './email.ts';
+import { wrongDomainError } from './newcomers.ts';
+import type { ProviderUser } from './provider.ts';
 import type { SignInStore } from './sign-in-store.ts';
 
 export interface ProviderRules {
@@ -29,14 +29,14 @@ export interface ProviderRules {
   readonly signupDomains: readonly string[];
 }
 
-interface ProviderAccountsParts {
+interface ProviderAccountsOptions {
   readonly accounts: AccountStore;
   readonly store: SignInStore;
   readonly roles: RoleStore;
   readonly clock: Clock;
   /** Called when a user's role changes. */
-  readonly onRole: (userId: UserId, role: UserRole) => void;
-  readonly onMade: (userId: UserId) => void;
+  readonly onRoleChanged: (userId: UserId, role: UserRole) => void;
+  readonly onCreated: (userId: UserId) => void;
   readonly revokeSessions: (userId: UserId) => Promise<void>;
   readonly onSessionsRevoked: (userId: UserId, cause: 'linked' | 'rejected') => void;
   readonly rules: ProviderRules;
@@ -49,51 +49,51 @@ const NAMES_MAX = 100;
 const NAME_CODE_POINTS_MAX = 100;
 
 export class ProviderAccounts {
-  readonly #parts: ProviderAccountsParts;
+  readonly #options: ProviderAccountsOptions;
 
-  constructor(parts: ProviderAccountsParts) {
-    this.#parts = parts;
+  constructor(options: ProviderAccountsOptions) {
+    this.#options = options;
   }
 
   /** Rejects with NOT_ADMITTED or SIGNUP_CLOSED. */
-  async accountOf(person: ProviderPerson, inviteCode: string): Promise<AccountRow> {
-    const rejection = this.#rejectionOf(person);
+  async resolveAccount(user: ProviderUser, inviteCode: string): Promise<AccountRow> {
+    const rejection = this.#findRejection(user);
     if (rejection !== undefined) throw rejection;
     const row =
-      (await this.#linked(person)) ??
-      (await this.#linkedNow(person)) ??
-      (await this.#made(person, inviteCode));
-    return this.#withRole(row, person);
+      (await this.#findLinked(user)) ??
+      (await this.#linkExisting(user)) ??
+      (await this.#createAccount(user, inviteCode));
+    return this.#syncRole(row, user);
   }
 
   /**
    * If the user is no longer admitted, revokes the linked account's sessions and the role granted by the provider.
    * Returns that account, or undefined if the user is admitted or has no account.
    */
-  async turnAway(person: ProviderPerson): Promise<UserId | undefined> {
+  async revokeIfRejected(user: ProviderUser): Promise<UserId | undefined> {
     // If the group list is unknown, this sign-in fails, but that does not prove that the user has lost access.
-    if (person.groups === undefined) return undefined;
-    const row = this.#rejectionOf(person) && (await this.#linked(person));
+    if (user.groups === undefined) return undefined;
+    const row = this.#findRejection(user) && (await this.#findLinked(user));
     if (row === undefined) return undefined;
-    await this.#parts.revokeSessions(row.userId);
-    this.#parts.onSessionsRevoked(row.userId, 'rejected');
-    return (await this.#withRole(row, { ...person, groups: [] })).userId;
+    await this.#options.revokeSessions(row.userId);
+    this.#options.onSessionsRevoked(row.userId, 'rejected');
+    return (await this.#syncRole(row, { ...user, groups: [] })).userId;
   }
 
-  async #withRole(row: AccountRow, { groups }: ProviderPerson): Promise<AccountRow> {
-    const { roles, clock, rules } = this.#parts;
+  async #syncRole(row: AccountRow, { groups }: ProviderUser): Promise<AccountRow> {
+    const { roles, clock, rules } = this.#options;
     const { oidcAdminGroup: group } = rules;
     if (groups === undefined) return row;
     const role = groups.includes(group) ? 'admin' : '';
     if (group === '' || role === row.role) return row;
     await roles.setRole(row.userId, role, clock.nowMs());
-    this.#parts.onRole(row.userId, role);
+    this.#options.onRoleChanged(row.userId, role);
     return { ...row, role };
   }
 
   /** Evaluated at every sign-in. Returns undefined if the user is admitted. */
-  #rejectionOf({ groups, hostedDomain }: ProviderPerson): ParleyError | undefined {
-    const { oidcRequiredGroup: group, signupDomains: domains } = this.#parts.rules;
+  #findRejection({ groups, hostedDomain }: ProviderUser): ParleyError | undefined {
+    const { oidcRequiredGroup: group, signupDomains: domains } = this.#options.rules;
     if (group !== '' && groups === undefined)
       return new ParleyError(
         'NOT_ADMITTED',
@@ -104,7 +104,8 @@ export class ProviderAccounts {
       return new ParleyError('NOT_ADMITTED', `only members of the group ${group} can sign in`, {
         group,
       });
-    if (hostedDomain === undefined || isOfDomains(`@${hostedDomain}`, domains)) return undefined;
+    if (hostedDomain === undefined || hasAllowedDomain(`@${hostedDomain}`, domains))
+      return undefined;
     return new ParleyError(
       'NOT_ADMITTED',
       `this account is not managed by ${domains.join(' or ')}: sign in with your work account`,
@@ -112,78 +113,78 @@ export class ProviderAccounts {
     );
   }
 
-  async #linked({ subject }: ProviderPerson): Promise<AccountRow | undefined> {
-    const userId = await this.#parts.store.findProviderAccount(subject);
-    return userId && this.#account(userId);
+  async #findLinked({ subject }: ProviderUser): Promise<AccountRow | undefined> {
+    const userId = await this.#options.store.findProviderAccount(subject);
+    return userId && this.#findAccount(userId);
   }
 
   /** The operator guarantees that users cannot choose this claim at the provider. */
-  async #linkedNow(person: ProviderPerson): Promise<AccountRow | undefined> {
-    const row = await this.#meant(person);
+  async #linkExisting(user: ProviderUser): Promise<AccountRow | undefined> {
+    const row = await this.#findByClaim(user);
     if (row?.kind !== 'person') return undefined;
-    const { store, revokeSessions, onSessionsRevoked } = this.#parts;
-    if (await store.hasProviderAccount(row.userId)) return this.#linked(person);
+    const { store, revokeSessions, onSessionsRevoked } = this.#options;
+    if (await store.hasProviderAccount(row.userId)) return this.#findLinked(user);
     // Existing sessions must not inherit the SSO user's role. They are revoked before linking, in case this process
     // dies right after the link is created, and again afterwards, in case a session was opened in between.
     await revokeSessions(row.userId);
-    if (!(await store.linkProviderAccount(person.subject, row.userId))) return this.#linked(person);
+    if (!(await store.linkProviderAccount(user.subject, row.userId))) return this.#findLinked(user);
     await revokeSessions(row.userId);
     onSessionsRevoked(row.userId, 'linked');
     return row;
   }
 
-  async #meant({
+  async #findByClaim({
     username,
     email,
     isEmailVerified,
-  }: ProviderPerson): Promise<AccountRow | undefined> {
-    const { rules, accounts, store } = this.#parts;
+  }: ProviderUser): Promise<AccountRow | undefined> {
+    const { rules, accounts, store } = this.#options;
     if (rules.oidcLink === 'username') {
-      const name = linkableUsername(username, rules.oidcUsernameDomain);
+      const name = toLinkableUsername(username, rules.oidcUsernameDomain);
       const row = name === '' ? undefined : await accounts.findByUsername(name);
       return row?.isUsernameChosen === true ? undefined : row;
     }
     if (rules.oidcLink !== 'email' || email === '' || !isEmailVerified) return undefined;
     // If two accounts share the address, the match is ambiguous.
-    const [userId, other] = await store.usersWithEmail(email, 2);
-    return userId === undefined || other !== undefined ? undefined : this.#account(userId);
+    const [userId, other] = await store.findUsersByEmail(email, 2);
+    return userId === undefined || other !== undefined ? undefined : this.#findAccount(userId);
   }
 
-  async #made(person: ProviderPerson, inviteCode: string): Promise<AccountRow> {
-    const { signup, signupDomains } = this.#parts.rules;
+  async #createAccount(user: ProviderUser, inviteCode: string): Promise<AccountRow> {
+    const { signup, signupDomains } = this.#options.rules;
     if (signup === 'closed') throw signupClosed();
-    const email = person.isEmailVerified ? person.email : '';
-    if (signupDomains.length > 0 && !isOfDomains(email, signupDomains))
-      throw wrongDomain(signupDomains);
-    const code = signup === 'invite' ? inviteHash(inviteCode) : undefined;
-    const { accounts, clock } = this.#parts;
-    const displayName = shortened(person.displayName);
-    const stem = usernameFrom(person);
+    const email = user.isEmailVerified ? user.email : '';
+    if (signupDomains.length > 0 && !hasAllowedDomain(email, signupDomains))
+      throw wrongDomainError(signupDomains);
+    const code = signup === 'invite' ? requireInviteHash(inviteCode) : undefined;
+    const { accounts, clock } = this.#options;
+    const displayName = sanitizeDisplayName(user.displayName);
+    const stem = deriveUsername(user);
     for (let number = 1; number <= NAMES_MAX; number++) {
-      const username = numbered(stem, number);
-      const row = newAccount({ username, displayName, passwordHash: '' }, clock.nowMs());
-      const outcome = await accounts.insertAccount(row, code, person.subject);
+      const username = appendNumber(stem, number);
+      const row = buildAccountRow({ username, displayName, passwordHash: '' }, clock.nowMs());
+      const outcome = await accounts.insertAccount(row, code, user.subject);
       if (outcome === 'made') {
-        this.#parts.onMade(row.userId);
-        if (isEmail(email)) await this.#parts.store.setEmail(row.userId, email);
+        this.#options.onCreated(row.userId);
+        if (isEmail(email)) await this.#options.store.setEmail(row.userId, email);
         return row;
       }
       // The same user may have signed in concurrently on another device.
-      const meanwhile = await this.#linked(person);
+      const meanwhile = await this.#findLinked(user);
       if (meanwhile !== undefined) return meanwhile;
-      if (outcome === 'no_code') inviteHash('');
+      if (outcome === 'no_code') requireInviteHash('');
     }
     throw new ParleyError('USERNAME_TAKEN', `the username ${stem} and all its variants are taken`);
   }
 
-  async #account(userId: UserId): Promise<AccountRow | undefined> {
-    const [row] = await this.#parts.accounts.findAccounts([userId]);
+  async #findAccount(userId: UserId): Promise<AccountRow | undefined> {
+    const [row] = await this.#options.accounts.findAccounts([userId]);
     return row;
   }
 }
 
 /** Returns '' if the claim is outside the domain, because `vera@other.example` and a plain `vera` are different users. */
-function linkableUsername(claim: string, domain: string): string {
+function toLinkableUsername(claim: string, domain: string): string {
   // Only ASCII is case-folded, because the Kelvin sign would otherwise become a k.
   const name = claim.trim().replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase());
   if (domain === '') return name;
@@ -192,8 +193,8 @@ function linkableUsername(claim: string, domain: string): string {
 }
 
 /** Derives a username from the user's name at the provider, using only the characters allowed in local usernames. */
-export function usernameFrom(person: ProviderPerson): string {
-  const { username, email, displayName } = person;
+export function deriveUsername(user: ProviderUser): string {
+  const { username, email, displayName } = user;
   const from = [username, email, displayName].map((text) =>
     text
       .replace(/@.*$/, '')
@@ -208,13 +209,13 @@ export function usernameFrom(person: ProviderPerson): string {
   return from.find(({ length }) => length >= USERNAME_MIN) ?? 'person';
 }
 
-function numbered(stem: string, number: number): string {
+function appendNumber(stem: string, number: number): string {
   const end = number === 1 ? '' : String(number);
   return stem.slice(0, USERNAME_MAX - end.length) + end;
 }
 
 /** An invalid display name must not block the sign-in. */
-function shortened(displayName: string): string {
+function sanitizeDisplayName(displayName: string): string {
   try {
     return checkName(truncate(displayName, NAME_CODE_POINTS_MAX), 'displayName');
   } catch {

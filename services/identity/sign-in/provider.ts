@@ -3,7 +3,7 @@ import type { UserId } from '../../../core/ids.ts';
 import type { ProviderSecrets } from './steps.ts';
 
 /** The provider's claims about the signed-in user. Omitted fields are ''. */
-export interface ProviderPerson {
+export interface ProviderUser {
   /** Identifies the provider and the user's account there. The provider never reassigns this identifier. */
   readonly subject: string;
   readonly username: string;
@@ -27,7 +27,7 @@ export interface ProviderFailure {
 }
 
 /** Syncs a signed-in user's groups with those at the provider. Completes within seconds and never rejects. */
-export type FollowGroups = (userId: UserId, groups: readonly string[]) => Promise<void>;
+export type SyncGroups = (userId: UserId, groups: readonly string[]) => Promise<void>;
 
 export interface Provider {
   /** Returns the URL to open. Rejects with BACKEND_UNAVAILABLE if the provider is unavailable. */
@@ -37,7 +37,7 @@ export interface Provider {
    * NOT_ADMITTED if the provider denied the sign-in, and with STEP_EXPIRED if the response has expired or does not
    * belong to this sign-in.
    */
-  person(returnedUrl: string, secrets: ProviderSecrets): Promise<ProviderPerson>;
+  person(returnedUrl: string, secrets: ProviderSecrets): Promise<ProviderUser>;
 }
 
 /** Google's issuer, and Microsoft's issuers for all tenants or for personal accounts. */

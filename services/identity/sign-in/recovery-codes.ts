@@ -8,7 +8,7 @@ const GROUP = 5;
 const GROUPS = 2;
 
 /** Each code has 50 random bits, for example `k7m2p-x9qrs`. */
-export function newRecoveryCodes(): readonly string[] {
+export function generateRecoveryCodes(): readonly string[] {
   const letter = (): string => LETTERS.charAt(randomInt(LETTERS.length));
   const group = (): string => Array.from({ length: GROUP }, letter).join('');
   const code = (): string => Array.from({ length: GROUPS }, group).join('-');
@@ -16,7 +16,7 @@ export function newRecoveryCodes(): readonly string[] {
 }
 
 /** Normalizes a code typed by the user. Returns undefined if the text cannot be a recovery code. */
-export function recoveryCodeIn(text: string): string | undefined {
+export function parseRecoveryCode(text: string): string | undefined {
   const letters = text.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
   if (letters.length !== GROUP * GROUPS) return undefined;
   return `${letters.slice(0, GROUP)}-${letters.slice(GROUP)}`;

@@ -4,21 +4,21 @@ import { beforeEach, describe, it } from 'mocha';
 import { Secret, TOTP } from 'otpauth';
 import { toParleyError } from '../../../core/errors.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
-import { newAccount } from '../accounts.ts';
+import { buildAccountRow } from '../accounts.ts';
 import { LoginThrottle } from '../login-throttle.ts';
 import type { FactorRow, FactorStore } from './factor-store.ts';
 import type { Passkeys } from './passkeys.ts';
-import { SecondFactors } from './second-factors.ts';
+import { TwoFactorService } from './second-factors.ts';
 import type { FactorStep, Step, Steps } from './steps.ts';
 
 const FAILURES_MAX = 5;
 
 describe('2FA against an attacker who knows the password', () => {
-  const account = newAccount({ username: 'ann', displayName: '', passwordHash: 'hash' }, 1);
+  const account = buildAccountRow({ username: 'ann', displayName: '', passwordHash: 'hash' }, 1);
   let time: VirtualTime;
   let rows: FactorRow[];
   let begun: Step[];
-  let factors: SecondFactors;
+  let factors: TwoFactorService;
 
   beforeEach(() => {
     time = new VirtualTime();
@@ -34,7 +34,7 @@ describe('2FA against an attacker who knows the password', () => {
     const steps: Partial<Steps> = {
       begin: (step) => Promise.resolve(`ticket ${begun.push(step)}`),
     };
-    factors = new SecondFactors({
+    factors = new TwoFactorService({
       store: store as FactorStore,
       steps: steps as Steps,
       passkeys: {} as Passkeys,
@@ -49,7 +49,7 @@ describe('2FA against an attacker who knows the password', () => {
   });
 
   async function step(): Promise<FactorStep> {
-    await assert.rejects(factors.demand(account), { reason: 'SECOND_FACTOR_REQUIRED' });
+    await assert.rejects(factors.enforce(account), { reason: 'SECOND_FACTOR_REQUIRED' });
     const last = begun.at(-1);
     return last?.is === 'factor' ? last : assert.fail('no step');
   }
@@ -58,7 +58,7 @@ describe('2FA against an attacker who knows the password', () => {
     new TOTP({ secret: Secret.fromBase32(secret) }).generate({ timestamp: time.nowMs() });
 
   const prove = (given: FactorStep, code: string): Promise<string> =>
-    factors.prove(given, account, { code, passkey: '' }).then(
+    factors.verify(given, account, { code, passkey: '' }).then(
       () => 'in',
       (error: unknown) => toParleyError(error).reason,
     );

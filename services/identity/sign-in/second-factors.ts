@@ -10,18 +10,18 @@ import type { Caller, Origin } from '../contract.ts';
 import type { LoginThrottle } from '../login-throttle.ts';
 import type { AccountRow } from '../ports.ts';
 import { checkName } from '../text-rules.ts';
-import { digitsIn, wrongCode } from './codes.ts';
+import { normalizeCode, wrongCodeError } from './codes.ts';
 import type { FactorRow, FactorStore } from './factor-store.ts';
-import { credentialIn, type Passkeys } from './passkeys.ts';
-import { newRecoveryCodes, recoveryCodeIn } from './recovery-codes.ts';
+import { readCredentialId, type Passkeys } from './passkeys.ts';
+import { generateRecoveryCodes, parseRecoveryCode } from './recovery-codes.ts';
 import type { FactorStep, NewFactorStep, Steps } from './steps.ts';
-import { newTotp, totpCounter, type NewTotp } from './totp.ts';
+import { generateTotp, findTotpCounter, type NewTotp } from './totp.ts';
 
 export interface FactorRules {
   readonly secondFactor: 'optional' | 'required';
 }
 
-interface SecondFactorsParts {
+interface TwoFactorOptions {
   readonly store: FactorStore;
   readonly steps: Steps;
   readonly passkeys: Passkeys;
@@ -33,7 +33,7 @@ interface SecondFactorsParts {
 }
 
 /** The user's response to a 2FA prompt. One of the two fields is ''. */
-export interface FactorAnswer {
+export interface FactorResponse {
   readonly code: string;
   readonly passkey: string;
 }
@@ -45,7 +45,7 @@ export interface NewFactor extends Partial<NewTotp> {
   readonly options?: string;
 }
 
-export interface AddFactorRequest extends FactorAnswer {
+export interface AddFactorRequest extends FactorResponse {
   readonly ticket: string;
   readonly name: string;
 }
@@ -54,39 +54,44 @@ const FACTORS_MAX = 10;
 /** Failed attempts are counted per account, regardless of origin, because an attacker at this step already knows the password. */
 const ANYWHERE: Origin = { address: 'second factor' };
 
-export class SecondFactors {
-  readonly #parts: SecondFactorsParts;
+export class TwoFactorService {
+  readonly #options: TwoFactorOptions;
 
-  constructor(parts: SecondFactorsParts) {
-    this.#parts = parts;
+  constructor(options: TwoFactorOptions) {
+    this.#options = options;
   }
 
   /** Called after the password is verified. Rejects with SECOND_FACTOR_REQUIRED if the account has or requires 2FA. */
-  async demand(row: AccountRow): Promise<void> {
-    const { store, passkeys, rules } = this.#parts;
+  async enforce(row: AccountRow): Promise<void> {
+    const { store, passkeys, rules } = this.#options;
     const factors = await store.listFactors(row.userId);
     if (factors.length === 0) {
-      if (rules.secondFactor === 'required' && row.kind === 'person') throw await this.#setUp(row);
+      if (rules.secondFactor === 'required' && row.kind === 'person')
+        throw await this.#beginEnrollment(row);
       return;
     }
     const keys = factors.filter(({ proof }) => proof.kind === 'passkey');
-    const asked = keys.length === 0 ? undefined : await passkeys.ask(keys);
-    const ticket = await this.#step(row, { challenge: asked?.challenge ?? '', setup: '' });
+    const passkeyChallenge =
+      keys.length === 0 ? undefined : await passkeys.beginAuthentication(keys);
+    const ticket = await this.#beginStep(row, {
+      challenge: passkeyChallenge?.challenge ?? '',
+      setup: '',
+    });
     throw new ParleyError(
       'SECOND_FACTOR_REQUIRED',
       'the password is correct: continue with two-factor authentication',
       {
         ticket,
         factors: [...new Set(factors.map(({ proof }) => proof.kind))].join(' '),
-        ...(asked === undefined ? {} : { passkey: asked.options }),
+        ...(passkeyChallenge === undefined ? {} : { passkey: passkeyChallenge.options }),
       },
     );
   }
 
   /** The factor is enrolled at the first sign-in that requires one. */
-  async #setUp(row: AccountRow): Promise<ParleyError> {
-    const { secret, uri } = newTotp(row.username, this.#parts.host);
-    const ticket = await this.#step(row, { challenge: '', setup: secret });
+  async #beginEnrollment(row: AccountRow): Promise<ParleyError> {
+    const { secret, uri } = generateTotp(row.username, this.#options.host);
+    const ticket = await this.#beginStep(row, { challenge: '', setup: secret });
     return new ParleyError(
       'SECOND_FACTOR_REQUIRED',
       'this server requires two-factor authentication: set up an authenticator app and continue with its code',
@@ -94,19 +99,23 @@ export class SecondFactors {
     );
   }
 
-  #step(
+  #beginStep(
     { userId, passwordHash }: AccountRow,
     rest: Pick<FactorStep, 'challenge' | 'setup'>,
   ): Promise<string> {
-    return this.#parts.steps.begin({ is: 'factor', userId, passwordHash, ...rest });
+    return this.#options.steps.begin({ is: 'factor', userId, passwordHash, ...rest });
   }
 
   /** Returns new recovery codes if this was the first factor. Rejects with CODE_WRONG or RATE_LIMITED. */
-  async prove(step: FactorStep, row: AccountRow, answer: FactorAnswer): Promise<readonly string[]> {
-    const { throttle } = this.#parts;
+  async verify(
+    step: FactorStep,
+    row: AccountRow,
+    answer: FactorResponse,
+  ): Promise<readonly string[]> {
+    const { throttle } = this.#options;
     throttle.check(row.userId, ANYWHERE);
     try {
-      if (step.setup !== '') return await this.#keepFirst(step, answer.code);
+      if (step.setup !== '') return await this.#enrollFirst(step, answer.code);
       await (answer.passkey === ''
         ? this.#checkCode(step, answer.code)
         : this.#checkPasskey(step, answer.passkey));
@@ -115,38 +124,38 @@ export class SecondFactors {
       return [];
     } catch (error) {
       if (error instanceof ParleyError && error.reason === 'CODE_WRONG')
-        throttle.failed(row.userId, ANYWHERE);
+        throttle.recordFailure(row.userId, ANYWHERE);
       throw error;
     }
   }
 
   async #checkCode({ userId }: FactorStep, text: string): Promise<void> {
-    const { store, clock } = this.#parts;
+    const { store, clock } = this.#options;
     const nowMs = clock.nowMs();
-    const isCode = /^\d{6}$/.test(digitsIn(text));
+    const isCode = /^\d{6}$/.test(normalizeCode(text));
     for (const { factorId, proof } of isCode ? await store.listFactors(userId) : []) {
       if (proof.kind !== 'totp') continue;
-      const counter = totpCounter(proof.secret, text, nowMs);
+      const counter = findTotpCounter(proof.secret, text, nowMs);
       // Each code works only once, in case someone else saw it.
       if (counter !== undefined && (await store.useFactor(factorId, counter, nowMs))) return;
     }
-    const recovery = recoveryCodeIn(text);
-    if (recovery === undefined || !(await store.takeRecoveryCode(userId, recovery)))
-      throw wrongCode();
+    const recovery = parseRecoveryCode(text);
+    if (recovery === undefined || !(await store.consumeRecoveryCode(userId, recovery)))
+      throw wrongCodeError();
   }
 
   async #checkPasskey({ userId, challenge }: FactorStep, answer: string): Promise<void> {
-    const row = await this.#parts.store.findPasskey(credentialIn(answer));
-    if (row?.userId !== userId) throw wrongCode();
-    await this.#use(row, answer, { challenge, isAlone: false });
-    if (row.needsPassword === true) await this.#parts.store.confirmPasskey(row.factorId);
+    const row = await this.#options.store.findPasskey(readCredentialId(answer));
+    if (row?.userId !== userId) throw wrongCodeError();
+    await this.#usePasskey(row, answer, { challenge, isAlone: false });
+    if (row.needsPassword === true) await this.#options.store.confirmPasskey(row.factorId);
   }
 
   /** Identifies the owner of the passkey in a passwordless sign-in. Rejects with CODE_WRONG or STEP_UP_REQUIRED. */
-  async ownerOf(answer: string, challenge: string): Promise<FactorRow> {
-    const row = await this.#parts.store.findPasskey(credentialIn(answer));
-    if (row === undefined) throw wrongCode();
-    await this.#use(row, answer, { challenge, isAlone: true });
+  async identifyPasskey(answer: string, challenge: string): Promise<FactorRow> {
+    const row = await this.#options.store.findPasskey(readCredentialId(answer));
+    if (row === undefined) throw wrongCodeError();
+    await this.#usePasskey(row, answer, { challenge, isAlone: true });
     if (row.needsPassword === true)
       throw new ParleyError(
         'STEP_UP_REQUIRED',
@@ -155,32 +164,32 @@ export class SecondFactors {
     return row;
   }
 
-  async #use(
+  async #usePasskey(
     row: FactorRow,
     answer: string,
-    asked: { readonly challenge: string; readonly isAlone: boolean },
+    passkeyChallenge: { readonly challenge: string; readonly isAlone: boolean },
   ): Promise<void> {
-    const { passkeys, store, clock } = this.#parts;
-    const counter = await passkeys.check(answer, asked, row);
+    const { passkeys, store, clock } = this.#options;
+    const counter = await passkeys.verifyAuthentication(answer, passkeyChallenge, row);
     // A counter that does not increase means that the passkey was cloned.
-    if (!(await store.useFactor(row.factorId, counter, clock.nowMs()))) throw wrongCode();
+    if (!(await store.useFactor(row.factorId, counter, clock.nowMs()))) throw wrongCodeError();
   }
 
-  async #keepFirst({ userId, setup }: FactorStep, code: string): Promise<readonly string[]> {
+  async #enrollFirst({ userId, setup }: FactorStep, code: string): Promise<readonly string[]> {
     // Someone who knows only the password may have started this step before the owner set up a factor.
-    if ((await this.#parts.store.listFactors(userId)).length > 0)
+    if ((await this.#options.store.listFactors(userId)).length > 0)
       throw new ParleyError(
         'STEP_EXPIRED',
         'two-factor authentication was set up in the meantime: sign in again',
       );
-    const counter = totpCounter(setup, code, this.#parts.clock.nowMs());
-    if (counter === undefined) throw wrongCode();
-    return this.#keep({ userId, name: '', proof: { kind: 'totp', secret: setup }, counter });
+    const counter = findTotpCounter(setup, code, this.#options.clock.nowMs());
+    if (counter === undefined) throw wrongCodeError();
+    return this.#saveFactor({ userId, name: '', proof: { kind: 'totp', secret: setup }, counter });
   }
 
   /** The user must already have proved ownership of the account. Rejects with BAD_FIELD or QUOTA_EXCEEDED. */
   async begin(row: AccountRow, kind: string): Promise<NewFactor> {
-    const { store, steps, passkeys, host } = this.#parts;
+    const { store, steps, passkeys, host } = this.#options;
     if (kind !== 'totp' && kind !== 'passkey')
       throw new ParleyError('BAD_FIELD', 'kind must be totp or passkey', { field: 'kind' });
     if (row.passwordHash === '')
@@ -196,13 +205,13 @@ export class SecondFactors {
         `an account can have at most ${FACTORS_MAX} two-factor methods`,
       );
     if (kind === 'totp') {
-      const totp = newTotp(row.username, host);
+      const totp = generateTotp(row.username, host);
       return {
         ...totp,
         ticket: await steps.begin({ is: 'new-factor', userId, kind, secret: totp.secret }),
       };
     }
-    const { challenge, options } = await passkeys.askNew(row, known);
+    const { challenge, options } = await passkeys.beginRegistration(row, known);
     return {
       options,
       ticket: await steps.begin({ is: 'new-factor', userId, kind, secret: challenge }),
@@ -211,31 +220,31 @@ export class SecondFactors {
 
   /** Returns recovery codes if this is the first factor. */
   async add(caller: Caller, request: AddFactorRequest): Promise<readonly string[]> {
-    const { steps } = this.#parts;
+    const { steps } = this.#options;
     const name = checkName(request.name, 'name');
-    const step = await steps.try(request.ticket, ['new-factor']);
+    const step = await steps.attempt(request.ticket, ['new-factor']);
     if (step.userId !== caller.userId)
       throw new ParleyError('STEP_EXPIRED', 'this setup was started by another account');
-    const made = await this.#made(step, request);
-    await steps.done(request.ticket);
-    return this.#keep({ ...made, userId: caller.userId, name });
+    const made = await this.#verifyNewFactor(step, request);
+    await steps.complete(request.ticket);
+    return this.#saveFactor({ ...made, userId: caller.userId, name });
   }
 
-  async #made(
+  async #verifyNewFactor(
     { kind, secret }: NewFactorStep,
-    { code, passkey }: FactorAnswer,
+    { code, passkey }: FactorResponse,
   ): Promise<Pick<FactorRow, 'proof' | 'counter'>> {
-    const { passkeys, clock } = this.#parts;
-    if (kind === 'passkey') return passkeys.take(passkey, secret);
-    const counter = totpCounter(secret, code, clock.nowMs());
-    if (counter === undefined) throw wrongCode();
+    const { passkeys, clock } = this.#options;
+    if (kind === 'passkey') return passkeys.verifyRegistration(passkey, secret);
+    const counter = findTotpCounter(secret, code, clock.nowMs());
+    if (counter === undefined) throw wrongCodeError();
     return { proof: { kind, secret }, counter };
   }
 
-  async #keep(
+  async #saveFactor(
     factor: Pick<FactorRow, 'userId' | 'name' | 'proof' | 'counter'>,
   ): Promise<readonly string[]> {
-    const { store, clock } = this.#parts;
+    const { store, clock } = this.#options;
     const { userId } = factor;
     const createTimeMs = clock.nowMs();
     const row = { ...factor, factorId: randomUUID(), createTimeMs, useTimeMs: undefined };
@@ -246,14 +255,14 @@ export class SecondFactors {
 
   /** Replaces all previous recovery codes. */
   async newCodes(userId: Caller['userId']): Promise<readonly string[]> {
-    const codes = newRecoveryCodes();
-    await this.#parts.store.setRecoveryCodes(userId, codes);
+    const codes = generateRecoveryCodes();
+    await this.#options.store.setRecoveryCodes(userId, codes);
     return codes;
   }
 
   /** Removing the last factor also removes the recovery codes. */
   async remove(userId: Caller['userId'], factorId: string): Promise<void> {
-    const { store } = this.#parts;
+    const { store } = this.#options;
     await store.removeFactor(userId, factorId);
     if ((await store.listFactors(userId)).length === 0) await store.setRecoveryCodes(userId, []);
   }

@@ -2,15 +2,15 @@
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
-import { newSignupCode } from '../accounts.ts';
+import { createSignupCode } from '../accounts.ts';
 import type { AccountStore } from '../ports.ts';
 import { checkEmail, type Mailer } from './email.ts';
-import { textsIn } from './email-texts.ts';
+import { getEmailTemplates } from './email-texts.ts';
 import type { FactorKind, FactorStore } from './factor-store.ts';
-import { signupLink } from './pages.ts';
+import { buildSignupLink } from './pages.ts';
 import type { SignInStore } from './sign-in-store.ts';
 
-interface SignInOfficeParts {
+interface SignInAdminOptions {
   readonly store: SignInStore;
   readonly accounts: AccountStore;
   readonly factors: FactorStore;
@@ -20,7 +20,7 @@ interface SignInOfficeParts {
 }
 
 /** A user's sign-in methods. */
-export interface WaysOfUser {
+export interface UserSignInMethods {
   /** Empty if the account has no email address. */
   readonly email: string;
   readonly hasPassword: boolean;
@@ -38,15 +38,15 @@ export interface MailedInvite {
 /** The maximum number of invites per call. It is limited because the call waits for the mail server. */
 const INVITES_MAX = 50;
 
-export class SignInOffice {
-  readonly #parts: SignInOfficeParts;
+export class SignInAdminService {
+  readonly #options: SignInAdminOptions;
 
-  constructor(parts: SignInOfficeParts) {
-    this.#parts = parts;
+  constructor(options: SignInAdminOptions) {
+    this.#options = options;
   }
 
-  async waysOf(userId: UserId): Promise<WaysOfUser> {
-    const { store, accounts, factors } = this.#parts;
+  async getMethods(userId: UserId): Promise<UserSignInMethods> {
+    const { store, accounts, factors } = this.#options;
     const [row] = await accounts.findAccounts([userId]);
     return {
       email: (await store.findEmail(userId)) ?? '',
@@ -58,7 +58,7 @@ export class SignInOffice {
 
   /** Returns the number of factors removed. */
   async removeFactors(userId: UserId): Promise<number> {
-    const { factors } = this.#parts;
+    const { factors } = this.#options;
     const known = await factors.listFactors(userId);
     for (const { factorId } of known) await factors.removeFactor(userId, factorId);
     await factors.setRecoveryCodes(userId, []);
@@ -67,12 +67,12 @@ export class SignInOffice {
 
   /** Returns false if the account had no single sign-on link. */
   unlink(userId: UserId): Promise<boolean> {
-    return this.#parts.store.unlinkProviderAccounts(userId);
+    return this.#options.store.unlinkProviderAccounts(userId);
   }
 
   /** Sends each address a sign-up link that is valid for one account. */
   async mailInvites(emails: readonly string[], language: string): Promise<readonly MailedInvite[]> {
-    const { mailer, publicUrl } = this.#parts;
+    const { mailer, publicUrl } = this.#options;
     if (mailer === undefined)
       throw new ParleyError('FEATURE_DISABLED', 'email is not configured: set PARLEY_SMTP_URL');
     if (emails.length === 0 || emails.length > INVITES_MAX)
@@ -84,16 +84,16 @@ export class SignInOffice {
     const host = new URL(publicUrl).host;
     const mailed: MailedInvite[] = [];
     for (const email of addresses) {
-      const { accounts, clock } = this.#parts;
-      const code = await newSignupCode(accounts, clock, 1);
-      const url = signupLink(code, publicUrl);
-      const trouble = await mailer
-        .send({ to: email, ...textsIn(language).invitation(url, host) })
+      const { accounts, clock } = this.#options;
+      const code = await createSignupCode(accounts, clock, 1);
+      const url = buildSignupLink(code, publicUrl);
+      const problem = await mailer
+        .send({ to: email, ...getEmailTemplates(language).invitation(url, host) })
         .then(
           () => '',
           (error: unknown) => toParleyError(error).message,
         );
-      mailed.push({ email, trouble });
+      mailed.push({ email, trouble: problem });
     }
     return mailed;
   }

@@ -9,7 +9,7 @@ export interface StepStore {
   /** Counts an attempt. Returns undefined if the step does not exist, has expired or has reached `triesMax`. */
   tryStep(ticketHash: Uint8Array, triesMax: number, timeMs: number): Promise<object | undefined>;
   /** If several callers complete a step concurrently, this returns true for only one of them. */
-  takeStep(ticketHash: Uint8Array): Promise<boolean>;
+  consumeStep(ticketHash: Uint8Array): Promise<boolean>;
   /** Deletes steps that expired before the given time. */
   pruneSteps(timeMs: number): Promise<void>;
 }
@@ -27,5 +27,5 @@ export interface SignInStore extends StepStore {
   /** Passing undefined removes the account's address. */
   setEmail(userId: UserId, email: string | undefined): Promise<void>;
   /** Several accounts can share an address. */
-  usersWithEmail(email: string, limit: number): Promise<readonly UserId[]>;
+  findUsersByEmail(email: string, limit: number): Promise<readonly UserId[]>;
 }

@@ -1,26 +1,26 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
-import type { Act } from '../../audit/contract.ts';
-import { AccountActs } from '../account-acts.ts';
-import { newAccount, type Accounts } from '../accounts.ts';
+import type { AuditEvent } from '../../audit/contract.ts';
+import { AccountAudit } from '../account-acts.ts';
+import { buildAccountRow, type Accounts } from '../accounts.ts';
 import type { Caller } from '../contract.ts';
 import type { IdentityStores } from '../ports.ts';
-import { wrongCode } from './codes.ts';
+import { wrongCodeError } from './codes.ts';
 import type { Email } from './email.ts';
-import type { SecondFactors } from './second-factors.ts';
+import type { TwoFactorService } from './second-factors.ts';
 import { SignIn } from './sign-in.ts';
 import type { Steps } from './steps.ts';
 
 describe('adding a 2FA method', () => {
   it('notifies the account’s email address', async () => {
-    const row = newAccount({ username: 'ann', displayName: '', passwordHash: 'hash' }, 1);
+    const row = buildAccountRow({ username: 'ann', displayName: '', passwordHash: 'hash' }, 1);
     const sent: Email[] = [];
     const tasks: Promise<void>[] = [];
     const signIn = new SignIn({
       stores: { signIn: { findEmail: async () => 'ann@example.org' } },
-      acts: { changedSignIn: () => undefined },
-      accounts: { account: async () => row },
+      acts: { recordSignInChange: () => undefined },
+      accounts: { getAccount: async () => row },
       factors: { add: async () => [] },
       codes: { isOffered: true, deliver: async (email: Email) => void sent.push(email) },
       background: (_name: string, work: () => Promise<void>) => void tasks.push(work()),
@@ -39,22 +39,22 @@ describe('adding a 2FA method', () => {
 
 describe('sign-in steps', () => {
   it('log wrong 2FA guesses after a correct password under the account', async () => {
-    const row = newAccount({ username: 'ann', displayName: '', passwordHash: 'hash' }, 1);
-    const noted: Act[] = [];
+    const row = buildAccountRow({ username: 'ann', displayName: '', passwordHash: 'hash' }, 1);
+    const noted: AuditEvent[] = [];
     const clock = new VirtualTime();
     const stores = {} as IdentityStores;
-    const audit = { note: (act: Act) => void noted.push(act) };
+    const audit = { enqueue: (act: AuditEvent) => void noted.push(act) };
     const signIn = new SignIn({
       stores,
       clock,
-      acts: new AccountActs({ audit, accounts: stores.accounts, clock }),
-      accounts: { account: () => Promise.resolve(row) } as Partial<Accounts> as Accounts,
+      acts: new AccountAudit({ audit, accounts: stores.accounts, clock }),
+      accounts: { getAccount: () => Promise.resolve(row) } as Partial<Accounts> as Accounts,
       steps: {
-        try: () => Promise.resolve({ is: 'factor', userId: row.userId, passwordHash: 'hash' }),
+        attempt: () => Promise.resolve({ is: 'factor', userId: row.userId, passwordHash: 'hash' }),
       } as unknown as Steps,
       factors: {
-        prove: () => Promise.reject(wrongCode()),
-      } as Partial<SecondFactors> as SecondFactors,
+        verify: () => Promise.reject(wrongCodeError()),
+      } as Partial<TwoFactorService> as TwoFactorService,
       rules: {},
     } as unknown as ConstructorParameters<typeof SignIn>[0]);
     const request = { ticket: 'ticket', returnedUrl: '', inviteCode: '', code: '1', passkey: '' };

@@ -24,7 +24,7 @@ export interface ProviderSecrets {
 }
 
 /** An account that is created once the emailed code is confirmed. */
-export interface NewcomerStep {
+export interface SignupStep {
   readonly is: 'newcomer';
   readonly account: Pick<AccountRow, 'username' | 'displayName' | 'passwordHash'>;
   readonly inviteCode: string;
@@ -42,7 +42,7 @@ interface EmailStep {
 }
 
 /** A password reset link. It is valid only while the password and the email address are unchanged. */
-export interface ForgottenStep {
+export interface PasswordResetStep {
   readonly is: 'forgotten';
   readonly userId: UserId;
   readonly email: string;
@@ -77,9 +77,9 @@ export interface PasskeyStep {
 
 export type Step =
   | ProviderStep
-  | NewcomerStep
+  | SignupStep
   | EmailStep
-  | ForgottenStep
+  | PasswordResetStep
   | FactorStep
   | NewFactorStep
   | PasskeyStep;
@@ -101,24 +101,26 @@ export class Steps {
   /** Returns the ticket. */
   async begin(step: Step, ttlMs: number = STEP_MS): Promise<string> {
     const ticket = randomBytes(TICKET_BYTES).toString('base64url');
-    await this.#store.insertStep(hashOf(ticket), step, this.#clock.nowMs() + ttlMs);
+    await this.#store.insertStep(hashTicket(ticket), step, this.#clock.nowMs() + ttlMs);
     return ticket;
   }
 
   /** Counts an attempt. Rejects with STEP_EXPIRED if the ticket is not for a step of one of these kinds. */
-  async try<K extends Step['is']>(
+  async attempt<K extends Step['is']>(
     ticket: string,
     kinds: readonly K[],
   ): Promise<Extract<Step, { is: K }>> {
     const nowMs = this.#clock.nowMs();
-    const found = (await this.#store.tryStep(hashOf(ticket), TRIES_MAX, nowMs)) as Step | undefined;
+    const found = (await this.#store.tryStep(hashTicket(ticket), TRIES_MAX, nowMs)) as
+      | Step
+      | undefined;
     if (found !== undefined && isOneOf(found, kinds)) return found;
-    throw expired();
+    throw expiredError();
   }
 
   /** Call this after all checks pass and before any side effects. Every call after the first rejects with STEP_EXPIRED. */
-  async done(ticket: string): Promise<void> {
-    if (!(await this.#store.takeStep(hashOf(ticket)))) throw expired();
+  async complete(ticket: string): Promise<void> {
+    if (!(await this.#store.consumeStep(hashTicket(ticket)))) throw expiredError();
   }
 
   maintain(): Promise<void> {
@@ -133,11 +135,11 @@ function isOneOf<K extends Step['is']>(
   return (kinds as readonly string[]).includes(step.is);
 }
 
-function hashOf(ticket: string): Uint8Array {
+function hashTicket(ticket: string): Uint8Array {
   return createHash('sha256').update('parley.sign-in.v1\0').update(ticket).digest();
 }
 
-function expired(): ParleyError {
+function expiredError(): ParleyError {
   return new ParleyError(
     'STEP_EXPIRED',
     'this step has expired, had too many attempts or is already complete: start the sign-in again',

@@ -6,27 +6,27 @@ import { BoundedMap } from '../../../core/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 
-export interface TallyRule {
+export interface WindowLimit {
   readonly max: number;
   readonly windowMs: number;
   /** The noun for the `too many …` error message. */
   readonly what: string;
 }
 
-interface Count {
+interface Counter {
   count: number;
   readonly endMs: number;
 }
 
 const KEYS_MAX = 50_000;
 
-export class Tally {
+export class WindowLimiter {
   readonly #clock: Clock;
-  readonly #rule: TallyRule;
+  readonly #rule: WindowLimit;
   /** Ordered by window end time. */
-  readonly #counts = new BoundedMap<string, Count>(KEYS_MAX);
+  readonly #counts = new BoundedMap<string, Counter>(KEYS_MAX);
 
-  constructor(clock: Clock, rule: TallyRule) {
+  constructor(clock: Clock, rule: WindowLimit) {
     this.#clock = clock;
     this.#rule = rule;
   }
@@ -36,14 +36,14 @@ export class Tally {
     const nowMs = this.#clock.monotonicMs();
     const known = this.#counts.get(key);
     if (known !== undefined && known.endMs > nowMs) {
-      if (known.count >= this.#rule.max) throw this.#refusal(known.endMs - nowMs);
+      if (known.count >= this.#rule.max) throw this.#createError(known.endMs - nowMs);
       known.count++;
       return;
     }
     this.#counts.set(key, { count: 1, endMs: nowMs + this.#rule.windowMs });
   }
 
-  #refusal(restMs: number): ParleyError {
+  #createError(restMs: number): ParleyError {
     const retryAfterMs = Math.ceil(restMs);
     return new ParleyError('RATE_LIMITED', `too many ${this.#rule.what}`, {}, { retryAfterMs });
   }

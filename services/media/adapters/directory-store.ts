@@ -1,6 +1,6 @@
 /**
  * Stores files in a directory, encrypted at rest, with one disk file per part (part-file.ts). Clients access them
- * through signed URLs on the gateway, which serves them with `take` and `give`. The files are in a folder named after
+ * through signed URLs on the gateway, which serves them with `storePart` and `readRange`. The files are in a folder named after
  * the last two characters of the key:
  *
  * - <key>.<part>: a part of a completed file
@@ -10,19 +10,19 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, open, readdir, rename, rm, unlink, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { codeOf, ParleyError } from '../../../core/errors.ts';
+import { getErrorCode, ParleyError } from '../../../core/errors.ts';
 import {
   PART_BYTES,
-  partCountOf,
+  countParts,
   type ByteRange,
-  type FileName,
+  type FileRef,
   type FileStore,
   type Part,
   type PartLink,
-  type ShownAs,
+  type ServeOptions,
 } from '../ports.ts';
 import type { SignedLinks } from '../signed-links.ts';
-import { readHead, readPart, writePart } from './part-file.ts';
+import { readPartInfo, readPart, writePart } from './part-file.ts';
 
 /** The path at which the gateway serves the signed URLs. */
 export const FILES_PATH = '/v1/files';
@@ -47,9 +47,9 @@ export class DirectoryStore implements FileStore {
   }
 
   async begin(key: string): Promise<string> {
-    const path = this.#uploadPathOf(key, 0);
+    const path = this.#getUploadPath(key, 0);
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    await closing(await open(path, 'w', 0o600).catch(refused), Promise.resolve());
+    await closeAfter(await open(path, 'w', 0o600).catch(throwStorageError), Promise.resolve());
     return '';
   }
 
@@ -57,7 +57,7 @@ export class DirectoryStore implements FileStore {
     return true;
   }
 
-  partLink({ key }: FileName, part: Part, expiresMs: number): Promise<PartLink> {
+  createPartLink({ key }: FileRef, part: Part, expiresMs: number): Promise<PartLink> {
     const url = this.#links.sign({
       method: 'PUT',
       path: `${FILES_PATH}/${key}/${part.number}`,
@@ -70,33 +70,33 @@ export class DirectoryStore implements FileStore {
     return Promise.resolve({ url, headers: {} });
   }
 
-  link({ key, sizeBytes }: FileName, shown: ShownAs): Promise<string> {
+  createLink({ key, sizeBytes }: FileRef, shown: ServeOptions): Promise<string> {
     const { mimeType: type, name, isInline, expiresMs } = shown;
     const query = { size: String(sizeBytes), type, name, show: isInline ? 'inline' : 'attachment' };
     const path = `${FILES_PATH}/${key}`;
     return Promise.resolve(this.#links.sign({ method: 'GET', path, expiresMs, query }));
   }
 
-  put(file: FileName, part: Part, bytes: Uint8Array): Promise<void> {
-    return this.take(file.key, part, [bytes]);
+  put(file: FileRef, part: Part, bytes: Uint8Array): Promise<void> {
+    return this.storePart(file.key, part, [bytes]);
   }
 
   /** Stores a part. The part is durable once this resolves. On failure, nothing is stored. */
-  async take(
+  async storePart(
     key: string,
     part: Part,
     body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   ): Promise<void> {
-    const path = this.#uploadPathOf(key, part.number);
-    await this.#mustBeOpen(key);
+    const path = this.#getUploadPath(key, part.number);
+    await this.#requireOpenUpload(key);
     const unfinished = `${path}.${randomBytes(6).toString('hex')}`;
-    const file = await open(unfinished, 'wx', 0o600).catch(refused);
+    const file = await open(unfinished, 'wx', 0o600).catch(throwStorageError);
     try {
-      await writePart(file, this.#secret, part, chunksOf(body)).catch(refused);
+      await writePart(file, this.#secret, part, toAsyncIterable(body)).catch(throwStorageError);
       await file.close();
       await rename(unfinished, path);
       // The upload may have been removed in the meantime, along with the parts that existed at that point.
-      await this.#mustBeOpen(key).catch(async (error: unknown) => {
+      await this.#requireOpenUpload(key).catch(async (error: unknown) => {
         await rm(path, { force: true });
         throw error;
       });
@@ -108,40 +108,42 @@ export class DirectoryStore implements FileStore {
     await syncDirectory(dirname(path));
   }
 
-  async received({ key, sizeBytes }: FileName): Promise<readonly Part[]> {
+  async listParts({ key, sizeBytes }: FileRef): Promise<readonly Part[]> {
     const parts: Part[] = [];
-    for (let number = 1; number <= partCountOf(sizeBytes); number++) {
-      const upload = await opened(this.#uploadPathOf(key, number));
-      const file = upload ?? (await opened(this.#pathOf(key, number)));
+    for (let number = 1; number <= countParts(sizeBytes); number++) {
+      const upload = await openIfExists(this.#getUploadPath(key, number));
+      const file = upload ?? (await openIfExists(this.#getPath(key, number)));
       if (file === undefined) continue;
-      const head = await closing(file, readHead(file));
+      const head = await closeAfter(file, readPartInfo(file));
       if (head !== undefined) parts.push({ number, ...head });
     }
     return parts;
   }
 
   /** Once renamed, the parts can no longer change, even if upload URLs are still valid. */
-  async finish({ key }: FileName, parts: readonly Part[]): Promise<void> {
-    await rm(this.#uploadPathOf(key, 0), { force: true });
+  async finish({ key }: FileRef, parts: readonly Part[]): Promise<void> {
+    await rm(this.#getUploadPath(key, 0), { force: true });
     for (const { number } of parts)
-      await rename(this.#uploadPathOf(key, number), this.#pathOf(key, number)).catch(unlessMissing);
-    await syncDirectory(dirname(this.#pathOf(key, 1)));
+      await rename(this.#getUploadPath(key, number), this.#getPath(key, number)).catch(
+        ignoreMissing,
+      );
+    await syncDirectory(dirname(this.#getPath(key, 1)));
   }
 
-  read(file: FileName, range?: ByteRange): AsyncIterable<Uint8Array> {
-    return this.give(file, range ?? { from: 0, until: file.sizeBytes });
+  read(file: FileRef, range?: ByteRange): AsyncIterable<Uint8Array> {
+    return this.readRange(file, range ?? { from: 0, until: file.sizeBytes });
   }
 
   /** Yields the bytes from `from` (inclusive) to `until` (exclusive). Throws MEDIA_UNKNOWN if the file does not exist. */
-  async *give(
-    { key }: Pick<FileName, 'key'>,
+  async *readRange(
+    { key }: Pick<FileRef, 'key'>,
     { from, until }: ByteRange,
   ): AsyncGenerator<Uint8Array> {
     for (let at = from; at < until; ) {
       const number = Math.floor(at / PART_BYTES) + 1;
       const start = (number - 1) * PART_BYTES;
       const end = Math.min(until, start + PART_BYTES);
-      const file = await opened(this.#pathOf(key, number));
+      const file = await openIfExists(this.#getPath(key, number));
       if (file === undefined) throw new ParleyError('MEDIA_UNKNOWN', 'there is no such file');
       try {
         yield* readPart(file, this.#secret, { from: at - start, until: end - start });
@@ -153,37 +155,37 @@ export class DirectoryStore implements FileStore {
   }
 
   async has(key: string): Promise<boolean> {
-    const file = await opened(this.#pathOf(key, 1));
+    const file = await openIfExists(this.#getPath(key, 1));
     await file?.close();
     return file !== undefined;
   }
 
-  async remove({ key }: FileName): Promise<void> {
-    const path = this.#pathOf(key, 0);
+  async remove({ key }: FileRef): Promise<void> {
+    const path = this.#getPath(key, 0);
     const prefix = basename(path).slice(0, -1);
     const names = await readdir(dirname(path)).catch(() => []);
     for (const name of names)
       if (name.startsWith(prefix)) await rm(join(dirname(path), name), { force: true });
   }
 
-  #pathOf(key: string, number: number): string {
+  #getPath(key: string, number: number): string {
     if (!KEY.test(key)) throw new ParleyError('MEDIA_UNKNOWN', 'there is no such file');
     return join(this.#directory, key.slice(-2), `${key}.${number}`);
   }
 
   /** Rejects with MEDIA_UNKNOWN once the upload has ended. */
-  async #mustBeOpen(key: string): Promise<void> {
-    const mark = await opened(this.#uploadPathOf(key, 0));
+  async #requireOpenUpload(key: string): Promise<void> {
+    const mark = await openIfExists(this.#getUploadPath(key, 0));
     if (mark === undefined) throw new ParleyError('MEDIA_UNKNOWN', 'there is no such upload');
     await mark.close();
   }
 
-  #uploadPathOf(key: string, number: number): string {
-    return `${this.#pathOf(key, number)}.part`;
+  #getUploadPath(key: string, number: number): string {
+    return `${this.#getPath(key, number)}.part`;
   }
 }
 
-async function closing<T>(file: FileHandle, work: Promise<T>): Promise<T> {
+async function closeAfter<T>(file: FileHandle, work: Promise<T>): Promise<T> {
   try {
     return await work;
   } finally {
@@ -192,20 +194,20 @@ async function closing<T>(file: FileHandle, work: Promise<T>): Promise<T> {
 }
 
 /** Returns undefined if the file does not exist. */
-async function opened(path: string): Promise<FileHandle | undefined> {
+async function openIfExists(path: string): Promise<FileHandle | undefined> {
   try {
     return await open(path, 'r');
   } catch (error) {
-    unlessMissing(error);
+    ignoreMissing(error);
     return undefined;
   }
 }
 
-function unlessMissing(error: unknown): void {
-  if (codeOf(error) !== 'ENOENT') throw error;
+function ignoreMissing(error: unknown): void {
+  if (getErrorCode(error) !== 'ENOENT') throw error;
 }
 
-async function* chunksOf(
+async function* toAsyncIterable(
   body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): AsyncIterable<Uint8Array> {
   yield* body;
@@ -214,11 +216,11 @@ async function* chunksOf(
 /** A new directory entry survives a power failure only after the directory is synced. */
 async function syncDirectory(path: string): Promise<void> {
   const directory = await open(path, 'r');
-  await closing(directory, directory.sync());
+  await closeAfter(directory, directory.sync());
 }
 
-function refused(error: unknown): never {
-  if (codeOf(error) === 'ENOSPC' || codeOf(error) === 'EDQUOT')
+function throwStorageError(error: unknown): never {
+  if (getErrorCode(error) === 'ENOSPC' || getErrorCode(error) === 'EDQUOT')
     throw new ParleyError(
       'OVERLOADED',
       'there is no space left for files',

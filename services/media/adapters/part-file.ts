@@ -31,7 +31,7 @@ const SEALED_BYTES = BLOCK_BYTES + TAG_BYTES;
 const READ_BLOCKS = 4;
 const WRITTEN_BYTES: number = 8 * SEALED_BYTES;
 
-interface Content {
+interface PartInfo {
   readonly sizeBytes: number;
   readonly sha256: Uint8Array;
 }
@@ -40,19 +40,19 @@ interface Content {
 export async function writePart(
   file: FileHandle,
   secret: Uint8Array,
-  content: Content,
+  content: PartInfo,
   body: AsyncIterable<Uint8Array>,
 ): Promise<void> {
-  const head = headOf(content);
+  const head = encodeHeader(content);
   await file.writev([head]);
-  const sealer = new Sealer(keyOf(secret, head), head);
+  const sealer = new BlockEncryptor(deriveKey(secret, head), head);
   const hash = createHash('sha256');
   let size = 0;
   let writing = Promise.resolve();
   // Keep receiving the body while the write is in flight.
   const flush = async (): Promise<void> => {
     await writing;
-    writing = writeAll(file, sealer.sealed());
+    writing = writeAll(file, sealer.takeOutput());
     // The next `await` of this promise reports the error.
     writing.catch(() => undefined);
   };
@@ -60,7 +60,7 @@ export async function writePart(
     size += chunk.length;
     if (size > content.sizeBytes) break;
     hash.update(chunk);
-    sealer.take(chunk);
+    sealer.write(chunk);
     if (sealer.sealedBytes >= WRITTEN_BYTES) await flush();
   }
   if (size !== content.sizeBytes)
@@ -88,8 +88,8 @@ async function writeAll(file: FileHandle, buffers: readonly Buffer[]): Promise<v
 }
 
 /** Describes the content of a stored part. Returns undefined if the file is not a part file. */
-export async function readHead(file: FileHandle): Promise<Content | undefined> {
-  const head = await headIn(file);
+export async function readPartInfo(file: FileHandle): Promise<PartInfo | undefined> {
+  const head = await readHeader(file);
   return head === undefined
     ? undefined
     : {
@@ -104,9 +104,9 @@ export async function* readPart(
   secret: Uint8Array,
   { from, until }: { readonly from: number; readonly until: number },
 ): AsyncGenerator<Uint8Array> {
-  const head = await headIn(file);
-  if (head === undefined) throw damaged();
-  const key = keyOf(secret, head);
+  const head = await readHeader(file);
+  if (head === undefined) throw corruptFileError();
+  const key = deriveKey(secret, head);
   const size = Number(head.readBigUInt64BE(SIZE_AT));
   const end = Math.min(until, size);
   const blocks = Math.ceil(end / BLOCK_BYTES);
@@ -133,8 +133,8 @@ export async function* readPart(
     for (let i = 0; i < count; i++, block++) {
       const length = Math.min(BLOCK_BYTES, size - block * BLOCK_BYTES) + TAG_BYTES;
       const start = i * SEALED_BYTES;
-      if (start + length > bytesRead) throw damaged();
-      const open = opened(sealed.subarray(start, start + length), { key, head, block });
+      if (start + length > bytesRead) throw corruptFileError();
+      const open = decryptBlock(sealed.subarray(start, start + length), { key, head, block });
       const first = block * BLOCK_BYTES;
       yield open.subarray(Math.max(0, from - first), Math.min(open.length, end - first));
     }
@@ -142,25 +142,25 @@ export async function* readPart(
 }
 
 /** Splits a stream into blocks and encrypts it incrementally. */
-class Sealer {
+class BlockEncryptor {
   readonly #key: Uint8Array;
-  readonly #head: Uint8Array;
+  readonly #header: Uint8Array;
   #block = 0;
   #filled = 0;
   #cipher: CipherGCM | undefined;
-  #sealed: Buffer[] = [];
+  #output: Buffer[] = [];
   sealedBytes = 0;
 
   constructor(key: Uint8Array, head: Uint8Array) {
     this.#key = key;
-    this.#head = head;
+    this.#header = head;
   }
 
-  take(chunk: Uint8Array): void {
+  write(chunk: Uint8Array): void {
     for (let at = 0; at < chunk.length; ) {
       const piece = chunk.subarray(at, at + BLOCK_BYTES - this.#filled);
-      this.#cipher ??= this.#begin();
-      this.#keep(this.#cipher.update(piece));
+      this.#cipher ??= this.#createCipher();
+      this.#appendOutput(this.#cipher.update(piece));
       at += piece.length;
       this.#filled += piece.length;
       if (this.#filled === BLOCK_BYTES) this.end();
@@ -171,48 +171,48 @@ class Sealer {
   end(): void {
     if (this.#cipher === undefined) return;
     this.#cipher.final();
-    this.#keep(this.#cipher.getAuthTag());
+    this.#appendOutput(this.#cipher.getAuthTag());
     this.#cipher = undefined;
     this.#filled = 0;
   }
 
   /** Returns the data encrypted since the last call. */
-  sealed(): readonly Buffer[] {
-    const sealed = this.#sealed;
-    this.#sealed = [];
+  takeOutput(): readonly Buffer[] {
+    const sealed = this.#output;
+    this.#output = [];
     this.sealedBytes = 0;
     return sealed;
   }
 
-  #begin(): CipherGCM {
-    const cipher = createCipheriv('aes-256-gcm', this.#key, nonceOf(this.#block++));
-    return cipher.setAAD(this.#head);
+  #createCipher(): CipherGCM {
+    const cipher = createCipheriv('aes-256-gcm', this.#key, createNonce(this.#block++));
+    return cipher.setAAD(this.#header);
   }
 
-  #keep(bytes: Buffer): void {
-    this.#sealed.push(bytes);
+  #appendOutput(bytes: Buffer): void {
+    this.#output.push(bytes);
     this.sealedBytes += bytes.length;
   }
 }
 
-function opened(
+function decryptBlock(
   sealed: Buffer,
   { key, head, block }: { key: Uint8Array; head: Uint8Array; block: number },
 ): Buffer {
   const end = sealed.length - TAG_BYTES;
-  const decipher = createDecipheriv('aes-256-gcm', key, nonceOf(block));
+  const decipher = createDecipheriv('aes-256-gcm', key, createNonce(block));
   decipher.setAAD(head);
   decipher.setAuthTag(sealed.subarray(end));
   const open = decipher.update(sealed.subarray(0, end));
   try {
     decipher.final();
   } catch (cause) {
-    throw damaged(cause);
+    throw corruptFileError(cause);
   }
   return open;
 }
 
-function headOf({ sizeBytes, sha256 }: Content): Buffer {
+function encodeHeader({ sizeBytes, sha256 }: PartInfo): Buffer {
   const head = Buffer.alloc(HEAD_BYTES);
   MAGIC.copy(head);
   randomBytes(SIZE_AT - SALT_AT).copy(head, SALT_AT);
@@ -221,24 +221,24 @@ function headOf({ sizeBytes, sha256 }: Content): Buffer {
   return head;
 }
 
-async function headIn(file: FileHandle): Promise<Buffer | undefined> {
+async function readHeader(file: FileHandle): Promise<Buffer | undefined> {
   const head = Buffer.alloc(HEAD_BYTES);
   const { bytesRead } = await file.read(head, 0, HEAD_BYTES, 0);
   const isOurs = bytesRead === HEAD_BYTES && head.subarray(0, MAGIC.length).equals(MAGIC);
   return isOurs ? head : undefined;
 }
 
-function keyOf(secret: Uint8Array, head: Buffer): Uint8Array {
+function deriveKey(secret: Uint8Array, head: Buffer): Uint8Array {
   const salt = head.subarray(SALT_AT, SIZE_AT);
   return new Uint8Array(hkdfSync('sha256', secret, salt, 'parley.media.part.v1', 32));
 }
 
-function nonceOf(block: number): Buffer {
+function createNonce(block: number): Buffer {
   const nonce = Buffer.alloc(12);
   nonce.writeUInt32BE(block, 8);
   return nonce;
 }
 
-function damaged(cause?: unknown): ParleyError {
+function corruptFileError(cause?: unknown): ParleyError {
   return new ParleyError('CORRUPT_ENTRY', 'a stored file is corrupt', {}, { cause });
 }

@@ -21,17 +21,17 @@ import {
 import { getSignedUrl } from '@aws-sdk/s3-request-presigner';
 import { sameBytes } from '../../../core/bytes.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { dispositionOf } from '../disposition.ts';
+import { formatDisposition } from '../disposition.ts';
 import {
-  LINK_MS,
-  partBytesOf,
-  partCountOf,
+  LINK_TTL_MS,
+  getPartSize,
+  countParts,
   type ByteRange,
-  type FileName,
+  type FileRef,
   type FileStore,
   type Part,
   type PartLink,
-  type ShownAs,
+  type ServeOptions,
 } from '../ports.ts';
 
 export interface S3StoreOptions {
@@ -90,15 +90,15 @@ export class S3Store implements FileStore {
       this.#hasChecksums = undefined;
       throw error;
     });
-    return this.#begin(key, await this.#hasChecksums);
+    return this.#createUpload(key, await this.#hasChecksums);
   }
 
-  verifiesHashes({ uploadId }: FileName): boolean {
+  verifiesHashes({ uploadId }: FileRef): boolean {
     return !uploadId.startsWith(UNCHECKED);
   }
 
-  async partLink(file: FileName, part: Part, expiresMs: number): Promise<PartLink> {
-    const input = this.#part(file, part);
+  async createPartLink(file: FileRef, part: Part, expiresMs: number): Promise<PartLink> {
+    const input = this.#toPartParams(file, part);
     const url = await getSignedUrl(this.#client, new UploadPartCommand(input), {
       expiresIn: Math.max(1, Math.ceil((expiresMs - this.#now()) / 1000)),
       // As a header, the checksum is signed, and the store verifies the uploaded bytes against it.
@@ -108,20 +108,24 @@ export class S3Store implements FileStore {
     return { url, headers: checksum === undefined ? {} : { [CHECKSUM]: checksum } };
   }
 
-  async put(file: FileName, part: Part, bytes: Uint8Array): Promise<void> {
+  async put(file: FileRef, part: Part, bytes: Uint8Array): Promise<void> {
     const md5 = this.verifiesHashes(file)
       ? {}
       : { ContentMD5: createHash('md5').update(bytes).digest('base64') };
-    const command = new UploadPartCommand({ ...this.#part(file, part), ...md5, Body: bytes });
+    const command = new UploadPartCommand({
+      ...this.#toPartParams(file, part),
+      ...md5,
+      Body: bytes,
+    });
     await this.#call((options) => this.#client.send(command, options));
   }
 
-  async received(file: FileName): Promise<readonly Part[]> {
-    const stored = await this.#stored(file);
+  async listParts(file: FileRef): Promise<readonly Part[]> {
+    const stored = await this.#getStoredParts(file);
     if (stored === 'finished')
-      return Array.from({ length: partCountOf(file.sizeBytes) }, (_, i) => ({
+      return Array.from({ length: countParts(file.sizeBytes) }, (_, i) => ({
         number: i + 1,
-        sizeBytes: partBytesOf(file.sizeBytes, i + 1),
+        sizeBytes: getPartSize(file.sizeBytes, i + 1),
         sha256: new Uint8Array(0),
       }));
     return stored.map(({ PartNumber, Size, ChecksumSHA256 }) => ({
@@ -131,8 +135,8 @@ export class S3Store implements FileStore {
     }));
   }
 
-  async finish(file: FileName): Promise<void> {
-    const stored = await this.#stored(file);
+  async finish(file: FileRef): Promise<void> {
+    const stored = await this.#getStoredParts(file);
     if (stored === 'finished') return;
     const Parts = stored.map(({ PartNumber, ETag, ChecksumSHA256 }) => ({
       PartNumber,
@@ -140,29 +144,29 @@ export class S3Store implements FileStore {
       ...(this.verifiesHashes(file) ? { ChecksumSHA256 } : {}),
     }));
     const command = new CompleteMultipartUploadCommand({
-      ...this.#upload(file),
+      ...this.#toUploadParams(file),
       MultipartUpload: { Parts },
     });
     await this.#call((options) => this.#client.send(command, options));
   }
 
   /** The link depends only on its arguments, so caches always see the same URL. `Expires` makes cached copies expire with the link. */
-  link({ key }: FileName, shown: ShownAs): Promise<string> {
+  createLink({ key }: FileRef, shown: ServeOptions): Promise<string> {
     const { mimeType, name, isInline, expiresMs, isViaCdn = false } = shown;
     const command = new GetObjectCommand({
-      ...this.#at(key),
+      ...this.#toObjectParams(key),
       ResponseContentType: mimeType,
-      ResponseContentDisposition: dispositionOf(name, isInline),
+      ResponseContentDisposition: formatDisposition(name, isInline),
       ResponseCacheControl: `${isViaCdn ? 'public' : 'private'}, immutable`,
       ResponseExpires: new Date(expiresMs),
     });
-    const signingDate = new Date(expiresMs - LINK_MS);
-    return getSignedUrl(this.#client, command, { signingDate, expiresIn: LINK_MS / 1000 });
+    const signingDate = new Date(expiresMs - LINK_TTL_MS);
+    return getSignedUrl(this.#client, command, { signingDate, expiresIn: LINK_TTL_MS / 1000 });
   }
 
-  async *read({ key }: FileName, range?: ByteRange): AsyncGenerator<Uint8Array> {
+  async *read({ key }: FileRef, range?: ByteRange): AsyncGenerator<Uint8Array> {
     const Range = range === undefined ? undefined : `bytes=${range.from}-${range.until - 1}`;
-    const command = new GetObjectCommand({ ...this.#at(key), Range });
+    const command = new GetObjectCommand({ ...this.#toObjectParams(key), Range });
     const { Body } = await this.#call(() => this.#client.send(command));
     if (!(Body instanceof Readable)) return;
     const stalled = (): void =>
@@ -182,15 +186,18 @@ export class S3Store implements FileStore {
     }
   }
 
-  async remove(file: FileName): Promise<void> {
+  async remove(file: FileRef): Promise<void> {
     if (file.uploadId !== '') await this.#abort(file);
-    const command = new DeleteObjectCommand(this.#at(file.key));
-    await this.#call((options) => this.#client.send(command, options)).catch(unlessGone);
+    const command = new DeleteObjectCommand(this.#toObjectParams(file.key));
+    await this.#call((options) => this.#client.send(command, options)).catch(ignoreMissing);
   }
 
-  async #begin(key: string, hasChecksums: boolean): Promise<string> {
+  async #createUpload(key: string, hasChecksums: boolean): Promise<string> {
     const ChecksumAlgorithm = hasChecksums ? 'SHA256' : undefined;
-    const command = new CreateMultipartUploadCommand({ ...this.#at(key), ChecksumAlgorithm });
+    const command = new CreateMultipartUploadCommand({
+      ...this.#toObjectParams(key),
+      ChecksumAlgorithm,
+    });
     const { UploadId = '' } = await this.#call((options) => this.#client.send(command, options));
     return hasChecksums ? UploadId : `${UNCHECKED}${UploadId}`;
   }
@@ -198,15 +205,15 @@ export class S3Store implements FileStore {
   /** True if the store accepts a part's SHA-256, rejects an incorrect hash and returns the correct hash when parts are listed. */
   async #probeChecksums(): Promise<boolean> {
     const key = `probe-${randomUUID()}`;
-    const uploadId = await this.#begin(key, true).catch(unlessRejected);
+    const uploadId = await this.#createUpload(key, true).catch(ignoreRejection);
     if (uploadId === undefined) return false;
     const file = { key, uploadId, sizeBytes: 1 };
     const part = { number: 1, sizeBytes: 1, sha256: createHash('sha256').update('a').digest() };
     const accepts = async (content: string): Promise<boolean> =>
-      (await this.put(file, part, Buffer.from(content)).then(() => true, unlessRejected)) === true;
+      (await this.put(file, part, Buffer.from(content)).then(() => true, ignoreRejection)) === true;
     try {
       if ((await accepts('b')) || !(await accepts('a'))) return false;
-      return (await this.received(file)).some(({ sha256 }) => sameBytes(sha256, part.sha256));
+      return (await this.listParts(file)).some(({ sha256 }) => sameBytes(sha256, part.sha256));
     } finally {
       // The access key may be allowed to upload but not to abort. In that case, the bucket's lifecycle rule removes the
       // probe.
@@ -214,27 +221,30 @@ export class S3Store implements FileStore {
     }
   }
 
-  async #abort(file: FileName): Promise<void> {
-    const command = new AbortMultipartUploadCommand(this.#upload(file));
+  async #abort(file: FileRef): Promise<void> {
+    const command = new AbortMultipartUploadCommand(this.#toUploadParams(file));
     // A finished upload no longer exists.
-    await this.#call((options) => this.#client.send(command, options)).catch(unlessGone);
+    await this.#call((options) => this.#client.send(command, options)).catch(ignoreMissing);
   }
 
   /** An upload without checksums is verified after it is finished, so this returns 'finished' if that step is retried. */
-  async #stored(file: FileName): Promise<readonly StoredPart[] | 'finished'> {
+  async #getStoredParts(file: FileRef): Promise<readonly StoredPart[] | 'finished'> {
     if (this.verifiesHashes(file)) return this.#listParts(file);
-    const parts = await this.#listParts(file).catch(unlessGone);
+    const parts = await this.#listParts(file).catch(ignoreMissing);
     if (parts !== undefined && parts.length > 0) return parts;
-    const command = new HeadObjectCommand(this.#at(file.key));
+    const command = new HeadObjectCommand(this.#toObjectParams(file.key));
     const head = this.#call((options) => this.#client.send(command, options));
-    const found = await (parts === undefined ? head : head.catch(unlessGone));
+    const found = await (parts === undefined ? head : head.catch(ignoreMissing));
     return found === undefined ? [] : 'finished';
   }
 
-  async #listParts(file: FileName): Promise<readonly StoredPart[]> {
+  async #listParts(file: FileRef): Promise<readonly StoredPart[]> {
     const parts: StoredPart[] = [];
     for (let marker: string | undefined; ; ) {
-      const command = new ListPartsCommand({ ...this.#upload(file), PartNumberMarker: marker });
+      const command = new ListPartsCommand({
+        ...this.#toUploadParams(file),
+        PartNumberMarker: marker,
+      });
       const page = await this.#call((options) => this.#client.send(command, options));
       parts.push(...(page.Parts ?? []));
       marker = page.NextPartNumberMarker;
@@ -242,19 +252,24 @@ export class S3Store implements FileStore {
     }
   }
 
-  #part(file: FileName, { number, sizeBytes, sha256 }: Part): UploadPartCommandInput {
+  #toPartParams(file: FileRef, { number, sizeBytes, sha256 }: Part): UploadPartCommandInput {
     const checksum = this.verifiesHashes(file)
       ? { ChecksumSHA256: Buffer.from(sha256).toString('base64') }
       : {};
-    return { ...this.#upload(file), PartNumber: number, ContentLength: sizeBytes, ...checksum };
+    return {
+      ...this.#toUploadParams(file),
+      PartNumber: number,
+      ContentLength: sizeBytes,
+      ...checksum,
+    };
   }
 
-  #upload(file: FileName): { Bucket: string; Key: string; UploadId: string } {
+  #toUploadParams(file: FileRef): { Bucket: string; Key: string; UploadId: string } {
     const prefix = this.verifiesHashes(file) ? '' : UNCHECKED;
-    return { ...this.#at(file.key), UploadId: file.uploadId.slice(prefix.length) };
+    return { ...this.#toObjectParams(file.key), UploadId: file.uploadId.slice(prefix.length) };
   }
 
-  #at(key: string): { readonly Bucket: string; readonly Key: string } {
+  #toObjectParams(key: string): { readonly Bucket: string; readonly Key: string } {
     return { Bucket: this.#bucket, Key: key };
   }
 
@@ -287,13 +302,13 @@ function toStoreError(cause: unknown): ParleyError {
   );
 }
 
-function unlessGone(error: unknown): undefined {
+function ignoreMissing(error: unknown): undefined {
   if (error instanceof ParleyError && error.reason === 'MEDIA_UNKNOWN') return undefined;
   throw error;
 }
 
 /** Stores respond to a wrong or unsupported checksum with 400 or 501. */
-function unlessRejected(error: unknown): undefined {
+function ignoreRejection(error: unknown): undefined {
   const cause = error instanceof ParleyError ? error.cause : undefined;
   const status = cause instanceof S3ServiceException ? cause.$metadata.httpStatusCode : undefined;
   if (status === 400 || status === 501) return undefined;

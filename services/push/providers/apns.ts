@@ -5,7 +5,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { ApnsClient, ApnsError, Notification, Priority, PushType } from 'apns2';
 import { Pool } from 'undici';
-import type { Provider, PushAnswer, PushMessage, PushTarget } from '../contract.ts';
+import type { Provider, PushResult, PushMessage, PushTarget } from '../contract.ts';
 
 export interface ApnsKeys {
   /** https://api.push.apple.com, or the sandbox URL for development builds. */
@@ -28,25 +28,25 @@ const MAY_BE_GONE: ReadonlySet<string> = new Set(['BadDeviceToken', 'DeviceToken
 
 export class Apns implements Provider {
   readonly #client: PooledClient;
-  #hasTaken = false;
+  #hasAccepted = false;
 
   constructor(keys: ApnsKeys) {
     this.#client = new PooledClient(keys);
   }
 
-  placeOf(): string {
+  getFailureDomain(): string {
     return '';
   }
 
-  async send({ token }: PushTarget, message: PushMessage): Promise<PushAnswer> {
+  async send({ token }: PushTarget, message: PushMessage): Promise<PushResult> {
     try {
-      await this.#client.send(notificationOf(token, message));
-      this.#hasTaken = true;
+      await this.#client.send(toNotification(token, message));
+      this.#hasAccepted = true;
       if (message.kind === 'read' && message.badge !== undefined)
-        await this.#client.send(badgeUpdateOf(token, message.badge, message.lifeMs));
+        await this.#client.send(createBadgeUpdate(token, message.badge, message.lifeMs));
       return { is: 'taken', text: '200' };
     } catch (thrown) {
-      if (thrown instanceof ApnsError) return this.#answerOf(thrown);
+      if (thrown instanceof ApnsError) return this.#toResult(thrown);
       return { is: 'later', isAway: true, text: thrown instanceof Error ? thrown.name : 'failed' };
     }
   }
@@ -55,9 +55,9 @@ export class Apns implements Provider {
     await this.#client.destroy();
   }
 
-  #answerOf({ statusCode, reason }: ApnsError): PushAnswer {
+  #toResult({ statusCode, reason }: ApnsError): PushResult {
     const text = `${statusCode} ${reason}`;
-    const isGone = GONE.has(reason) || (MAY_BE_GONE.has(reason) && this.#hasTaken);
+    const isGone = GONE.has(reason) || (MAY_BE_GONE.has(reason) && this.#hasAccepted);
     if (isGone) return { is: 'gone', text };
     // This device received too many notifications. Other devices are not affected.
     if (reason === 'TooManyRequests') return { is: 'later', text };
@@ -81,7 +81,7 @@ class PooledClient extends ApnsClient {
       team: signs ? proof.teamId : '',
       keyId: signs ? proof.keyId : '',
       // The library always signs a token. Apple ignores the token when a certificate is used.
-      signingKey: signs ? proof.key : anyKey(),
+      signingKey: signs ? proof.key : generateDummyKey(),
       defaultTopic: topic,
     });
     void this.client.destroy();
@@ -103,13 +103,13 @@ class PooledClient extends ApnsClient {
   }
 }
 
-function notificationOf(token: string, message: PushMessage): Notification {
+function toNotification(token: string, message: PushMessage): Notification {
   const { kind, collapseId, title, body, badge, isQuiet, lifeMs, data } = message;
   const isShown = kind !== 'read';
   return new Notification(token, {
     type: isShown ? PushType.alert : PushType.background,
     priority: isShown && !isQuiet ? Priority.immediate : Priority.throttled,
-    expiration: expirationOf(lifeMs),
+    expiration: computeExpiration(lifeMs),
     collapseId,
     ...(isShown && badge !== undefined ? { badge } : {}),
     data: { kind, ...data },
@@ -126,15 +126,19 @@ function notificationOf(token: string, message: PushMessage): Notification {
 }
 
 /** A background push must not have a badge, and Apple throttles it. An alert without text only sets the badge. */
-function badgeUpdateOf(token: string, badge: number, lifeMs: number): Notification {
-  return new Notification(token, { type: PushType.alert, expiration: expirationOf(lifeMs), badge });
+function createBadgeUpdate(token: string, badge: number, lifeMs: number): Notification {
+  return new Notification(token, {
+    type: PushType.alert,
+    expiration: computeExpiration(lifeMs),
+    badge,
+  });
 }
 
-function expirationOf(lifeMs: number): number {
+function computeExpiration(lifeMs: number): number {
   return Math.floor((Date.now() + lifeMs) / 1000);
 }
 
-function anyKey(): string {
+function generateDummyKey(): string {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   return privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
 }

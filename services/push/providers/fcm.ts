@@ -6,8 +6,8 @@
 import { importPKCS8, SignJWT } from 'jose';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { retryAfterOf } from '../../outside/public-fetch.ts';
-import type { Provider, PushAnswer, PushMessage, PushTarget } from '../contract.ts';
+import { parseRetryAfter } from '../../outside/public-fetch.ts';
+import type { Provider, PushResult, PushMessage, PushTarget } from '../contract.ts';
 
 /** The fields needed from a service account key file. */
 export interface FcmAccount {
@@ -37,39 +37,39 @@ const HOUR_S = 3600;
 const EARLY_MS = 60_000;
 
 /** Google did not issue an access token. */
-class NoToken extends Error {}
+class AccessTokenError extends Error {}
 
 export class Fcm implements Provider {
   readonly #options: FcmOptions;
   #token: Promise<AccessToken> | undefined;
-  #hasTaken = false;
+  #hasAccepted = false;
   readonly #stopping = new AbortController();
 
   constructor(options: FcmOptions) {
     this.#options = options;
   }
 
-  placeOf(): string {
+  getFailureDomain(): string {
     return '';
   }
 
-  async send({ token }: PushTarget, message: PushMessage): Promise<PushAnswer> {
+  async send({ token }: PushTarget, message: PushMessage): Promise<PushResult> {
     const { url, account } = this.#options;
     try {
-      const access = await this.#access();
+      const access = await this.#getAccessToken();
       const response = await fetch(`${url}/v1/projects/${account.project_id}/messages:send`, {
         method: 'POST',
         headers: { authorization: `Bearer ${access}`, 'content-type': 'application/json' },
-        body: JSON.stringify({ message: { token, ...shapeOf(message) } }),
-        signal: this.#signal(),
+        body: JSON.stringify({ message: { token, ...toFcmMessage(message) } }),
+        signal: this.#createSignal(),
       });
       const answer = await response.text();
       if (response.status === 401) this.#token = undefined;
-      if (response.ok) this.#hasTaken = true;
-      return this.#answerOf(response, answer);
+      if (response.ok) this.#hasAccepted = true;
+      return this.#toResult(response, answer);
     } catch (thrown) {
       this.#token = undefined;
-      const text = thrown instanceof NoToken ? thrown.message : nameOf(thrown);
+      const text = thrown instanceof AccessTokenError ? thrown.message : getErrorName(thrown);
       return { is: 'later', isAway: true, text };
     }
   }
@@ -80,35 +80,35 @@ export class Fcm implements Provider {
   }
 
   /** Maps the errors that Google documents for the FCM `ErrorCode`. */
-  #answerOf({ status, headers }: Response, answer: string): PushAnswer {
+  #toResult({ status, headers }: Response, answer: string): PushResult {
     if (status === 200) return { is: 'taken', text: '200' };
-    const { code, isAboutToken } = errorIn(answer);
+    const { code, isAboutToken } = parseError(answer);
     const text = `${status} ${code}`;
     if (code === 'UNREGISTERED') return { is: 'gone', text };
     // These errors can also mean that this server is configured with another project's account.
     const isBadToken = code === 'SENDER_ID_MISMATCH' || (status === 400 && isAboutToken);
-    if (isBadToken) return { is: this.#hasTaken ? 'gone' : 'refused', text };
+    if (isBadToken) return { is: this.#hasAccepted ? 'gone' : 'refused', text };
     if (status === 401 || status === 403 || status === 429 || status >= 500)
       return {
         is: 'later',
         isAway: true,
         text,
-        retryAfterMs: retryAfterOf(headers.get('retry-after') ?? ''),
+        retryAfterMs: parseRetryAfter(headers.get('retry-after') ?? ''),
       };
     return { is: 'refused', text };
   }
 
-  async #access(): Promise<string> {
+  async #getAccessToken(): Promise<string> {
     const nowMs = this.#options.clock.nowMs();
     const held = this.#token;
     const known = await held;
     if (known !== undefined && known.untilMs - EARLY_MS > nowMs) return known.text;
     // The first waiter requests a new token on behalf of all of them.
-    if (this.#token === held || this.#token === undefined) this.#token = this.#newToken(nowMs);
+    if (this.#token === held || this.#token === undefined) this.#token = this.#fetchToken(nowMs);
     return (await this.#token).text;
   }
 
-  async #newToken(nowMs: number): Promise<AccessToken> {
+  async #fetchToken(nowMs: number): Promise<AccessToken> {
     const { client_email, private_key, private_key_id, token_uri } = this.#options.account;
     const assertion = await new SignJWT({ scope: SCOPE })
       .setProtectedHeader({
@@ -127,9 +127,9 @@ export class Fcm implements Provider {
         grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer',
         assertion,
       }),
-      signal: this.#signal(),
+      signal: this.#createSignal(),
     });
-    if (!response.ok) throw new NoToken(`no access token: ${response.status}`);
+    if (!response.ok) throw new AccessTokenError(`no access token: ${response.status}`);
     const { access_token: text, expires_in: seconds } = (await response.json()) as {
       access_token: string;
       expires_in: number;
@@ -137,7 +137,7 @@ export class Fcm implements Provider {
     return { text, untilMs: nowMs + seconds * 1000 };
   }
 
-  #signal(): AbortSignal {
+  #createSignal(): AbortSignal {
     return AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(DEADLINE_MS)]);
   }
 }
@@ -146,7 +146,7 @@ export class Fcm implements Provider {
  * All values in `data` must be strings. `collapse_key` is not used, because FCM retains only four collapse keys per
  * offline device: https://firebase.google.com/docs/cloud-messaging/customize-messages/collapsible-message-types
  */
-function shapeOf(message: PushMessage): object {
+function toFcmMessage(message: PushMessage): object {
   const { kind, collapseId, lifeMs, isQuiet, title, body, badge, data } = message;
   const fields = {
     kind,
@@ -182,7 +182,7 @@ function shapeOf(message: PushMessage): object {
 }
 
 /** The documented error response for an invalid token mentions the token only in `message`. */
-function errorIn(answer: string): { readonly code: string; readonly isAboutToken: boolean } {
+function parseError(answer: string): { readonly code: string; readonly isAboutToken: boolean } {
   try {
     const { error } = JSON.parse(answer) as {
       error?: {
@@ -204,12 +204,12 @@ function errorIn(answer: string): { readonly code: string; readonly isAboutToken
   }
 }
 
-function nameOf(thrown: unknown): string {
+function getErrorName(thrown: unknown): string {
   return thrown instanceof Error ? thrown.name : 'failed';
 }
 
 /** Parses a key file in the format that Google issues. */
-export function accountIn(text: string): FcmAccount {
+export function parseFcmAccount(text: string): FcmAccount {
   let account: Partial<FcmAccount> = {};
   try {
     account = JSON.parse(text) as Partial<FcmAccount>;

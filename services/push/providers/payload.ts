@@ -2,7 +2,7 @@
 import type { PushMessage } from '../contract.ts';
 
 /** Serializes the payload as one string for Web Push, whose services accept at least 4 KiB (RFC 8030 §7.2). */
-export function payloadOf(message: PushMessage): string {
+export function encodePayload(message: PushMessage): string {
   const { kind, badge, title, body, isQuiet, data } = message;
   return JSON.stringify({
     kind,

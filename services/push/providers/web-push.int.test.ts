@@ -6,11 +6,11 @@ import type { AddressInfo, Socket } from 'node:net';
 import { describe, it } from 'mocha';
 import { generateVAPIDKeys } from 'web-push';
 import { REAL_NETWORK } from '../../outside/public-address.ts';
-import type { PushAnswer } from '../contract.ts';
+import type { PushResult } from '../contract.ts';
 import { TEST_MESSAGE } from '../notice-text.ts';
 import { defaultContact, WebPush } from './web-push.ts';
 
-type Send = (lifeMs?: number) => Promise<PushAnswer>;
+type Send = (lifeMs?: number) => Promise<PushResult>;
 
 async function withService(
   listener: RequestListener,
@@ -42,7 +42,7 @@ async function withService(
 
 function expectAnswer(
   [status, headers, body]: readonly [number, Record<string, string>, string],
-  expected: PushAnswer,
+  expected: PushResult,
 ): Promise<void> {
   return withService(
     (request, response) =>
@@ -74,7 +74,7 @@ describe('browser notifications', () => {
 
   // https://github.com/web-push-libs/web-push/issues/947
   it('reports the reason for a rejection, but no other content of the response', async () => {
-    const rejected = (text: string): PushAnswer => ({ is: 'refused', text });
+    const rejected = (text: string): PushResult => ({ is: 'refused', text });
     await expectAnswer([403, {}, '{"reason":"BadJwtToken"}'], rejected('403 BadJwtToken'));
     await expectAnswer(
       [400, { 'x-wns-error-description': 'Bad TTL.' }, ''],

@@ -7,9 +7,9 @@ import { generateRequestDetails, getVapidHeaders } from 'web-push';
 import type { Clock } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
 import type { AddressRules } from '../../outside/public-address.ts';
-import { PublicFetch, retryAfterOf, type PublicAnswer } from '../../outside/public-fetch.ts';
-import type { Provider, PushAnswer, PushMessage, PushTarget } from '../contract.ts';
-import { payloadOf } from './payload.ts';
+import { PublicFetch, parseRetryAfter, type PublicResponse } from '../../outside/public-fetch.ts';
+import type { Provider, PushResult, PushMessage, PushTarget } from '../contract.ts';
+import { encodePayload } from './payload.ts';
 
 export interface VapidKeys {
   readonly publicKey: string;
@@ -51,37 +51,37 @@ export function defaultContact(publicUrl: string): string {
 
 export class WebPush implements Provider {
   readonly #options: WebPushOptions;
-  readonly #outside: PublicFetch;
+  readonly #publicFetch: PublicFetch;
   /** Keyed by origin. A signature can be reused for many requests. */
-  readonly #signed = new Map<string, { readonly header: string; readonly untilMs: number }>();
+  readonly #authHeaders = new Map<string, { readonly header: string; readonly untilMs: number }>();
 
   constructor(options: WebPushOptions) {
     this.#options = options;
-    this.#outside = new PublicFetch(options.rules);
+    this.#publicFetch = new PublicFetch(options.rules);
   }
 
-  placeOf({ token }: PushTarget): string {
-    return new URL(subscriptionIn(token).endpoint).host;
+  getFailureDomain({ token }: PushTarget): string {
+    return new URL(parseSubscription(token).endpoint).host;
   }
 
-  async send({ token }: PushTarget, message: PushMessage): Promise<PushAnswer> {
-    const subscription = subscriptionIn(token);
+  async send({ token }: PushTarget, message: PushMessage): Promise<PushResult> {
+    const subscription = parseSubscription(token);
     const { endpoint } = subscription;
     const ttl = Math.floor(message.lifeMs / 1000);
     try {
-      const { headers, body } = generateRequestDetails(subscription, payloadOf(message), {
+      const { headers, body } = generateRequestDetails(subscription, encodePayload(message), {
         TTL: ttl,
         urgency: message.isQuiet ? 'low' : 'high',
         topic: message.collapseId,
         headers: {
-          Authorization: this.#signature(new URL(endpoint).origin),
+          Authorization: this.#getAuthHeader(new URL(endpoint).origin),
           // Edge's push service rejects a TTL of 0 without this header.
           ...(ttl === 0 ? { 'X-WNS-Cache-Policy': 'no-cache' } : {}),
         },
       });
-      return answerOf(
-        await this.#outside.fetch({
-          ...{ url: endpoint, method: 'POST', headers: textsOf(headers) },
+      return toResult(
+        await this.#publicFetch.fetch({
+          ...{ url: endpoint, method: 'POST', headers: stringifyHeaders(headers) },
           ...(body === null ? {} : { body }),
           ...{ bytesMax: ANSWER_BYTES_MAX, deadlineMs: DEADLINE_MS },
         }),
@@ -93,16 +93,16 @@ export class WebPush implements Provider {
   }
 
   stop(): Promise<void> {
-    this.#outside.stop();
+    this.#publicFetch.stop();
     return Promise.resolve();
   }
 
-  #signature(origin: string): string {
+  #getAuthHeader(origin: string): string {
     const { keys, contact, clock } = this.#options;
     const nowMs = clock.nowMs();
-    const known = this.#signed.get(origin);
+    const known = this.#authHeaders.get(origin);
     if (known !== undefined && known.untilMs - nowMs > SIGNED_MS / 2) return known.header;
-    if (this.#signed.size >= SIGNED_MAX) this.#signed.clear();
+    if (this.#authHeaders.size >= SIGNED_MAX) this.#authHeaders.clear();
     const untilMs = nowMs + SIGNED_MS;
     const { Authorization: header } = getVapidHeaders(
       origin,
@@ -112,18 +112,18 @@ export class WebPush implements Provider {
       'aes128gcm',
       Math.floor(untilMs / 1000),
     );
-    this.#signed.set(origin, { header, untilMs });
+    this.#authHeaders.set(origin, { header, untilMs });
     return header;
   }
 }
 
 /** Interprets a push service response: RFC 8030 §5 and §7.3, RFC 8292 §4.2. */
-function answerOf(answer: PublicAnswer): PushAnswer {
+function toResult(answer: PublicResponse): PushResult {
   const { status, headers } = answer;
   if (status >= 200 && status < 300) return { is: 'taken', text: String(status) };
   const text = `${status} ${readReason(answer)}`.trim();
   if (status === 404 || status === 410) return { is: 'gone', text };
-  const retryAfterMs = retryAfterOf(headers['retry-after'] ?? '');
+  const retryAfterMs = parseRetryAfter(headers['retry-after'] ?? '');
   // Edge's push service throttles with 406: https://github.com/microsoft/WindowsAppSDK/issues/3501
   if (status === 406 && headers['x-wns-status'] !== undefined)
     return { is: 'later', text, retryAfterMs };
@@ -132,18 +132,18 @@ function answerOf(answer: PublicAnswer): PushAnswer {
 }
 
 /** Apple puts the reason in the body, and Microsoft puts it in a header. The host is user-supplied, so only short plain text is kept. */
-function readReason({ headers, body }: PublicAnswer): string {
+function readReason({ headers, body }: PublicResponse): string {
   const reason =
     /^\{\s*"reason":\s*"([A-Za-z]+)"/.exec(String(body))?.[1] ??
     String(headers['x-wns-error-description'] ?? headers['x-wns-status'] ?? '');
   return /^[\w .-]{1,80}$/.test(reason) ? reason : '';
 }
 
-function subscriptionIn(token: string): Subscription {
+function parseSubscription(token: string): Subscription {
   return JSON.parse(token) as Subscription;
 }
 
 /** The library returns the content length as a number. */
-function textsOf(headers: object): Record<string, string> {
+function stringifyHeaders(headers: object): Record<string, string> {
   return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, String(value)]));
 }

@@ -6,7 +6,7 @@
 import { createSecureServer, type Http2ServerRequest, type Http2ServerResponse } from 'node:http2';
 import type { TLSSocket } from 'node:tls';
 import { importSPKI, jwtVerify } from 'jose';
-import { listening, textOf, type Answering } from './stand-in.ts';
+import { listen, readBody, type CannedResponse } from './stand-in.ts';
 
 interface ApnsStandInOptions {
   /** The PEM certificate used both by the server and by clients that authenticate with a certificate. */
@@ -34,10 +34,10 @@ const COLLAPSE_BYTES_MAX = 64;
 const STREAMS = 1000;
 const HOUR_S = 3600;
 
-export class ApnsStandIn {
+export class FakeApns {
   readonly taken: TakenAlert[] = [];
   /** Canned responses, with their reason, by device token. */
-  readonly answers: Map<string, Answering> = new Map();
+  readonly answers: Map<string, CannedResponse> = new Map();
   readonly #authenticated = new WeakSet<object>();
   readonly #options: ApnsStandInOptions;
   readonly #server: ReturnType<typeof createSecureServer>;
@@ -63,7 +63,7 @@ export class ApnsStandIn {
   }
 
   async start(): Promise<void> {
-    this.url = `https://127.0.0.1:${await listening(this.#server)}`;
+    this.url = `https://127.0.0.1:${await listen(this.#server)}`;
   }
 
   async stop(): Promise<void> {
@@ -71,7 +71,7 @@ export class ApnsStandIn {
   }
 
   async #answered(request: Http2ServerRequest, response: Http2ServerResponse): Promise<void> {
-    const body = await textOf(request);
+    const body = await readBody(request);
     const token = /^\/3\/device\/([0-9a-f]+)$/.exec(request.url)?.[1] ?? '';
     const fault = this.answers.get(token) ?? (await this.#faultOf(request, body, token));
     const headers = { 'apns-id': '00000000-0000-4000-8000-000000000000' };
@@ -89,14 +89,14 @@ export class ApnsStandIn {
     { headers, method, socket, stream }: Http2ServerRequest,
     body: Buffer,
     token: string,
-  ): Promise<Answering | undefined> {
-    const bad = (reason: string, status = 400): Answering => ({ status, reason });
+  ): Promise<CannedResponse | undefined> {
+    const bad = (reason: string, status = 400): CannedResponse => ({ status, reason });
     const given = (name: string): string => String(headers[`apns-${name}`] ?? '');
     if (method !== 'POST') return bad('MethodNotAllowed', 405);
     const hasCertificate = (socket as TLSSocket).authorized;
     const stranger = hasCertificate
       ? undefined
-      : await this.#judge(String(headers['authorization']));
+      : await this.#validateToken(String(headers['authorization']));
     if (stranger !== undefined) return bad(stranger, 403);
     const { session } = stream;
     if (session !== undefined && !this.#authenticated.has(session)) {
@@ -128,7 +128,7 @@ export class ApnsStandIn {
   }
 
   /** Returns undefined if the token is valid. */
-  async #judge(authorization: string): Promise<string | undefined> {
+  async #validateToken(authorization: string): Promise<string | undefined> {
     const [, token = ''] = /^bearer (\S+)$/i.exec(authorization) ?? [];
     if (token === '') return 'MissingProviderToken';
     const { publicKey, keyId, teamId } = this.#options;

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { importSPKI, jwtVerify } from 'jose';
-import { listening, textOf, type Answering } from './stand-in.ts';
+import { listen, readBody, type CannedResponse } from './stand-in.ts';
 
 interface FcmStandInOptions {
   readonly project: string;
@@ -41,10 +41,10 @@ const NOTIFICATION_FIELDS: ReadonlySet<string> = new Set([
 const BYTES_MAX = 4096;
 const HOUR_S = 3600;
 
-export class FcmStandIn {
+export class FakeFcm {
   readonly taken: FcmMessage[] = [];
   /** Canned responses by registration token. `reason` is FCM's error code. */
-  readonly answers: Map<string, Answering> = new Map();
+  readonly answers: Map<string, CannedResponse> = new Map();
   /** The valid access tokens. Clear the set to expire them all. */
   readonly accessTokens: Set<string> = new Set();
   tokensGiven = 0;
@@ -57,7 +57,7 @@ export class FcmStandIn {
   }
 
   async start(): Promise<void> {
-    this.url = `http://127.0.0.1:${await listening(this.#server)}`;
+    this.url = `http://127.0.0.1:${await listen(this.#server)}`;
   }
 
   async stop(): Promise<void> {
@@ -70,7 +70,7 @@ export class FcmStandIn {
   }
 
   async #answered(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const body = (await textOf(request)).toString('utf8');
+    const body = (await readBody(request)).toString('utf8');
     const { status, json, headers } =
       request.url === '/token' ? await this.#token(body) : this.#send(request, body);
     response.writeHead(status, { 'content-type': 'application/json', ...headers });

@@ -2,12 +2,12 @@
 import type { Clock } from '../../../core/clock.ts';
 import type { PushTarget } from '../contract.ts';
 import {
-  keyOf,
-  type Claimed,
+  getDeliveryKey,
+  type ClaimedDelivery,
   type Delivery,
   type DeliveryWrite,
   type Ledger,
-  type Person,
+  type Recipient,
   type ReadDelivery,
 } from '../push-tables.ts';
 
@@ -18,7 +18,7 @@ type Line = Omit<DeliveryWrite, 'state'> & {
 
 export class MemoryLedger implements Ledger {
   readonly lines: Map<string, Line> = new Map();
-  readonly #people = new Map<string, Person>();
+  readonly #people = new Map<string, Recipient>();
   readonly #clock: Clock;
 
   constructor(clock: Clock) {
@@ -33,15 +33,15 @@ export class MemoryLedger implements Ledger {
     return Promise.resolve(this.#people.size > 0);
   }
 
-  people(users: readonly string[]): Promise<ReadonlyMap<string, Person>> {
+  people(users: readonly string[]): Promise<ReadonlyMap<string, Recipient>> {
     const found = users.flatMap((user) => this.#people.get(user) ?? []);
     return Promise.resolve(new Map(found.map((person) => [person.user, person])));
   }
 
   add(writes: readonly DeliveryWrite[]): Promise<ReadonlySet<string>> {
-    const fresh = writes.filter((one) => !this.lines.has(keyOf(one)));
-    for (const one of fresh) this.lines.set(keyOf(one), { ...one, tries: 0 });
-    return Promise.resolve(new Set(fresh.map(keyOf)));
+    const fresh = writes.filter((one) => !this.lines.has(getDeliveryKey(one)));
+    for (const one of fresh) this.lines.set(getDeliveryKey(one), { ...one, tries: 0 });
+    return Promise.resolve(new Set(fresh.map(getDeliveryKey)));
   }
 
   settle(writes: readonly (DeliveryWrite & { readonly tried: boolean })[]): Promise<void> {
@@ -50,19 +50,19 @@ export class MemoryLedger implements Ledger {
         for (const [key, line] of this.#besides(one))
           if (line.state === 'waiting' && line.sequence < one.sequence)
             this.lines.set(key, { ...line, state: 'joined', dueMs: undefined });
-      const { tries = 0 } = this.lines.get(keyOf(one)) ?? {};
-      this.lines.set(keyOf(one), { ...one, tries: tries + (tried ? 1 : 0) });
+      const { tries = 0 } = this.lines.get(getDeliveryKey(one)) ?? {};
+      this.lines.set(getDeliveryKey(one), { ...one, tries: tries + (tried ? 1 : 0) });
     }
     return Promise.resolve();
   }
 
-  claim(limit: number, claimMs: number): Promise<readonly Claimed[]> {
+  claim(limit: number, claimMs: number): Promise<readonly ClaimedDelivery[]> {
     const nowMs = this.#clock.nowMs();
     const due = [...this.lines.values()]
       .filter(({ dueMs = Infinity }) => dueMs <= nowMs)
       .toSorted((a, b) => (a.dueMs ?? 0) - (b.dueMs ?? 0))
       .slice(0, limit);
-    const claimed = new Map<string, Line>(due.map((line) => [keyOf(line), line]));
+    const claimed = new Map<string, Line>(due.map((line) => [getDeliveryKey(line), line]));
     for (const one of due)
       for (const [key, line] of this.#besides(one))
         if (line.state === 'waiting') claimed.set(key, line);
@@ -84,14 +84,14 @@ export class MemoryLedger implements Ledger {
 
   // LIMIT: this ledger does not count badges or retract notifications from devices.
   readonly badges = (): Promise<ReadonlyMap<string, number>> => Promise.resolve(new Map());
-  readonly readElsewhere = (): Promise<readonly ReadDelivery[]> => Promise.resolve([]);
+  readonly findAlreadyRead = (): Promise<readonly ReadDelivery[]> => Promise.resolve([]);
   readonly retractDeleted = (): Promise<readonly Delivery[]> => Promise.resolve([]);
   readonly count = (): Promise<void> => Promise.resolve();
   readonly counted = (): Promise<void> => Promise.resolve();
   readonly uncount = (): Promise<void> => Promise.resolve();
   readonly left = (): Promise<void> => Promise.resolve();
   readonly forget = (): Promise<void> => Promise.resolve();
-  readonly forgetMessages = (): Promise<void> => Promise.resolve();
+  readonly clearMessages = (): Promise<void> => Promise.resolve();
   readonly prune = (): Promise<void> => Promise.resolve();
 
   /** Returns the other entries for the same device and conversation. */

@@ -5,26 +5,26 @@ import type { AddressInfo } from 'node:net';
 import type { Readable } from 'node:stream';
 
 /** A canned response that does not depend on the request. */
-export interface Answering {
+export interface CannedResponse {
   readonly status: number;
   readonly reason?: string;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-export function listening(server: Server | Http2SecureServer, port = 0): Promise<number> {
+export function listen(server: Server | Http2SecureServer, port = 0): Promise<number> {
   return new Promise((done, fail) => {
     server.once('error', fail);
     server.listen(port, '127.0.0.1', () => done((server.address() as AddressInfo).port));
   });
 }
 
-export async function textOf(request: Readable): Promise<Buffer> {
+export async function readBody(request: Readable): Promise<Buffer> {
   const chunks: Buffer[] = [];
   for await (const chunk of request) chunks.push(chunk as Buffer);
   return Buffer.concat(chunks);
 }
 
-export class Refusal extends Error {
+export class HttpError extends Error {
   readonly status: number;
 
   constructor(status: number, message: string) {

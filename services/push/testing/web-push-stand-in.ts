@@ -5,14 +5,14 @@
 import { createDecipheriv, createECDH, hkdfSync, randomBytes, type ECDH } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { importJWK, jwtVerify } from 'jose';
-import { listening, Refusal, textOf, type Answering } from './stand-in.ts';
+import { listen, HttpError, readBody, type CannedResponse } from './stand-in.ts';
 
 export interface Subscription {
   readonly endpoint: string;
   readonly keys: { readonly p256dh: string; readonly auth: string };
 }
 
-export interface TakenPush {
+export interface AcceptedPush {
   readonly endpoint: string;
   readonly atMs: number;
   readonly topic: string;
@@ -34,12 +34,12 @@ const KEY_ID_AT = 21;
 const TAG_BYTES = 16;
 const DAY_S = 24 * 3600;
 
-export class WebPushStandIn {
-  readonly taken: TakenPush[] = [];
+export class FakeWebPush {
+  readonly taken: AcceptedPush[] = [];
   /** The reasons why requests were rejected. */
   readonly refused: string[] = [];
   /** While set, every request gets this response. */
-  answer: Answering | undefined;
+  answer: CannedResponse | undefined;
   asked = 0;
   readonly #subscribers = new Map<string, Subscriber>();
   readonly #server = createServer((request, response) => void this.#answered(request, response));
@@ -48,7 +48,7 @@ export class WebPushStandIn {
   answersAfter: Promise<unknown> = Promise.resolve();
 
   async start(port = 0): Promise<void> {
-    this.#url = `http://127.0.0.1:${await listening(this.#server, port)}`;
+    this.#url = `http://127.0.0.1:${await listen(this.#server, port)}`;
   }
 
   get url(): string {
@@ -69,14 +69,14 @@ export class WebPushStandIn {
     return { endpoint: this.#url + path, keys: { p256dh, auth: auth.toString('base64url') } };
   }
 
-  end({ endpoint }: Subscription): void {
+  unsubscribe({ endpoint }: Subscription): void {
     const subscriber = this.#subscribers.get(new URL(endpoint).pathname);
     if (subscriber !== undefined) subscriber.isGone = true;
   }
 
   async #answered(request: IncomingMessage, response: ServerResponse): Promise<void> {
     this.asked++;
-    const body = await textOf(request);
+    const body = await readBody(request);
     if (this.answer !== undefined) {
       const { status, headers = {} } = this.answer;
       response.writeHead(status, headers).end();
@@ -86,48 +86,48 @@ export class WebPushStandIn {
     if (subscriber === undefined) return void response.writeHead(404).end();
     if (subscriber.isGone) return void response.writeHead(410).end();
     try {
-      const push = await this.#judge(request, body, subscriber);
+      const push = await this.#validateRequest(request, body, subscriber);
       this.taken.push(push);
       await this.answersAfter;
       response.writeHead(201, { location: `${this.#url}/message/${this.taken.length}` }).end();
     } catch (fault) {
-      const status = fault instanceof Refusal ? fault.status : 400;
+      const status = fault instanceof HttpError ? fault.status : 400;
       this.refused.push(String(fault));
       response.writeHead(status).end();
     }
   }
 
-  async #judge(
+  async #validateRequest(
     { method, headers, url = '' }: IncomingMessage,
     body: Buffer,
     subscriber: Subscriber,
-  ): Promise<TakenPush> {
-    if (method !== 'POST') throw new Refusal(405, 'not a POST');
-    if (!/^\d+$/.test(String(headers['ttl']))) throw new Refusal(400, 'no TTL');
+  ): Promise<AcceptedPush> {
+    if (method !== 'POST') throw new HttpError(405, 'not a POST');
+    if (!/^\d+$/.test(String(headers['ttl']))) throw new HttpError(400, 'no TTL');
     const urgency = String(headers['urgency'] ?? 'normal');
     if (!['very-low', 'low', 'normal', 'high'].includes(urgency))
-      throw new Refusal(400, 'no such urgency');
+      throw new HttpError(400, 'no such urgency');
     const topic = String(headers['topic'] ?? '');
-    if (!/^[A-Za-z0-9_-]{0,32}$/.test(topic)) throw new Refusal(400, 'no such topic');
-    if (headers['content-encoding'] !== 'aes128gcm') throw new Refusal(415, 'not sealed');
-    if (body.length > CONTENT_BYTES_MAX) throw new Refusal(413, 'too large');
-    await this.#judgeSender(String(headers['authorization']));
+    if (!/^[A-Za-z0-9_-]{0,32}$/.test(topic)) throw new HttpError(400, 'no such topic');
+    if (headers['content-encoding'] !== 'aes128gcm') throw new HttpError(415, 'not sealed');
+    if (body.length > CONTENT_BYTES_MAX) throw new HttpError(413, 'too large');
+    await this.#validateSender(String(headers['authorization']));
     const payload = JSON.parse(opened(body, subscriber)) as Record<string, unknown>;
     return { endpoint: this.#url + url, atMs: Date.now(), topic, urgency, payload };
   }
 
-  async #judgeSender(authorization: string): Promise<void> {
+  async #validateSender(authorization: string): Promise<void> {
     const [, token = '', key = ''] = /^vapid t=([^,\s]+), ?k=(\S+)$/.exec(authorization) ?? [];
     const point = Buffer.from(key, 'base64url');
-    if (point.length !== 65) throw new Refusal(401, 'no VAPID key');
+    if (point.length !== 65) throw new HttpError(401, 'no VAPID key');
     const [x, y] = [point.subarray(1, 33), point.subarray(33)].map((n) => n.toString('base64url'));
     const jwk = await importJWK({ kty: 'EC', crv: 'P-256', x: x ?? '', y: y ?? '' }, 'ES256');
     const { payload } = await jwtVerify(token, jwk, { audience: this.#url }).catch(() => {
-      throw new Refusal(403, 'the signature is wrong');
+      throw new HttpError(403, 'the signature is wrong');
     });
     const { exp = 0, sub = '' } = payload;
-    if (exp > Date.now() / 1000 + DAY_S) throw new Refusal(403, 'valid for too long');
-    if (!/^(mailto:|https:)/.test(sub)) throw new Refusal(403, 'no contact');
+    if (exp > Date.now() / 1000 + DAY_S) throw new HttpError(403, 'valid for too long');
+    if (!/^(mailto:|https:)/.test(sub)) throw new HttpError(403, 'no contact');
   }
 }
 
@@ -137,7 +137,7 @@ function opened(body: Buffer, { ecdh, auth }: Subscriber): string {
   const recordSize = body.readUInt32BE(RECORD_SIZE_AT);
   const sender = body.subarray(KEY_ID_AT, HEADER_BYTES);
   if (body[KEY_ID_AT - 1] !== 65 || body.length - HEADER_BYTES > recordSize)
-    throw new Refusal(400, 'no single record with a key of its own');
+    throw new HttpError(400, 'no single record with a key of its own');
   const info = Buffer.concat([Buffer.from('WebPush: info\0'), ecdh.getPublicKey(), sender]);
   const secret = Buffer.from(hkdfSync('sha256', ecdh.computeSecret(sender), auth, info, 32));
   const derived = (label: string, bytes: number): Buffer =>
@@ -149,6 +149,6 @@ function opened(body: Buffer, { ecdh, auth }: Subscriber): string {
     cipher.final(),
   ]);
   const end = padded.lastIndexOf(2);
-  if (end < 0) throw new Refusal(400, 'the last record has no end');
+  if (end < 0) throw new HttpError(400, 'the last record has no end');
   return padded.subarray(0, end).toString('utf8');
 }

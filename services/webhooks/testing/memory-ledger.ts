@@ -1,28 +1,28 @@
 /** In-memory webhooks and deliveries, mirroring the PostgreSQL tables in webhook-tables.ts. */
 import type { TopicEvent } from '../../events/contract.ts';
-import { Sealer } from '../../database/sealer.ts';
-import type { DueDelivery, KeyedWebhook, Outcome, WebhookLedger } from '../contract.ts';
+import { FieldCipher } from '../../database/sealer.ts';
+import type { DueDelivery, KeyedWebhook, DeliveryOutcome, WebhookLedger } from '../contract.ts';
 
 type Waiting = DueDelivery & { readonly dueMs: number };
 
-export function webhookOf(id: string): KeyedWebhook {
+export function createWebhook(id: string): KeyedWebhook {
   return {
     ...{ id, url: 'https://receiver.example/', topics: ['message-events'], createTimeMs: 0 },
     ...{ failingSinceMs: undefined, pausedMs: undefined, pauseReason: '', isRemoved: false },
-    ...{ secrets: [new Uint8Array(32)], sealer: new Sealer() },
+    ...{ secrets: [new Uint8Array(32)], sealer: new FieldCipher() },
   };
 }
 
 export class MemoryLedger implements WebhookLedger {
   all: readonly KeyedWebhook[] = [];
   readonly waiting: Map<string, Waiting> = new Map<string, Waiting>();
-  readonly over: Map<string, Outcome> = new Map<string, Outcome>();
+  readonly over: Map<string, DeliveryOutcome> = new Map<string, DeliveryOutcome>();
   failingSinceMs: number | undefined;
   pauseReason = '';
   #number = 0;
 
   prepare = async (): Promise<void> => undefined;
-  webhooks = async (): Promise<readonly KeyedWebhook[]> => this.all;
+  listWebhooks = async (): Promise<readonly KeyedWebhook[]> => this.all;
   prune = async (): Promise<void> => undefined;
   remove = async (webhookId: string): Promise<void> => {
     this.all = this.all.filter(({ id }) => id !== webhookId);
@@ -39,7 +39,7 @@ export class MemoryLedger implements WebhookLedger {
     }
   };
 
-  hasWaiting = async (webhookId: string, count: number): Promise<boolean> =>
+  hasPending = async (webhookId: string, count: number): Promise<boolean> =>
     this.#of(webhookId).length >= count;
 
   due = async (
@@ -50,7 +50,7 @@ export class MemoryLedger implements WebhookLedger {
       .filter(({ dueMs }) => dueMs <= nowMs)
       .slice(0, limit);
 
-  settle = async (webhookId: string, outcomes: readonly Outcome[]): Promise<void> => {
+  settle = async (webhookId: string, outcomes: readonly DeliveryOutcome[]): Promise<void> => {
     for (const outcome of outcomes) {
       const { number, dueMs, tries } = outcome;
       const key = `${webhookId} ${number}`;

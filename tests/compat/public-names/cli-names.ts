@@ -34,7 +34,7 @@ export async function loadCommands(): Promise<readonly CliCommand[]> {
     await import('../../../tools/parley.ts');
     const list = (command: Command, prefix: string): CliCommand[] =>
       [command.name(), ...command.aliases()].flatMap((word) => [
-        { name: `${prefix}${word}`, flags: flagsOf(command), action: actions.get(command) },
+        { name: `${prefix}${word}`, flags: listFlags(command), action: actions.get(command) },
         ...command.commands.flatMap((child) => list(child, `${prefix}${word} `)),
       ]);
     return list(parse.mock.calls[0]?.this as Command, '');
@@ -44,14 +44,17 @@ export async function loadCommands(): Promise<readonly CliCommand[]> {
   }
 }
 
-export function flagsOf({ options }: Command): string[] {
+export function listFlags({ options }: Command): string[] {
   return options.flatMap(({ short, long, argChoices = [] }) =>
     [short, long, ...argChoices.map((choice) => `${long}=${choice}`)].flatMap((flag) => flag ?? []),
   );
 }
 
 /** The keys come from the type of the value that the command prints. */
-export function jsonKeys({ name, action }: CliCommand, { program, checker }: Project): string[] {
+export function listJsonKeys(
+  { name, action }: CliCommand,
+  { program, checker }: Project,
+): string[] {
   const source = action && program.getSourceFile(action.file);
   if (source === undefined) return [];
   const handler = callsIn(source).find(
@@ -64,7 +67,7 @@ export function jsonKeys({ name, action }: CliCommand, { program, checker }: Pro
   const paths = new PropertyPaths(checker);
   return reachableCalls(handler, source)
     .flatMap((call) => printedValue(call, checker) ?? [])
-    .flatMap((value) => paths.of(checker.getTypeAtLocation(value)))
+    .flatMap((value) => paths.list(checker.getTypeAtLocation(value)))
     .map((path) => `${name} ${path}`);
 }
 

@@ -8,7 +8,7 @@ import { PropertyPaths } from './type-checker.ts';
 /** Maps import specifiers such as `@parley/sdk/auth` to source files. */
 export type EntryPoints = ReadonlyMap<string, string>;
 
-export function sdkEntryPoints(): EntryPoints {
+export function listSdkEntryPoints(): EntryPoints {
   const folder = realpathSync(join(ROOT, 'node_modules/@parley/sdk'));
   const manifest = readFileSync(join(folder, 'package.json'), 'utf8');
   const { exports } = JSON.parse(manifest) as { exports: Record<string, unknown> };
@@ -21,7 +21,7 @@ export function sdkEntryPoints(): EntryPoints {
   return entries;
 }
 
-export async function sdkValues(entries: EntryPoints): Promise<string[]> {
+export async function listSdkValues(entries: EntryPoints): Promise<string[]> {
   const names: string[] = [];
   for (const [specifier, file] of entries)
     for (const name of Object.keys((await import(file)) as object))
@@ -29,7 +29,7 @@ export async function sdkValues(entries: EntryPoints): Promise<string[]> {
   return names;
 }
 
-export function sdkTypes(
+export function listSdkTypes(
   entries: EntryPoints,
   project: Project,
 ): { types: string[]; members: string[] } {
@@ -40,7 +40,7 @@ export function sdkTypes(
   const paths = new PropertyPaths(project.checker, (type) => types.has(type));
   return {
     types: exported.map(({ specifier, name }) => `${specifier} ${name}`),
-    members: exported.flatMap(({ name, type }) => paths.of(type).map((path) => `${name}${path}`)),
+    members: exported.flatMap(({ name, type }) => paths.list(type).map((path) => `${name}${path}`)),
   };
 }
 

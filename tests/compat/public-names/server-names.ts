@@ -5,11 +5,11 @@ import type { DescFile } from '@bufbuild/protobuf';
 import { PlainApi } from '../../../gateways/rest/plain/plain-api.ts';
 import { RouteTable } from '../../../gateways/rest/routes.ts';
 import { CONFIG_TABLE } from '../../../server/config/config-table.ts';
-import { configNames, envNameOf } from '../../../server/config/config.ts';
+import { listConfigNames, toEnvName } from '../../../server/config/config.ts';
 import { ROOT } from './source-files.ts';
 
 /** Parameter names are left out, because clients do not send them. */
-export function routes(sources: readonly string[]): string[] {
+export function listRoutes(sources: readonly string[]): string[] {
   // The constructor only registers handlers and does not call them.
   const unused = undefined as never;
   const tabled = [
@@ -26,7 +26,7 @@ export function routes(sources: readonly string[]): string[] {
   ];
 }
 
-export async function grpcMethods(): Promise<string[]> {
+export async function listGrpcMethods(): Promise<string[]> {
   const names: string[] = [];
   for (const path of globSync('proto/**/*_pb.ts', { cwd: ROOT })) {
     const module = (await import(join(ROOT, path))) as Record<string, Partial<DescFile>>;
@@ -36,21 +36,21 @@ export async function grpcMethods(): Promise<string[]> {
   return names;
 }
 
-export function settings(): string[] {
-  return configNames().flatMap((name) => {
+export function listSettings(): string[] {
+  return listConfigNames().flatMap((name) => {
     const entry = CONFIG_TABLE[name];
     const values = entry.type === 'choice' ? entry.choices.map((choice) => `=${choice}`) : [];
-    return ['', ...values].map((value) => `${envNameOf(name)}${value}`);
+    return ['', ...values].map((value) => `${toEnvName(name)}${value}`);
   });
 }
 
 /** `parley cluster` parses its own flags with patterns, and passes the others to its nodes. */
-export function clusterFlags(sources: readonly string[]): string[] {
+export function listClusterFlags(sources: readonly string[]): string[] {
   return matches(sources, /_FLAG = \/\^(--[\w-]+)/g);
 }
 
 /** There is no metrics registry, and many metrics appear only with certain settings, so the names are read from the source. */
-export function metrics(sources: readonly string[]): string[] {
+export function listMetrics(sources: readonly string[]): string[] {
   const prefixed = sources.flatMap((text) =>
     matches([text], /name: `(parley_\w+)\$\{/g).flatMap((prefix) =>
       matches([text], /(?:counter|gauge)\(\s*'(\w+)'/g).map((name) => `${prefix}${name}`),

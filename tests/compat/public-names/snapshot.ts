@@ -1,10 +1,16 @@
 /** Collects the public names from the source, and reads and extends the committed snapshot. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { REASONS } from '../../../core/reasons.ts';
-import { configCommand } from '../../../server/config/config.ts';
-import { flagsOf, jsonKeys, loadCommands } from './cli-names.ts';
-import { sdkEntryPoints, sdkTypes, sdkValues } from './sdk-names.ts';
-import { clusterFlags, grpcMethods, metrics, routes, settings } from './server-names.ts';
+import { createConfigCommand } from '../../../server/config/config.ts';
+import { listFlags, listJsonKeys, loadCommands } from './cli-names.ts';
+import { listSdkEntryPoints, listSdkTypes, listSdkValues } from './sdk-names.ts';
+import {
+  listClusterFlags,
+  listGrpcMethods,
+  listMetrics,
+  listRoutes,
+  listSettings,
+} from './server-names.ts';
 import { readServerSources } from './source-files.ts';
 import { withProject } from './type-checker.ts';
 
@@ -29,17 +35,17 @@ const SNAPSHOT = new URL('snapshot.txt', import.meta.url);
 export async function collectNames(): Promise<ReadonlySet<string>> {
   const sources = readServerSources();
   const commands = await loadCommands();
-  const entries = sdkEntryPoints();
+  const entries = listSdkEntryPoints();
   const files = new Set([
     ...entries.values(),
     ...commands.flatMap(({ action }) => action?.file ?? []),
   ]);
   const { types, members, keys } = withProject([...files], (project) => ({
-    ...sdkTypes(entries, project),
-    keys: commands.flatMap((command) => jsonKeys(command, project)),
+    ...listSdkTypes(entries, project),
+    keys: commands.flatMap((command) => listJsonKeys(command, project)),
   }));
-  const start = { name: 'parley start', flags: flagsOf(configCommand('start')) };
-  const cluster = { name: 'parley cluster', flags: clusterFlags(sources) };
+  const start = { name: 'parley start', flags: listFlags(createConfigCommand('start')) };
+  const cluster = { name: 'parley cluster', flags: listClusterFlags(sources) };
   const names: Record<Kind, readonly string[]> = {
     'cli-command': commands.map(({ name }) => name),
     'cli-flag': [...commands, start, cluster].flatMap(({ name, flags }) =>
@@ -47,13 +53,13 @@ export async function collectNames(): Promise<ReadonlySet<string>> {
     ),
     'cli-json-key': keys,
     'error-reason': Object.keys(REASONS),
-    'grpc-method': await grpcMethods(),
-    metric: metrics(sources),
-    route: routes(sources),
+    'grpc-method': await listGrpcMethods(),
+    metric: listMetrics(sources),
+    route: listRoutes(sources),
     'sdk-member': members,
     'sdk-type': types,
-    'sdk-value': await sdkValues(entries),
-    setting: settings(),
+    'sdk-value': await listSdkValues(entries),
+    setting: listSettings(),
   };
   return new Set(KINDS.flatMap((kind) => names[kind].map((name) => `${kind} ${name}`)));
 }

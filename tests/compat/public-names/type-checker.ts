@@ -35,14 +35,15 @@ export class PropertyPaths {
     this.#isListedElsewhere = isListedElsewhere;
   }
 
-  of(type: Type | undefined, parents: readonly Type[] = []): string[] {
+  list(type: Type | undefined, parents: readonly Type[] = []): string[] {
     if (type === undefined || parents.includes(type) || parents.length > DEPTH_MAX) return [];
-    if (type.isUnionType()) return (type.getTypes() ?? []).flatMap((one) => this.of(one, parents));
+    if (type.isUnionType())
+      return (type.getTypes() ?? []).flatMap((one) => this.list(one, parents));
     if ((type.flags & (TypeFlags.Object | TypeFlags.Intersection)) === 0) return [];
     if (parents.length > 0 && this.#isListedElsewhere(type)) return [];
     const path = [...parents, type];
     if (type.isTypeReference() && this.#checker.isArrayType(type))
-      return this.of(this.#checker.getTypeArguments(type)[0], path).map((rest) => `[]${rest}`);
+      return this.list(this.#checker.getTypeArguments(type)[0], path).map((rest) => `[]${rest}`);
     const properties = this.#checker
       .getPropertiesOfType(type)
       .filter(({ name }) => /^[a-z]/i.test(name))
@@ -50,7 +51,7 @@ export class PropertyPaths {
     if (properties.length === 0) return [];
     const types = this.#checker.getTypeOfSymbol(properties);
     return properties.flatMap(({ name }, i) =>
-      ['', ...this.of(types[i], path)].map((rest) => `.${name}${rest}`),
+      ['', ...this.list(types[i], path)].map((rest) => `.${name}${rest}`),
     );
   }
 }

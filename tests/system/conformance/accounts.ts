@@ -16,23 +16,23 @@ const AT_ONCE = 16;
 let made = 0;
 
 /** A new user with one device. */
-export function person(url: string, name = 'someone'): Promise<Account> {
+export function createUser(url: string, name = 'someone'): Promise<Account> {
   return signUp(url, `${name}-${process.pid}-${++made}`, '');
 }
 
-export async function people(url: string, count: number): Promise<Account[]> {
+export async function createUsers(url: string, count: number): Promise<Account[]> {
   const all: Account[] = [];
   while (all.length < count)
     all.push(
       ...(await Promise.all(
-        Array.from({ length: Math.min(AT_ONCE, count - all.length) }, () => person(url)),
+        Array.from({ length: Math.min(AT_ONCE, count - all.length) }, () => createUser(url)),
       )),
     );
   return all;
 }
 
 /** Another device for the same user. */
-export function device(url: string, account: Account, name: string): Promise<Account> {
+export function addDevice(url: string, account: Account, name: string): Promise<Account> {
   return signUp(url, account.username, name);
 }
 

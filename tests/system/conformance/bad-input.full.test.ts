@@ -7,21 +7,21 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { before, describe, it } from 'mocha';
 import { decodeId, encodeId, groupConversationRaw, newRawId } from '../../../core/ids.ts';
-import { methodNamed } from '../../../gateways/methods.ts';
+import { getMethod } from '../../../gateways/methods.ts';
 import type { MethodName } from '../../../gateways/api/method-names.ts';
-import { people } from './accounts.ts';
+import { createUsers } from './accounts.ts';
 import {
-  CARRIERS,
+  TRANSPORTS,
   connect,
-  nameOf,
-  rawRest,
-  refusalIn,
-  restCall,
-  speaker,
-  type Refusal,
-  type Speaker,
+  getTransportName,
+  fetchRest,
+  parseRejection,
+  callRest,
+  createApiClient,
+  type Rejection,
+  type ApiClient,
 } from './carriers.ts';
-import { sharedServer } from './shared-server.ts';
+import { useSharedServer } from './shared-server.ts';
 
 /** Anna and Ben share a direct conversation and a group. Eve is in neither. */
 interface Scene {
@@ -44,7 +44,7 @@ interface Bad {
   readonly request: (scene: Scene) => Record<string, unknown>;
 }
 
-const NOBODY = encodeId('usr', newRawId(1));
+const UNKNOWN_USER = encodeId('usr', newRawId(1));
 const NOWHERE = encodeId('cnv', groupConversationRaw(newRawId(1), newRawId(2)));
 const UUID = '0190a000-0000-7000-8000-00000000000a';
 
@@ -63,7 +63,7 @@ const body =
     clientMessageId: randomUUID(),
     body: content,
   });
-const said = (text: string): object => ({ text: { body: text } });
+const textMessage = (text: string): object => ({ text: { body: text } });
 const marked = (entity: object, text = 'hello 👋'): object => ({
   text: { body: text, entities: [entity] },
 });
@@ -81,21 +81,21 @@ const sends = (about: string, reason: string, request: Bad['request'], field?: s
 const SENDS: readonly Bad[] = [
   sends('no body', 'BAD_FIELD', ({ direct }) => ({ to: direct, clientMessageId: UUID }), 'body'),
   sends('an empty body', 'BAD_FIELD', body({}), 'body'),
-  sends('two kinds of content', 'BAD_FIELD', body({ message: said('x'), delete: { target: { sequence: 1 } } })),
+  sends('two kinds of content', 'BAD_FIELD', body({ message: textMessage('x'), delete: { target: { sequence: 1 } } })),
   sends('a message without anything', 'BAD_TEXT', body({ message: {} })),
-  sends('an empty text', 'BAD_TEXT', send(said(''))),
-  sends('8,001 code points', 'BAD_TEXT', send(said('x'.repeat(8001)))),
-  sends('65 KiB', 'PAYLOAD_TOO_LARGE', send(said('x'.repeat(65 * 1024)))),
-  sends('65 KiB of bad text', 'PAYLOAD_TOO_LARGE', send(said(`${'x'.repeat(65 * 1024)}\u0000`))),
-  sends('a lone high surrogate', 'BAD_TEXT', send(said('a\ud800'))),
-  sends('a lone low surrogate', 'BAD_TEXT', send(said('\udc00b'))),
-  sends('surrogates in the wrong order', 'BAD_TEXT', send(said('\udc00\ud800'))),
-  sends('U+0000', 'BAD_TEXT', send(said('a\u0000b'))),
-  sends('a control character', 'BAD_TEXT', send(said('a\u001bb'))),
-  sends('only what nobody can see', 'BAD_TEXT', send(said('\u200b \u3164'))),
-  sends('a life of less than nothing', 'BAD_FIELD', send({ ...said('x'), expireAfterMs: -1000 })),
+  sends('an empty text', 'BAD_TEXT', send(textMessage(''))),
+  sends('8,001 code points', 'BAD_TEXT', send(textMessage('x'.repeat(8001)))),
+  sends('65 KiB', 'PAYLOAD_TOO_LARGE', send(textMessage('x'.repeat(65 * 1024)))),
+  sends('65 KiB of bad text', 'PAYLOAD_TOO_LARGE', send(textMessage(`${'x'.repeat(65 * 1024)}\u0000`))),
+  sends('a lone high surrogate', 'BAD_TEXT', send(textMessage('a\ud800'))),
+  sends('a lone low surrogate', 'BAD_TEXT', send(textMessage('\udc00b'))),
+  sends('surrogates in the wrong order', 'BAD_TEXT', send(textMessage('\udc00\ud800'))),
+  sends('U+0000', 'BAD_TEXT', send(textMessage('a\u0000b'))),
+  sends('a control character', 'BAD_TEXT', send(textMessage('a\u001bb'))),
+  sends('only what nobody can see', 'BAD_TEXT', send(textMessage('\u200b \u3164'))),
+  sends('a life of less than nothing', 'BAD_FIELD', send({ ...textMessage('x'), expireAfterMs: -1000 })),
   sends('an unknown field in the text', 'UNKNOWN_FIELD', send({ text: { body: 'x', colour: 1 } }), 'body.message.text.colour'),
-  sends('an unknown field at the top', 'UNKNOWN_FIELD', send(said('x'), { urgent: true }), 'urgent'),
+  sends('an unknown field at the top', 'UNKNOWN_FIELD', send(textMessage('x'), { urgent: true }), 'urgent'),
   sends('an unknown kind of content', 'UNKNOWN_FIELD', body({ poll: {} }), 'body.poll'),
   sends('an unknown entity', 'UNKNOWN_FIELD', send(marked({ type: 'blink', offset: 0, length: 1 })), 'body.message.text.entities[0].type'),
   sends('an entity without a type', 'UNKNOWN_FIELD', send(marked({ offset: 0, length: 1 }))),
@@ -111,11 +111,11 @@ const SENDS: readonly Bad[] = [
   sends('a schema that is no reverse domain', 'BAD_FIELD', send({ custom: { schema: 'poll', data: 'AA==' } })),
   sends('custom data above 16 KiB', 'PAYLOAD_TOO_LARGE', send({ custom: { schema: 'org.example.poll/1', data: Buffer.alloc(16 * 1024 + 1).toString('base64') } })),
   sends('bytes that are no base64', 'BAD_FIELD', send({ custom: { schema: 'org.example.poll/1', data: '%%%' } })),
-  sends('a fallback above 500', 'BAD_TEXT', send({ ...said('x'), fallback: 'x'.repeat(501) })),
-  sends('a negative reply', 'BAD_FIELD', send({ ...said('x'), replyTo: -1 })),
-  sends('a reply to a message that is not there', 'MESSAGE_UNKNOWN', send({ ...said('x'), replyTo: 99 })),
-  sends('a forward of no message id', 'BAD_ID', send({ ...said('x'), forwardOf: 'msg_1' })),
-  sends('a forward of a message that is not there', 'MESSAGE_UNKNOWN', send({ ...said('x'), forwardOf: encodeId('msg', newRawId(1)) })),
+  sends('a fallback above 500', 'BAD_TEXT', send({ ...textMessage('x'), fallback: 'x'.repeat(501) })),
+  sends('a negative reply', 'BAD_FIELD', send({ ...textMessage('x'), replyTo: -1 })),
+  sends('a reply to a message that is not there', 'MESSAGE_UNKNOWN', send({ ...textMessage('x'), replyTo: 99 })),
+  sends('a forward of no message id', 'BAD_ID', send({ ...textMessage('x'), forwardOf: 'msg_1' })),
+  sends('a forward of a message that is not there', 'MESSAGE_UNKNOWN', send({ ...textMessage('x'), forwardOf: encodeId('msg', newRawId(1)) })),
   sends('a pin of a message that is not there', 'MESSAGE_UNKNOWN', body({ pin: { target: { sequence: 99 }, op: 'add' } })),
   sends('a pin neither put nor taken', 'UNKNOWN_FIELD', body({ pin: { target: { sequence: 1 }, op: 'stick' } })),
   sends('an attachment that is no media', 'BAD_ID', send({ attachments: [{ mediaId: 'med_x' }] })),
@@ -128,7 +128,7 @@ const SENDS: readonly Bad[] = [
   sends('a delete with two targets', 'BAD_FIELD', body({ delete: { target: { sequence: 1, clientSeq: 1 } } })),
   sends('a delete of a message that is not there', 'MESSAGE_UNKNOWN', body({ delete: { target: { sequence: 99 } } })),
   sends('an edit without a message', 'BAD_FIELD', body({ edit: { target: { sequence: 1 } } })),
-  sends('an edit to nothing', 'BAD_TEXT', body({ edit: { target: { sequence: 1 }, message: said('') } })),
+  sends('an edit to nothing', 'BAD_TEXT', body({ edit: { target: { sequence: 1 }, message: textMessage('') } })),
   sends('a reaction neither put nor taken', 'UNKNOWN_FIELD', body({ reaction: { target: { sequence: 1 }, emoji: '👍', op: 'toggle' } })),
   sends('a reaction to a message that is not there', 'MESSAGE_UNKNOWN', body({ reaction: { target: { sequence: 99 }, emoji: '👍', op: 'add' } })),
   sends('a reaction of nothing', 'BAD_TEXT', body({ reaction: { target: { sequence: 1 }, emoji: '', op: 'add' } })),
@@ -137,26 +137,26 @@ const SENDS: readonly Bad[] = [
   sends('a body that is text', 'BAD_FIELD', ({ direct }) => ({ to: direct, body: 'hello' })),
   sends('a list where text belongs', 'BAD_FIELD', send({ text: { body: ['x'] } })),
   sends('a number where text belongs', 'BAD_FIELD', send({ text: { body: 7 } })),
-  sends('an address that is nothing', 'BAD_ID', send(said('x'), { to: 'ben' }), 'to'),
-  sends('an id of another kind', 'BAD_ID', (scene) => send(said('x'), { to: scene.ben })(scene), 'to'),
-  sends('an id in upper case', 'BAD_ID', (scene) => send(said('x'), { to: scene.direct.toUpperCase() })(scene)),
-  sends('an id that is too short', 'BAD_ID', (scene) => send(said('x'), { to: scene.direct.slice(0, -1) })(scene)),
-  sends('the id of nobody', 'BAD_ID', send(said('x'), { to: `cnv_${'0'.repeat(26)}` })),
-  sends('a conversation id of another version', 'BAD_ID', (scene) => send(said('x'), { to: encodeId('cnv', decodeId('usr', scene.ben) ?? newRawId(1)) })(scene)),
-  sends('a user id of another version', 'BAD_ID', (scene) => send(said('x'), { to: `direct:${encodeId('usr', decodeId('cnv', scene.group) ?? newRawId(1))}` })(scene)),
-  sends('the nil UUID as a name', 'BAD_ID', send(said('x'), { clientMessageId: '00000000-0000-0000-0000-000000000000' })),
-  sends('a direct with no user', 'BAD_ID', send(said('x'), { to: 'direct:' })),
-  sends('a direct with an unknown user', 'USER_UNKNOWN', send(said('x'), { to: `direct:${NOBODY}` })),
-  sends('a name that is no UUID', 'BAD_ID', send(said('x'), { clientMessageId: 'one' }), 'clientMessageId'),
-  sends('an outbox that is no UUID', 'BAD_ID', send(said('x'), { outboxId: 'one', clientSeq: 1 }), 'outboxId'),
-  sends('a number without an outbox', 'BAD_FIELD', send(said('x'), { clientSeq: 1 }), 'clientSeq'),
-  sends('an outbox without a number', 'BAD_FIELD', send(said('x'), { outboxId: UUID }), 'clientSeq'),
-  sends('an outbox without a name', 'BAD_ID', send(said('x'), { outboxId: UUID, clientSeq: 1, clientMessageId: '' })),
-  sends('a negative number', 'BAD_FIELD', send(said('x'), { outboxId: UUID, clientSeq: -1 })),
-  sends('a number that is not whole', 'BAD_FIELD', send(said('x'), { outboxId: UUID, clientSeq: 1.5 })),
-  sends('a number above 2^53 - 1', 'BAD_FIELD', send(said('x'), { outboxId: UUID, clientSeq: '9007199254740992' })),
-  sends('after not below the number', 'BAD_FIELD', send(said('x'), { outboxId: UUID, clientSeq: 3, after: 3 }), 'after'),
-  sends('another’s conversation', 'CONVERSATION_UNKNOWN', send(said('x'), { to: NOWHERE })),
+  sends('an address that is nothing', 'BAD_ID', send(textMessage('x'), { to: 'ben' }), 'to'),
+  sends('an id of another kind', 'BAD_ID', (scene) => send(textMessage('x'), { to: scene.ben })(scene), 'to'),
+  sends('an id in upper case', 'BAD_ID', (scene) => send(textMessage('x'), { to: scene.direct.toUpperCase() })(scene)),
+  sends('an id that is too short', 'BAD_ID', (scene) => send(textMessage('x'), { to: scene.direct.slice(0, -1) })(scene)),
+  sends('the id of nobody', 'BAD_ID', send(textMessage('x'), { to: `cnv_${'0'.repeat(26)}` })),
+  sends('a conversation id of another version', 'BAD_ID', (scene) => send(textMessage('x'), { to: encodeId('cnv', decodeId('usr', scene.ben) ?? newRawId(1)) })(scene)),
+  sends('a user id of another version', 'BAD_ID', (scene) => send(textMessage('x'), { to: `direct:${encodeId('usr', decodeId('cnv', scene.group) ?? newRawId(1))}` })(scene)),
+  sends('the nil UUID as a name', 'BAD_ID', send(textMessage('x'), { clientMessageId: '00000000-0000-0000-0000-000000000000' })),
+  sends('a direct with no user', 'BAD_ID', send(textMessage('x'), { to: 'direct:' })),
+  sends('a direct with an unknown user', 'USER_UNKNOWN', send(textMessage('x'), { to: `direct:${UNKNOWN_USER}` })),
+  sends('a name that is no UUID', 'BAD_ID', send(textMessage('x'), { clientMessageId: 'one' }), 'clientMessageId'),
+  sends('an outbox that is no UUID', 'BAD_ID', send(textMessage('x'), { outboxId: 'one', clientSeq: 1 }), 'outboxId'),
+  sends('a number without an outbox', 'BAD_FIELD', send(textMessage('x'), { clientSeq: 1 }), 'clientSeq'),
+  sends('an outbox without a number', 'BAD_FIELD', send(textMessage('x'), { outboxId: UUID }), 'clientSeq'),
+  sends('an outbox without a name', 'BAD_ID', send(textMessage('x'), { outboxId: UUID, clientSeq: 1, clientMessageId: '' })),
+  sends('a negative number', 'BAD_FIELD', send(textMessage('x'), { outboxId: UUID, clientSeq: -1 })),
+  sends('a number that is not whole', 'BAD_FIELD', send(textMessage('x'), { outboxId: UUID, clientSeq: 1.5 })),
+  sends('a number above 2^53 - 1', 'BAD_FIELD', send(textMessage('x'), { outboxId: UUID, clientSeq: '9007199254740992' })),
+  sends('after not below the number', 'BAD_FIELD', send(textMessage('x'), { outboxId: UUID, clientSeq: 3, after: 3 }), 'after'),
+  sends('another’s conversation', 'CONVERSATION_UNKNOWN', send(textMessage('x'), { to: NOWHERE })),
 ]; // biome-ignore format: a table
 
 const CALLS: readonly Bad[] = [
@@ -164,7 +164,7 @@ const CALLS: readonly Bad[] = [
   { about: 'a group without a request id', method: 'Conversations.Create', reason: 'BAD_ID', field: 'requestId', request: () => ({ name: 'x' }) },
   { about: 'a group with the nil UUID as request id', method: 'Conversations.Create', reason: 'BAD_ID', field: 'requestId', request: () => ({ requestId: '00000000-0000-0000-0000-000000000000', name: 'x' }) },
   { about: 'a group with a name of 101', method: 'Conversations.Create', reason: 'BAD_TEXT', request: () => ({ requestId: randomUUID(), name: 'x'.repeat(101) }) },
-  { about: 'a group with an unknown user', method: 'Conversations.Create', reason: 'USER_UNKNOWN', request: () => ({ requestId: randomUUID(), name: 'x', members: [NOBODY] }) },
+  { about: 'a group with an unknown user', method: 'Conversations.Create', reason: 'USER_UNKNOWN', request: () => ({ requestId: randomUUID(), name: 'x', members: [UNKNOWN_USER] }) },
   { about: 'a group with no user id', method: 'Conversations.Create', reason: 'BAD_ID', request: () => ({ requestId: randomUUID(), name: 'x', members: ['ben'] }) },
   { about: 'a group with unknown settings', method: 'Conversations.Create', reason: 'UNKNOWN_FIELD', request: () => ({ requestId: randomUUID(), name: 'x', settings: { send: 'nobody' } }) },
   { about: 'a group with a negative slow mode', method: 'Conversations.Create', reason: 'BAD_FIELD', request: () => ({ requestId: randomUUID(), name: 'x', settings: { slowModeMs: -1 } }) },
@@ -184,7 +184,7 @@ const CALLS: readonly Bad[] = [
   { about: 'a role in a stale version', method: 'Conversations.UpdateMember', reason: 'VERSION_CONFLICT', request: (scene) => ({ conversationId: scene.group, userId: scene.ben, role: 'admin', ifMatch: '999' }) },
   { about: 'removing from a stale version', method: 'Conversations.RemoveMember', reason: 'VERSION_CONFLICT', request: (scene) => ({ conversationId: scene.group, userId: scene.ben, ifMatch: '999' }) },
   { about: 'adding nobody', method: 'Conversations.AddMembers', reason: 'BAD_FIELD', request: ofGroup({ userIds: [] }) },
-  { about: 'adding an unknown user', method: 'Conversations.AddMembers', reason: 'USER_UNKNOWN', request: ofGroup({ userIds: [NOBODY] }) },
+  { about: 'adding an unknown user', method: 'Conversations.AddMembers', reason: 'USER_UNKNOWN', request: ofGroup({ userIds: [UNKNOWN_USER] }) },
   { about: 'adding with an unknown role', method: 'Conversations.AddMembers', reason: 'UNKNOWN_FIELD', request: (scene) => ({ conversationId: scene.group, userIds: [scene.eve], role: 'king' }) },
   { about: 'adding to a direct', method: 'Conversations.AddMembers', reason: 'ROLE_REQUIRED', request: (scene) => ({ conversationId: scene.direct, userIds: [scene.eve] }) },
   { about: 'a role that is missing', method: 'Conversations.UpdateMember', reason: 'BAD_FIELD', field: 'role', request: (scene) => ({ conversationId: scene.group, userId: scene.ben }) },
@@ -194,7 +194,7 @@ const CALLS: readonly Bad[] = [
   { about: 'a description of 501', method: 'Conversations.Update', reason: 'BAD_TEXT', field: 'conversation.description', request: ofGroup({ conversation: { description: 'x'.repeat(501) } }) },
   { about: 'an invitation that is over already', method: 'Conversations.CreateInvite', reason: 'BAD_FIELD', field: 'expireTimeMs', request: ofGroup({ expireTimeMs: 1 }) },
   { about: 'an invitation for less than nobody', method: 'Conversations.CreateInvite', reason: 'BAD_FIELD', field: 'usesMax', request: ofGroup({ usesMax: -1 }) },
-  { about: 'an invitation of an unknown user', method: 'Conversations.CreateInvite', reason: 'USER_UNKNOWN', request: ofGroup({ targetUserId: NOBODY }) },
+  { about: 'an invitation of an unknown user', method: 'Conversations.CreateInvite', reason: 'USER_UNKNOWN', request: ofGroup({ targetUserId: UNKNOWN_USER }) },
   { about: 'an invitation to a direct', method: 'Conversations.CreateInvite', reason: 'ROLE_REQUIRED', request: (scene) => ({ conversationId: scene.direct }) },
   { about: 'a code that nobody gave', method: 'Conversations.AcceptInvite', reason: 'INVITE_UNKNOWN', request: () => ({ code: 'x' }) },
   { about: 'a look at a code that nobody gave', method: 'Conversations.GetInvite', reason: 'INVITE_UNKNOWN', request: () => ({ code: 'x' }) },
@@ -224,7 +224,7 @@ const CALLS: readonly Bad[] = [
   { about: 'a page of reactions that nobody gave', method: 'Messages.ListReactions', reason: 'BAD_PAGE_TOKEN', request: ofGroup({ sequence: 1, pageToken: 'x' }) },
   { about: 'receipts of message 0', method: 'Messages.ListReceipts', reason: 'MESSAGE_UNKNOWN', request: ofGroup({ sequence: 0 }) },
   { about: 'a user that is no id', method: 'Users.Get', reason: 'BAD_ID', request: () => ({ userId: 'ben' }) },
-  { about: 'a user that is not there', method: 'Users.Get', reason: 'USER_UNKNOWN', request: () => ({ userId: NOBODY }) },
+  { about: 'a user that is not there', method: 'Users.Get', reason: 'USER_UNKNOWN', request: () => ({ userId: UNKNOWN_USER }) },
   { about: 'a profile with a bad name', method: 'Users.UpdateMe', reason: 'BAD_TEXT', request: () => ({ user: { displayName: 'a\u0000' } }) },
   { about: 'a profile with too long a name', method: 'Users.UpdateMe', reason: 'BAD_TEXT', request: () => ({ user: { displayName: 'x'.repeat(101) } }) },
   { about: 'a profile with an unknown privacy', method: 'Users.UpdateMe', reason: 'UNKNOWN_FIELD', request: () => ({ user: { privacy: { reads: 'some' } } }) },
@@ -235,8 +235,8 @@ const CALLS: readonly Bad[] = [
   { about: 'an account deleted by somebody who does not know its password', method: 'Users.DeleteMe', reason: 'LOGIN_FAILED', request: () => ({ password: 'not mine', messages: 'keep' }) },
   { about: 'an account deleted with neither choice for its messages', method: 'Users.DeleteMe', reason: 'BAD_FIELD', request: () => ({ password: 'not mine', messages: 'some' }) },
   { about: 'a search for a control character', method: 'Users.Search', reason: 'BAD_TEXT', request: () => ({ query: 'a\u0000' }) },
-  { about: 'a search by name and id', method: 'Users.Search', reason: 'BAD_FIELD', request: () => ({ query: 'a', ids: [NOBODY] }) },
-  { about: '201 users at once', method: 'Users.Search', reason: 'BAD_FIELD', request: () => ({ ids: Array.from({ length: 201 }, () => NOBODY) }) },
+  { about: 'a search by name and id', method: 'Users.Search', reason: 'BAD_FIELD', request: () => ({ query: 'a', ids: [UNKNOWN_USER] }) },
+  { about: '201 users at once', method: 'Users.Search', reason: 'BAD_FIELD', request: () => ({ ids: Array.from({ length: 201 }, () => UNKNOWN_USER) }) },
   { about: 'a device with nothing that changes', method: 'Devices.Update', reason: 'BAD_FIELD', request: (scene) => ({ deviceId: scene.device, device: {} }) },
   { about: 'a device whose id changes', method: 'Devices.Update', reason: 'BAD_FIELD', request: (scene) => ({ deviceId: scene.device, device: { name: 'x' }, updateMask: ['deviceId'] }) },
   { about: 'a stale device', method: 'Devices.Update', reason: 'VERSION_CONFLICT', request: (scene) => ({ deviceId: scene.device, device: { name: 'x' }, ifMatch: 'v0' }) },
@@ -251,18 +251,18 @@ const CALLS: readonly Bad[] = [
   { about: 'a refresh token that nobody gave', method: 'Auth.Refresh', reason: 'TOKEN_INVALID', request: () => ({ refreshToken: 'x' }) },
 ]; // biome-ignore format: a table
 
-for (const carrier of CARRIERS) {
-  describe(`bad input on ${nameOf(carrier)} (cases 14, 15, 16)`, () => {
-    const server = sharedServer();
+for (const transport of TRANSPORTS) {
+  describe(`bad input on ${getTransportName(transport)} (cases 14, 15, 16)`, () => {
+    const server = useSharedServer();
     let scene: Scene;
-    let anna: Speaker;
+    let anna: ApiClient;
     before(async () => {
       const { url } = server();
-      const [a, b, e] = await people(url, 3);
+      const [a, b, e] = await createUsers(url, 3);
       assert.ok(a !== undefined && b !== undefined && e !== undefined);
-      anna = await speaker(url, a, carrier);
-      const { conversationId: direct } = await anna.say(`direct:${b.userId}`, 'hello');
-      const group = await anna.group([b]);
+      anna = await createApiClient(url, a, transport);
+      const { conversationId: direct } = await anna.sendText(`direct:${b.userId}`, 'hello');
+      const group = await anna.createGroup([b]);
       scene = {
         anna: a.userId,
         ben: b.userId,
@@ -278,31 +278,31 @@ for (const carrier of CARRIERS) {
     for (const bad of [...SENDS, ...CALLS])
       it(`${bad.method} rejects ${bad.about} with ${bad.reason}`, async () => {
         const request = bad.request(scene);
-        if (carrier === 'proto' && !canEncode(bad.method, request)) return;
-        const refusal = await asked(server().url, anna, bad.method, request);
-        assert.equal(refusal?.reason, bad.reason, JSON.stringify(refusal));
+        if (transport === 'proto' && !canEncode(bad.method, request)) return;
+        const rejection = await tryRequest(server().url, anna, bad.method, request);
+        assert.equal(rejection?.reason, bad.reason, JSON.stringify(rejection));
         // Errors from the frame decoder give the path from the root of the frame.
-        const named = refusal.details['path'] ?? refusal.details['field'];
-        if (bad.field !== undefined && carrier !== 'proto')
+        const named = rejection.details['path'] ?? rejection.details['field'];
+        if (bad.field !== undefined && transport !== 'proto')
           assert.equal(named?.replace(/^send\./, ''), bad.field);
       });
 
     it('appends nothing for any of the rejected requests', async () => {
-      const { conversations } = await anna.do('Sync.ListConversations', {});
+      const { conversations } = await anna.callOk('Sync.ListConversations', {});
       const heads = conversations.map(({ conversationId, head }) => [conversationId, head]);
       assert.deepEqual(Object.fromEntries(heads), { [scene.group]: 1, [scene.direct]: 1 });
-      const group = await anna.do('Conversations.Get', { conversationId: scene.group });
+      const group = await anna.callOk('Conversations.Get', { conversationId: scene.group });
       assert.deepEqual([group.name, group.memberCount], ['a group', 2]);
     });
   });
 }
 
 describe('bad input that is specific to one transport', () => {
-  const server = sharedServer();
+  const server = useSharedServer();
 
   it('protobuf rejects an unknown field anywhere with UNKNOWN_FIELD and invalid UTF-8 with BAD_TEXT', async () => {
     const { url } = server();
-    const [anna, ben] = await people(url, 2);
+    const [anna, ben] = await createUsers(url, 2);
     assert.ok(anna !== undefined && ben !== undefined);
     const client = await connect(url, 'proto');
     await client.hello(anna.accessToken);
@@ -310,8 +310,8 @@ describe('bad input that is specific to one transport', () => {
     const paths: (string | undefined)[] = [];
     const told = async (id: number, send: readonly number[]): Promise<string | undefined> => {
       const frame = [8, id, ...field(3, [...field(1, bytes(`direct:${ben.userId}`)), ...send])];
-      client.raw(Buffer.from([...varint(frame.length), ...frame]));
-      const { error } = await client.until((answer) => answer.id === id);
+      client.sendRaw(Buffer.from([...varint(frame.length), ...frame]));
+      const { error } = await client.waitFor((answer) => answer.id === id);
       paths.push(error?.metadata['path']);
       return error?.reason;
     };
@@ -326,8 +326,8 @@ describe('bad input that is specific to one transport', () => {
     assert.equal(await told(103, field(6, content(field(1, [0xed, 0xa0, 0x80])))), 'BAD_TEXT');
     assert.equal(await told(104, field(6, content(field(1, [0xff])))), 'BAD_TEXT');
     assert.equal(await told(105, field(6, content(good))), undefined);
-    const reader = await speaker(url, ben, 'rest');
-    const { rows } = await reader.do('Messages.ListRows', {
+    const reader = await createApiClient(url, ben, 'rest');
+    const { rows } = await reader.callOk('Messages.ListRows', {
       conversationId: `direct:${anna.userId}`,
     });
     assert.equal(rows.length, 1);
@@ -336,13 +336,13 @@ describe('bad input that is specific to one transport', () => {
 
   it('REST rejects a body that is not a JSON object with MALFORMED, and one larger than a frame with PAYLOAD_TOO_LARGE', async () => {
     const { url } = server();
-    const [anna, ben] = await people(url, 2);
+    const [anna, ben] = await createUsers(url, 2);
     assert.ok(anna !== undefined && ben !== undefined);
     const target = new URL(`/v1/conversations/direct:${ben.userId}/messages`, url);
     const headers = { authorization: `Bearer ${anna.accessToken}` };
     const post = async (data: string): Promise<[number, string]> => {
-      const answer = await rawRest(target, { method: 'POST', headers, body: data });
-      return [answer.status, refusalIn(answer.body).reason];
+      const answer = await fetchRest(target, { method: 'POST', headers, body: data });
+      return [answer.status, parseRejection(answer.body).reason];
     };
     assert.deepEqual(await post('{'), [400, 'MALFORMED']);
     assert.deepEqual(await post('[]'), [400, 'MALFORMED']);
@@ -354,14 +354,14 @@ describe('bad input that is specific to one transport', () => {
 
   it('REST rejects unknown query fields, paths and methods, and an invalid Idempotency-Key', async () => {
     const { url } = server();
-    const [anna] = await people(url, 1);
+    const [anna] = await createUsers(url, 1);
     assert.ok(anna !== undefined);
     const ask = async (verb: string, path: string, headers = {}): Promise<[number, string]> => {
-      const answer = await rawRest(new URL(path, url), {
+      const answer = await fetchRest(new URL(path, url), {
         method: verb,
         headers: { authorization: `Bearer ${anna.accessToken}`, ...headers },
       });
-      return [answer.status, refusalIn(answer.body).reason];
+      return [answer.status, parseRejection(answer.body).reason];
     };
     assert.deepEqual(await ask('GET', '/v1/conversations?colour=red'), [400, 'UNKNOWN_FIELD']);
     assert.deepEqual(await ask('GET', '/v1/conversations?__proto__.x=1'), [400, 'UNKNOWN_FIELD']);
@@ -373,14 +373,14 @@ describe('bad input that is specific to one transport', () => {
 
   it('REST returns MESSAGE_UNKNOWN for message 0 instead of a page', async () => {
     const { url } = server();
-    const [anna] = await people(url, 1);
+    const [anna] = await createUsers(url, 1);
     assert.ok(anna !== undefined);
-    const reader = await speaker(url, anna, 'rest');
-    const { conversationId } = await reader.say(`direct:${anna.userId}`, 'a note');
+    const reader = await createApiClient(url, anna, 'rest');
+    const { conversationId } = await reader.sendText(`direct:${anna.userId}`, 'a note');
     const one = async (n: number): Promise<unknown> => {
       const target = new URL(`/v1/conversations/${conversationId}/messages/${n}`, url);
       const headers = { authorization: `Bearer ${anna.accessToken}` };
-      return (await rawRest(target, { method: 'GET', headers })).body['reason'];
+      return (await fetchRest(target, { method: 'GET', headers })).body['reason'];
     };
     assert.deepEqual(await Promise.all([0, 1, 2, -1].map(one)), [
       'MESSAGE_UNKNOWN',
@@ -399,36 +399,36 @@ describe('bad input that is specific to one transport', () => {
       'Users.Get',
       'Auth.ListSessions',
     ] as const) {
-      const fields = { conversationId: id, to: id, userId: NOBODY };
+      const fields = { conversationId: id, to: id, userId: UNKNOWN_USER };
       for (const token of ['x', 'eyJhbGciOiJub25lIn0.e30.', 'pst_notatoken'])
         assert.deepEqual(
-          (await restCall(url, { method, fields, token })).body['reason'],
+          (await callRest(url, { method, fields, token })).body['reason'],
           'TOKEN_INVALID',
         );
     }
-    const bare = await rawRest(new URL('/v1/users/me', url), { method: 'GET' });
+    const bare = await fetchRest(new URL('/v1/users/me', url), { method: 'GET' });
     assert.deepEqual([bare.status, bare.body['reason']], [401, 'TOKEN_INVALID']);
   });
 
   it('WebSocket rejects 33 in-flight sends to one conversation, or 257 requests, with IN_FLIGHT_EXCEEDED', async () => {
     const { url } = server();
-    const [anna, ben] = await people(url, 2);
+    const [anna, ben] = await createUsers(url, 2);
     assert.ok(anna !== undefined && ben !== undefined);
     const client = await connect(url, 'json');
     await client.hello(anna.accessToken);
     const to = `direct:${ben.userId}`;
     const sendOf = (n: number): object => ({
       id: 1000 + n,
-      send: { to, clientMessageId: randomUUID(), body: { message: said(`${n}`) } },
+      send: { to, clientMessageId: randomUUID(), body: { message: textMessage(`${n}`) } },
     });
     // All frames in a single WebSocket message are checked before the server can respond to any of them.
-    client.raw(JSON.stringify(Array.from({ length: 40 }, (_, n) => sendOf(n))));
+    client.sendRaw(JSON.stringify(Array.from({ length: 40 }, (_, n) => sendOf(n))));
     const callOf = (n: number): object => ({
       id: 2000 + n,
       call: { method: 'Users.Get', request: { userId: 'me' } },
     });
-    client.raw(JSON.stringify(Array.from({ length: 300 }, (_, n) => callOf(n))));
-    await client.until(() => client.frames.filter(({ id }) => id >= 1000).length === 340);
+    client.sendRaw(JSON.stringify(Array.from({ length: 300 }, (_, n) => callOf(n))));
+    await client.waitFor(() => client.frames.filter(({ id }) => id >= 1000).length === 340);
     const refused = client.frames.filter(({ id, error }) => id >= 1000 && error !== undefined);
     assert.ok(refused.length >= 8, `${refused.length} refused`);
     assert.deepEqual(
@@ -437,8 +437,8 @@ describe('bad input that is specific to one transport', () => {
     );
     const sent = client.frames.filter(({ commit }) => commit !== undefined).length;
     assert.equal(sent, 32);
-    const reader = await speaker(url, ben, 'rest');
-    const { rows } = await reader.do('Messages.ListRows', {
+    const reader = await createApiClient(url, ben, 'rest');
+    const { rows } = await reader.callOk('Messages.ListRows', {
       conversationId: `direct:${anna.userId}`,
       limit: 100,
     });
@@ -448,37 +448,37 @@ describe('bad input that is specific to one transport', () => {
 });
 
 /** Returns undefined if the request was not rejected. */
-async function asked(
+async function tryRequest(
   url: string,
-  { carrier, socket, token }: Speaker,
+  { carrier: transport, socket, token }: ApiClient,
   method: MethodName,
   fields: Record<string, unknown>,
-): Promise<Refusal | undefined> {
+): Promise<Rejection | undefined> {
   if (socket === undefined) {
-    const answer = await restCall(url, { method, fields, token });
-    return answer.status < 300 ? undefined : refusalIn(answer.body);
+    const answer = await callRest(url, { method, fields, token });
+    return answer.status < 300 ? undefined : parseRejection(answer.body);
   }
   const id = 1_000_000 + Math.floor(Math.random() * 1e9);
-  if (carrier === 'proto') {
-    const { error } = await protoAsked(socket, method, fields);
+  if (transport === 'proto') {
+    const { error } = await sendProtoRequest(socket, method, fields);
     return error === undefined ? undefined : { ...error, details: error.metadata };
   }
   const frame =
     method === 'Messages.Send' ? { send: fields } : { call: { method, request: fields } };
-  socket.raw(JSON.stringify({ id, ...frame }));
+  socket.sendRaw(JSON.stringify({ id, ...frame }));
   const ended = socket.ended.then(({ code }) => assert.fail(`the connection ended with ${code}`));
-  const { error } = await Promise.race([socket.until((answer) => answer.id === id), ended]);
+  const { error } = await Promise.race([socket.waitFor((answer) => answer.id === id), ended]);
   return error === undefined ? undefined : { ...error, details: error.metadata };
 }
 
-function protoAsked(
-  socket: NonNullable<Speaker['socket']>,
+function sendProtoRequest(
+  socket: NonNullable<ApiClient['socket']>,
   method: MethodName,
   fields: Record<string, unknown>,
-): ReturnType<typeof socket.ask> {
-  const request = methodNamed(method).input.fromJson(fields);
+): ReturnType<typeof socket.request> {
+  const request = getMethod(method).input.fromJson(fields);
   return method === 'Messages.Send'
-    ? socket.ask({ send: request as object })
+    ? socket.request({ send: request as object })
     : socket.call(method, request);
 }
 
@@ -486,7 +486,7 @@ function protoAsked(
 function canEncode(method: MethodName, fields: Record<string, unknown>): boolean {
   if (/\\ud[89a-f]/.test(JSON.stringify(fields))) return false;
   try {
-    const { input } = methodNamed(method);
+    const { input } = getMethod(method);
     input.encode(input.fromJson(fields) as never);
     return true;
   } catch {

@@ -22,11 +22,11 @@ import { loadSync } from '@grpc/proto-loader';
 import { before, describe, it } from 'mocha';
 import { call } from '../../../bench/accounts.ts';
 import { encodeId, groupConversationRaw, newId, newRawId } from '../../../core/ids.ts';
-import { freePort } from '../../../core/testing/free-port.ts';
+import { findFreePort } from '../../../core/testing/free-port.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { people, type Account } from './accounts.ts';
-import { closeAfterEach, online, speaker, text } from './carriers.ts';
-import { ownServer } from './shared-server.ts';
+import { createUsers, type Account } from './accounts.ts';
+import { closeAfterEach, goOnline, createApiClient, textContent } from './carriers.ts';
+import { useDedicatedServer } from './shared-server.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const PARLEY = join(ROOT, 'tools/parley.ts');
@@ -62,9 +62,9 @@ interface BrokerClient extends Client {
 describe('conformance of broker.v1, including a node crash', () => {
   const settings: Record<string, string> = {};
   before(async () => {
-    settings['PARLEY_GRPC_PORT'] = String(await freePort());
+    settings['PARLEY_GRPC_PORT'] = String(await findFreePort());
   });
-  const server = ownServer(settings);
+  const server = useDedicatedServer(settings);
   closeAfterEach();
   const address = (): string => `127.0.0.1:${settings['PARLEY_GRPC_PORT'] ?? ''}`;
   const token = async (name: string, ...scopes: string[]): Promise<string> => {
@@ -78,14 +78,14 @@ describe('conformance of broker.v1, including a node crash', () => {
   let pair: [Account, Account];
   let caller: Metadata;
   before(async () => {
-    const [anna, ben] = await people(server().url, 2);
+    const [anna, ben] = await createUsers(server().url, 2);
     assert.ok(anna !== undefined && ben !== undefined);
     pair = [anna, ben];
     caller = bearing(await token('shop', 'broker', 'act_as'));
   });
 
   it('the README’s fifteen-line example publishes and subscribes', async () => {
-    const [anna, ben] = await people(server().url, 2);
+    const [anna, ben] = await createUsers(server().url, 2);
     assert.ok(anna !== undefined && ben !== undefined);
     const made = await token('readme', 'broker,act_as');
     const args = [
@@ -104,8 +104,8 @@ describe('conformance of broker.v1, including a node crash', () => {
       });
     await once(child, 'close');
     assert.match(said, /published [\s\S]*sequence: 1[\s\S]*subscribed [\s\S]*on its way/);
-    const reader = await speaker(server().url, ben, 'rest');
-    const { messages } = await reader.do('Messages.List', {
+    const reader = await createApiClient(server().url, ben, 'rest');
+    const { messages } = await reader.callOk('Messages.List', {
       conversationId: `direct:${anna.userId}`,
     });
     assert.deepEqual(
@@ -122,7 +122,7 @@ describe('conformance of broker.v1, including a node crash', () => {
       [sendOf(anna, to, 'one'), 'ok'],
       [sendOf(anna, to, ''), 'BAD_TEXT'],
       [sendOf(anna, 'nowhere', 'x'), 'BAD_ID'],
-      [{ send: { to, body: text('x') } }, 'BAD_FIELD'],
+      [{ send: { to, body: textContent('x') } }, 'BAD_FIELD'],
       [{ as: anna.userId }, 'BAD_FIELD'],
       [sendOf({ userId: nobody }, to, 'x'), 'USER_UNKNOWN'],
       [sendOf(anna, `direct:${nobody}`, 'x'), 'USER_UNKNOWN'],
@@ -143,15 +143,15 @@ describe('conformance of broker.v1, including a node crash', () => {
   it("delivers a service's messages to users live, and users' messages to the service", async () => {
     const [anna, ben] = pair;
     const client = broker();
-    const reader = await online(server().url, ben);
-    const { conversationId, sequence } = await reader.say(`direct:${anna.userId}`, 'hello?');
-    const epoch = (await reader.do('Conversations.Get', { conversationId })).epoch;
+    const reader = await goOnline(server().url, ben);
+    const { conversationId, sequence } = await reader.sendText(`direct:${anna.userId}`, 'hello?');
+    const epoch = (await reader.callOk('Conversations.Get', { conversationId })).epoch;
     const following = follow(client, caller, [{ conversationId, cursor: { epoch, sequence } }]);
     await following.caughtUp;
     const stream = client.Publish(caller).resume();
     stream.write(sendOf(anna, conversationId, 'from the service'));
-    await reader.socket.row(conversationId, sequence + 1);
-    const answer = await reader.say(conversationId, 'thanks');
+    await reader.socket.waitForRow(conversationId, sequence + 1);
+    const answer = await reader.sendText(conversationId, 'thanks');
     await following.reached(answer.sequence);
     assert.deepEqual(following.sequences, [sequence + 1, sequence + 2]);
     stream.end();
@@ -189,7 +189,7 @@ describe('conformance of broker.v1, including a node crash', () => {
   });
 
   it('a service cannot publish for a disabled user, even on an open stream', async () => {
-    const [anna, ben] = await people(server().url, 2);
+    const [anna, ben] = await createUsers(server().url, 2);
     assert.ok(anna !== undefined && ben !== undefined);
     const stream = broker().Publish(caller);
     const publish = async (): Promise<string> => {
@@ -269,7 +269,7 @@ describe('conformance of broker.v1, including a node crash', () => {
         clientSeq: i + 1,
         after: i,
         clientMessageId,
-        body: text(`order ${i + 1}`),
+        body: textContent(`order ${i + 1}`),
       },
     }));
     const early = follow(broker(), caller, [{ conversationId, cursor }]);
@@ -314,7 +314,7 @@ describe('conformance of broker.v1, including a node crash', () => {
   });
 
   it('keeps a committed row and remembers its number after all processes are killed (cases 5, 6, 12, R016, R210)', async () => {
-    const [anna, ben] = await people(server().url, 2);
+    const [anna, ben] = await createUsers(server().url, 2);
     assert.ok(anna !== undefined && ben !== undefined);
     const sent = {
       to: `direct:${ben.userId}`,
@@ -322,21 +322,23 @@ describe('conformance of broker.v1, including a node crash', () => {
       clientSeq: 1,
       after: 0,
       clientMessageId: randomUUID(),
-      body: text('durable'),
+      body: textContent('durable'),
     };
-    const live = await online(server().url, anna);
+    const live = await goOnline(server().url, anna);
     const first = await live.send(sent);
-    const rest = await speaker(server().url, ben, 'rest');
-    const second = await rest.say(`direct:${anna.userId}`, 'also over REST');
+    const rest = await createApiClient(server().url, ben, 'rest');
+    const second = await rest.sendText(`direct:${anna.userId}`, 'also over REST');
     await server().killAll();
     await server().start();
-    const again = await speaker(server().url, anna, 'rest');
-    const { messages } = await again.do('Messages.List', { conversationId: first.conversationId });
+    const again = await createApiClient(server().url, anna, 'rest');
+    const { messages } = await again.callOk('Messages.List', {
+      conversationId: first.conversationId,
+    });
     assert.deepEqual(
       messages.map(({ sequence, messageId, timeMs }) => [sequence, messageId, timeMs]),
       [first, second].map(({ sequence, messageId, timeMs }) => [sequence, messageId, timeMs]),
     );
-    const replay = await (await online(server().url, anna)).send(sent);
+    const replay = await (await goOnline(server().url, anna)).send(sent);
     assert.deepEqual([replay.sequence, replay.replayed], [first.sequence, true]);
   });
 });
@@ -445,10 +447,10 @@ function bearing(token: string): Metadata {
 }
 
 function sendOf({ userId }: { readonly userId: string }, to: string, body: string): object {
-  return { as: userId, send: { to, clientMessageId: randomUUID(), body: text(body) } };
+  return { as: userId, send: { to, clientMessageId: randomUUID(), body: textContent(body) } };
 }
 
 async function epochOf(url: string, account: Account, conversationId: string): Promise<number> {
-  const reader = await speaker(url, account, 'rest');
-  return (await reader.do('Conversations.Get', { conversationId })).epoch;
+  const reader = await createApiClient(url, account, 'rest');
+  return (await reader.callOk('Conversations.Get', { conversationId })).epoch;
 }

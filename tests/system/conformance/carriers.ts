@@ -12,17 +12,17 @@ import type * as messages from '../../../proto/gen/parley/client/v1/messages_pb.
 import type * as sync from '../../../proto/gen/parley/client/v1/sync_pb.ts';
 import type * as users from '../../../proto/gen/parley/client/v1/users_pb.ts';
 import type { Conversation, User } from '../../../proto/gen/parley/v1/types_pb.ts';
-import { methodNamed } from '../../../gateways/methods.ts';
+import { getMethod } from '../../../gateways/methods.ts';
 import type { MethodName } from '../../../gateways/api/method-names.ts';
-import { TestClient, type Down } from '../../../gateways/testing/test-client.ts';
+import { TestClient, type ReceivedFrame } from '../../../gateways/testing/test-client.ts';
 import type { Account } from './accounts.ts';
 
-export type Carrier = 'json' | 'proto' | 'rest';
-export const CARRIERS: readonly Carrier[] = ['json', 'proto', 'rest'];
+export type Transport = 'json' | 'proto' | 'rest';
+export const TRANSPORTS: readonly Transport[] = ['json', 'proto', 'rest'];
 export const SOCKETS: readonly ('json' | 'proto')[] = ['json', 'proto'];
 
-export function nameOf(carrier: Carrier): string {
-  return carrier === 'rest' ? 'REST' : `WebSocket (${carrier})`;
+export function getTransportName(transport: Transport): string {
+  return transport === 'rest' ? 'REST' : `WebSocket (${transport})`;
 }
 
 interface Responses {
@@ -49,14 +49,14 @@ interface Responses {
   'Auth.RevokeSession': users.RevokeSessionResponse;
 }
 
-export interface Refusal {
+export interface Rejection {
   readonly reason: string;
   readonly code: string;
   readonly message: string;
   readonly details: Readonly<Record<string, string>>;
 }
 
-export type Reply<T> = { readonly done: Plain<T> } | { readonly refusal: Refusal };
+export type Reply<T> = { readonly done: Plain<T> } | { readonly refusal: Rejection };
 
 export interface Sent {
   readonly to: string;
@@ -68,18 +68,18 @@ export interface Sent {
 }
 
 /** One user on one transport. */
-export class Speaker {
+export class ApiClient {
   readonly account: Account;
-  readonly carrier: Carrier;
+  readonly carrier: Transport;
   /** Undefined for REST. */
   readonly socket: TestClient | undefined;
   readonly #url: string;
   token: string;
 
-  constructor(url: string, account: Account, carrier: Carrier, socket: TestClient | undefined) {
+  constructor(url: string, account: Account, transport: Transport, socket: TestClient | undefined) {
     this.#url = url;
     this.account = account;
-    this.carrier = carrier;
+    this.carrier = transport;
     this.socket = socket;
     this.token = account.accessToken;
   }
@@ -97,40 +97,50 @@ export class Speaker {
     if (this.socket === undefined) return this.#rest(method, request, headers);
     const answer =
       method === 'Messages.Send'
-        ? await this.socket.ask({ send: request })
+        ? await this.socket.request({ send: request })
         : await this.socket.call(method, request);
     return replyOf<Responses[M]>(method, answer);
   }
 
   /** Returns the response. An error fails the test. */
-  async do<M extends keyof Responses>(method: M, request: object): Promise<Plain<Responses[M]>> {
+  async callOk<M extends keyof Responses>(
+    method: M,
+    request: object,
+  ): Promise<Plain<Responses[M]>> {
     const reply = await this.call(method, request);
     assert.ok('done' in reply, `${method}: ${JSON.stringify(reply)}`);
     return reply.done;
   }
 
   /** Returns the error's reason. Any other result fails the test. */
-  async refused(method: keyof Responses, request: object): Promise<string> {
+  async expectRejection(method: keyof Responses, request: object): Promise<string> {
     return (await this.refusal(method, request)).reason;
   }
 
-  async refusal(method: keyof Responses, request: object): Promise<Refusal> {
+  async refusal(method: keyof Responses, request: object): Promise<Rejection> {
     const reply = await this.call(method, request);
     assert.ok('refusal' in reply, `${method} was not refused: ${JSON.stringify(reply)}`);
     return reply.refusal;
   }
 
   /** Sends a text message without an outbox. */
-  say(to: string, body: string): Promise<Plain<messages.Commit>> {
-    return this.do('Messages.Send', { to, clientMessageId: randomUUID(), body: text(body) });
+  sendText(to: string, body: string): Promise<Plain<messages.Commit>> {
+    return this.callOk('Messages.Send', {
+      to,
+      clientMessageId: randomUUID(),
+      body: textContent(body),
+    });
   }
 
   send(sent: Sent): Promise<Plain<messages.Commit>> {
-    return this.do('Messages.Send', { clientMessageId: randomUUID(), ...sent });
+    return this.callOk('Messages.Send', { clientMessageId: randomUUID(), ...sent });
   }
 
-  group(members: readonly { userId: string }[], more: object = {}): Promise<Plain<Conversation>> {
-    return this.do('Conversations.Create', {
+  createGroup(
+    members: readonly { userId: string }[],
+    more: object = {},
+  ): Promise<Plain<Conversation>> {
+    return this.callOk('Conversations.Create', {
       requestId: randomUUID(),
       name: 'a group',
       members: members.map(({ userId }) => userId),
@@ -143,14 +153,14 @@ export class Speaker {
     request: object,
     headers: Readonly<Record<string, string>>,
   ): Promise<Reply<Responses[M]>> {
-    const { input, output } = methodNamed(method);
-    const answer = await restCall(this.#url, {
+    const { input, output } = getMethod(method);
+    const answer = await callRest(this.#url, {
       method,
       fields: { ...input.toJson(request as Uint8Array) },
       token: this.token,
       headers,
     });
-    if (answer.status >= 300) return { refusal: refusalIn(answer.body) };
+    if (answer.status >= 300) return { refusal: parseRejection(answer.body) };
     return { done: output.fromJson(answer.body) as Plain<Responses[M]> };
   }
 }
@@ -173,34 +183,34 @@ export async function connect(url: string, format: 'json' | 'proto'): Promise<Te
   const faster = format === 'json' ? String((await meta(url))['webSocketUrl']) : edge;
   const client = new TestClient({ url: faster, format });
   opened.push(client);
-  return client.opened();
+  return client.waitForOpen();
 }
 
-export async function speaker(
+export async function createApiClient(
   url: string,
   account: Account,
-  carrier: Carrier,
+  transport: Transport,
   hello: Record<string, unknown> = {},
-): Promise<Speaker> {
-  if (carrier === 'rest') return new Speaker(url, account, carrier, undefined);
-  const client = await connect(url, carrier);
+): Promise<ApiClient> {
+  if (transport === 'rest') return new ApiClient(url, account, transport, undefined);
+  const client = await connect(url, transport);
   const answer = await client.hello(account.accessToken, hello);
   assert.ok(answer.ready !== undefined, JSON.stringify(answer));
-  return new Speaker(url, account, carrier, client);
+  return new ApiClient(url, account, transport, client);
 }
 
-export type Live = Speaker & { readonly socket: TestClient };
+export type Live = ApiClient & { readonly socket: TestClient };
 
 /** Returns a device with a live connection, in the transport's own format if it has one. */
-export async function online(
+export async function goOnline(
   url: string,
   account: Account,
-  carrier: Carrier = 'json',
+  transport: Transport = 'json',
 ): Promise<Live> {
-  return (await speaker(url, account, carrier === 'rest' ? 'json' : carrier)) as Live;
+  return (await createApiClient(url, account, transport === 'rest' ? 'json' : transport)) as Live;
 }
 
-export function text(body: string): object {
+export function textContent(body: string): object {
   return { message: { text: { body } } };
 }
 
@@ -211,15 +221,15 @@ export interface RestRequest {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-export interface RestAnswer {
+export interface RestResponse {
   readonly status: number;
   readonly headers: Headers;
   readonly body: Readonly<Record<string, unknown>>;
 }
 
 /** Calls a unary method over HTTP. Path parameters are taken from the fields, and the rest go in the query or body. */
-export async function restCall(url: string, request: RestRequest): Promise<RestAnswer> {
-  const { verb, path } = methodNamed(request.method).http;
+export async function callRest(url: string, request: RestRequest): Promise<RestResponse> {
+  const { verb, path } = getMethod(request.method).http;
   const rest: Record<string, unknown> = { ...request.fields };
   const filled = path.replaceAll(/\{(\w+)\}/g, (_, name: string) => {
     const field = name.replaceAll(/_(\w)/g, (__, letter: string) => letter.toUpperCase());
@@ -229,31 +239,31 @@ export async function restCall(url: string, request: RestRequest): Promise<RestA
   });
   const target = new URL(filled, url);
   if (verb === 'GET') target.search = new URLSearchParams(queryOf(rest)).toString();
-  return rawRest(target, {
+  return fetchRest(target, {
     method: verb,
     headers: { authorization: `Bearer ${request.token}`, ...request.headers },
     ...(verb === 'GET' ? {} : { body: JSON.stringify(rest) }),
   });
 }
 
-export async function rawRest(target: URL, init: RequestInit): Promise<RestAnswer> {
+export async function fetchRest(target: URL, init: RequestInit): Promise<RestResponse> {
   const response = await fetch(target, init);
   const said = await response.text();
   const body = said === '' ? {} : (JSON.parse(said) as Record<string, unknown>);
   return { status: response.status, headers: response.headers, body };
 }
 
-export function refusalIn(body: Readonly<Record<string, unknown>>): Refusal {
+export function parseRejection(body: Readonly<Record<string, unknown>>): Rejection {
   const { code, reason, message, metadata = {} } = body;
   const told = { code: String(code), reason: String(reason), message: String(message) };
-  return { ...told, details: metadata as Refusal['details'] };
+  return { ...told, details: metadata as Rejection['details'] };
 }
 
 async function meta(url: string): Promise<Record<string, unknown>> {
   return (await (await fetch(new URL('/v1/meta', url))).json()) as Record<string, unknown>;
 }
 
-function replyOf<T>(method: MethodName, answer: Down): Reply<T> {
+function replyOf<T>(method: MethodName, answer: ReceivedFrame): Reply<T> {
   const { commit, error, result } = answer;
   if (error !== undefined) {
     const { code, reason, message, metadata } = error;
@@ -261,7 +271,7 @@ function replyOf<T>(method: MethodName, answer: Down): Reply<T> {
   }
   if (commit !== undefined) return { done: commit as Plain<T> };
   const response: unknown = result?.response;
-  const { output } = methodNamed(method);
+  const { output } = getMethod(method);
   const isBytes = response instanceof Uint8Array;
   return { done: (isBytes ? output.decode(response) : output.fromJson(response)) as Plain<T> };
 }

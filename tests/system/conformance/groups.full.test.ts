@@ -3,55 +3,55 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { before, describe, it } from 'mocha';
-import { device, people, type Account } from './accounts.ts';
+import { addDevice, createUsers, type Account } from './accounts.ts';
 import {
-  CARRIERS,
+  TRANSPORTS,
   closeAfterEach,
-  nameOf,
-  online,
-  speaker,
-  text,
-  type Speaker,
+  getTransportName,
+  goOnline,
+  createApiClient,
+  textContent,
+  type ApiClient,
 } from './carriers.ts';
-import { sharedServer } from './shared-server.ts';
+import { useSharedServer } from './shared-server.ts';
 
 const FULL = 500;
 const JOINED_AT = 500;
 const GROUP = 50;
 const ONLINE = 30;
 
-for (const carrier of CARRIERS) {
-  describe(`conformance of membership on ${nameOf(carrier)}`, () => {
-    const server = sharedServer();
+for (const transport of TRANSPORTS) {
+  describe(`conformance of membership on ${getTransportName(transport)}`, () => {
+    const server = useSharedServer();
     closeAfterEach();
 
     it('hides rows 1-499 everywhere from a member who joined at 500 with from_join (case 41, R004)', async () => {
       const { url } = server();
-      const [anna, ben] = await people(url, 2);
+      const [anna, ben] = await createUsers(url, 2);
       assert.ok(anna !== undefined && ben !== undefined);
-      const owner = await online(url, anna);
-      const { conversationId, epoch } = await owner.group([]);
+      const owner = await goOnline(url, anna);
+      const { conversationId, epoch } = await owner.createGroup([]);
       for (let sent = 0; sent < JOINED_AT - 2; sent += 30) {
         const count = Math.min(30, JOINED_AT - 2 - sent);
         await Promise.all(
-          Array.from({ length: count }, () => owner.socket.say(conversationId, 'before')),
+          Array.from({ length: count }, () => owner.socket.sendText(conversationId, 'before')),
         );
       }
-      const { sequence } = await owner.do('Conversations.AddMembers', {
+      const { sequence } = await owner.callOk('Conversations.AddMembers', {
         conversationId,
         userIds: [ben.userId],
       });
       assert.equal(sequence, JOINED_AT);
-      const after = await owner.say(conversationId, 'after');
-      const joined = await speaker(url, ben, carrier);
-      const mine = await joined.do('Conversations.Get', { conversationId });
+      const after = await owner.sendText(conversationId, 'after');
+      const joined = await createApiClient(url, ben, transport);
+      const mine = await joined.callOk('Conversations.Get', { conversationId });
       assert.equal(mine.me?.historyFrom, JOINED_AT);
       assert.deepEqual([mine.me.unreadCount, mine.me.readThrough], [1, JOINED_AT]);
       const places = [JOINED_AT, after.sequence];
       const asked: object[] = [{}, { before: JOINED_AT + 5 }, { after: 3 }, { around: 250 }];
       asked.push({ atTimeMs: 1 }, { before: 400 }, { limit: 200 });
       for (const range of asked) {
-        const page = await joined.do('Messages.List', { conversationId, ...range });
+        const page = await joined.callOk('Messages.List', { conversationId, ...range });
         const seen = page.messages.map((message) => message.sequence);
         assert.ok(
           seen.every((n) => places.includes(n)),
@@ -61,8 +61,8 @@ for (const carrier of CARRIERS) {
       }
       for (const n of [1, 250, 499]) {
         const one = { conversationId, sequence: n };
-        assert.equal(await joined.refused('Messages.List', one), 'MESSAGE_UNKNOWN');
-        assert.equal(await joined.refused('Messages.ListReceipts', one), 'MESSAGE_UNKNOWN');
+        assert.equal(await joined.expectRejection('Messages.List', one), 'MESSAGE_UNKNOWN');
+        assert.equal(await joined.expectRejection('Messages.ListReceipts', one), 'MESSAGE_UNKNOWN');
         const target = { sequence: n };
         const edit = {
           to: conversationId,
@@ -71,26 +71,26 @@ for (const carrier of CARRIERS) {
         };
         assert.ok(
           ['MESSAGE_UNKNOWN', 'ROLE_REQUIRED'].includes(
-            await joined.refused('Messages.Send', edit),
+            await joined.expectRejection('Messages.Send', edit),
           ),
         );
       }
       const cursor = { epoch, sequence: 10 };
       assert.equal(
-        await joined.refused('Messages.ListRows', { conversationId, cursor }),
+        await joined.expectRejection('Messages.ListRows', { conversationId, cursor }),
         'CURSOR_TRUNCATED',
       );
-      const { rows } = await joined.do('Messages.ListRows', { conversationId });
+      const { rows } = await joined.callOk('Messages.ListRows', { conversationId });
       assert.deepEqual(
         rows.map((row) => row.sequence),
         places,
       );
-      const sync = await joined.do('Sync.SyncConversation', { conversationId });
+      const sync = await joined.callOk('Sync.SyncConversation', { conversationId });
       assert.deepEqual(
         [...sync.messages, ...sync.changed].map((one) => one.sequence),
         places,
       );
-      const listed = await joined.do('Sync.ListConversations', { messages: 50 });
+      const listed = await joined.callOk('Sync.ListConversations', { messages: 50 });
       assert.deepEqual(
         listed.recent[0]?.messages.map((one) => one.sequence),
         places,
@@ -99,25 +99,25 @@ for (const carrier of CARRIERS) {
 
     it('delivers nothing after the removal row to a member removed under traffic, and rejects their sends with NOT_A_MEMBER (case 49, R008)', async () => {
       const { url } = server();
-      const [anna, ben, cleo] = await people(url, 3);
+      const [anna, ben, cleo] = await createUsers(url, 3);
       assert.ok(anna !== undefined && ben !== undefined && cleo !== undefined);
-      const owner = await speaker(url, anna, carrier);
-      const writer = await online(url, cleo);
-      const gone = await online(url, ben, carrier);
-      const { conversationId } = await owner.group([ben, cleo]);
+      const owner = await createApiClient(url, anna, transport);
+      const writer = await goOnline(url, cleo);
+      const gone = await goOnline(url, ben, transport);
+      const { conversationId } = await owner.createGroup([ben, cleo]);
       let isOver = false;
       const traffic = (async (): Promise<void> => {
-        while (!isOver) await writer.socket.say(conversationId, 'talk');
+        while (!isOver) await writer.socket.sendText(conversationId, 'talk');
       })();
-      await gone.socket.row(conversationId, 5);
-      const { sequence } = await owner.do('Conversations.RemoveMember', {
+      await gone.socket.waitForRow(conversationId, 5);
+      const { sequence } = await owner.callOk('Conversations.RemoveMember', {
         conversationId,
         userId: ben.userId,
       });
-      await writer.socket.row(conversationId, sequence + 5);
+      await writer.socket.waitForRow(conversationId, sequence + 5);
       isOver = true;
       await traffic;
-      await gone.socket.until(
+      await gone.socket.waitFor(
         ({ conversations }) => conversations?.removed.includes(conversationId) ?? false,
       );
       const last = gone.socket.rows(conversationId).at(-1)?.sequence ?? 0;
@@ -127,43 +127,47 @@ for (const carrier of CARRIERS) {
         'the row before the removal is the last, `removed` says the rest',
       );
       const { userId } = ben;
-      const rest = await speaker(url, ben, 'rest');
+      const rest = await createApiClient(url, ben, 'rest');
       for (const one of [gone, rest]) {
         const mine = { conversationId };
-        const send = { to: conversationId, clientMessageId: randomUUID(), body: text('still?') };
-        assert.equal(await one.refused('Messages.Send', send), 'NOT_A_MEMBER');
-        assert.equal(await one.refused('Messages.List', mine), 'NOT_A_MEMBER');
-        assert.equal(await one.refused('Messages.ListRows', mine), 'NOT_A_MEMBER');
-        assert.equal(await one.refused('Sync.SyncConversation', mine), 'NOT_A_MEMBER');
-        assert.equal(await one.refused('Conversations.Get', mine), 'NOT_A_MEMBER');
-        assert.equal(await one.refused('Conversations.ListMembers', mine), 'NOT_A_MEMBER');
-        const { conversations } = await one.do('Sync.ListConversations', {});
+        const send = {
+          to: conversationId,
+          clientMessageId: randomUUID(),
+          body: textContent('still?'),
+        };
+        assert.equal(await one.expectRejection('Messages.Send', send), 'NOT_A_MEMBER');
+        assert.equal(await one.expectRejection('Messages.List', mine), 'NOT_A_MEMBER');
+        assert.equal(await one.expectRejection('Messages.ListRows', mine), 'NOT_A_MEMBER');
+        assert.equal(await one.expectRejection('Sync.SyncConversation', mine), 'NOT_A_MEMBER');
+        assert.equal(await one.expectRejection('Conversations.Get', mine), 'NOT_A_MEMBER');
+        assert.equal(await one.expectRejection('Conversations.ListMembers', mine), 'NOT_A_MEMBER');
+        const { conversations } = await one.callOk('Sync.ListConversations', {});
         assert.deepEqual(conversations, []);
       }
-      const { members } = await owner.do('Conversations.ListMembers', { conversationId });
+      const { members } = await owner.callOk('Conversations.ListMembers', { conversationId });
       assert.ok(!members.some((member) => member.userId === userId));
-      await owner.do('Conversations.AddMembers', { conversationId, userIds: [userId] });
-      const back = await rest.do('Conversations.Get', { conversationId });
+      await owner.callOk('Conversations.AddMembers', { conversationId, userIds: [userId] });
+      const back = await rest.callOk('Conversations.Get', { conversationId });
       assert.ok((back.me?.historyFrom ?? 0) > sequence, 'coming back opens nothing older');
     });
   });
 }
 
 describe('conformance of large groups', () => {
-  const server = sharedServer();
+  const server = useSharedServer();
   closeAfterEach();
   let crowd: readonly Account[] = [];
   before(async () => {
-    crowd = await people(server().url, FULL + 2);
+    crowd = await createUsers(server().url, FULL + 2);
   });
 
   it('admits the 500th member, rejects the 501st with GROUP_FULL, and gives the last place to one of two concurrent joins (case 48, R009)', async () => {
     const { url } = server();
     const [first, ...others] = crowd;
     assert.ok(first !== undefined);
-    for (const carrier of CARRIERS) {
-      const owner = await speaker(url, first, carrier);
-      const group = await owner.group(others.slice(0, FULL - 2));
+    for (const transport of TRANSPORTS) {
+      const owner = await createApiClient(url, first, transport);
+      const group = await owner.createGroup(others.slice(0, FULL - 2));
       const { conversationId } = group;
       assert.deepEqual([group.memberCount, group.membersMax], [FULL - 1, FULL]);
       const [x, y, z] = others.slice(FULL - 2).map(({ userId }) => userId);
@@ -178,10 +182,10 @@ describe('conformance of large groups', () => {
       const raced = await Promise.all([add(x), add(y)]);
       assert.deepEqual(raced.toSorted(compare), ['GROUP_FULL', 'joined']);
       assert.equal(await add(z), 'GROUP_FULL');
-      const after = await owner.do('Conversations.Get', { conversationId });
+      const after = await owner.callOk('Conversations.Get', { conversationId });
       assert.equal(after.memberCount, FULL);
       assert.equal(
-        await owner.refused('Conversations.Create', {
+        await owner.expectRejection('Conversations.Create', {
           requestId: randomUUID(),
           name: 'too many',
           members: others.slice(0, FULL).map(({ userId }) => userId),
@@ -190,7 +194,7 @@ describe('conformance of large groups', () => {
       );
       const listed = new Set<string>();
       for (let pageToken = ''; ; ) {
-        const page = await owner.do('Conversations.ListMembers', {
+        const page = await owner.callOk('Conversations.ListMembers', {
           conversationId,
           pageSize: 200,
           pageToken,
@@ -207,19 +211,19 @@ describe('conformance of large groups', () => {
     const { url } = server();
     const members = crowd.slice(0, GROUP);
     const devices = await Promise.all(
-      members.slice(0, ONLINE).map((one, i) => online(url, one, CARRIERS[i % 2])),
+      members.slice(0, ONLINE).map((one, i) => goOnline(url, one, TRANSPORTS[i % 2])),
     );
     const [author, ...readers] = devices;
     assert.ok(author !== undefined);
-    const { conversationId, epoch } = await author.group(members.slice(1));
-    const { sequence, queued } = await author.say(conversationId, 'to all of you');
+    const { conversationId, epoch } = await author.createGroup(members.slice(1));
+    const { sequence, queued } = await author.sendText(conversationId, 'to all of you');
     assert.equal(queued, GROUP - ONLINE);
-    await Promise.all(readers.map(({ socket }) => socket.row(conversationId, sequence)));
+    await Promise.all(readers.map(({ socket }) => socket.waitForRow(conversationId, sequence)));
     const mark = { conversationId, epoch, sequence };
-    for (const { socket } of readers) socket.tell({ receipt: { delivered: [mark] } });
-    for (const { socket } of readers.slice(0, 10)) socket.tell({ receipt: { read: [mark] } });
+    for (const { socket } of readers) socket.sendFrame({ receipt: { delivered: [mark] } });
+    for (const { socket } of readers.slice(0, 10)) socket.sendFrame({ receipt: { read: [mark] } });
     const counts = { of: GROUP - 1, queued: GROUP - ONLINE, delivered: ONLINE - 1, read: 10 };
-    const pushed = await author.socket.until(
+    const pushed = await author.socket.waitFor(
       ({ receipts }) =>
         receipts?.conversationId === conversationId &&
         receipts.counts.some(
@@ -228,44 +232,44 @@ describe('conformance of large groups', () => {
     );
     assert.deepEqual(pushed.receipts?.counts, [{ sequence, ...counts }]);
     const elsewhere = await Promise.all(
-      CARRIERS.slice(1).map(async (carrier) =>
-        speaker(url, await device(url, author.account, carrier), carrier),
+      TRANSPORTS.slice(1).map(async (transport) =>
+        createApiClient(url, await addDevice(url, author.account, transport), transport),
       ),
     );
     for (const asking of [author, ...elsewhere]) {
-      const told = await asking.do('Messages.ListReceipts', { conversationId, sequence });
+      const told = await asking.callOk('Messages.ListReceipts', { conversationId, sequence });
       assert.deepEqual(told.counts, { sequence, ...counts });
       const have = told.receipts.filter((one) => one.deliveredThrough >= sequence);
       const read = told.receipts.filter((one) => one.readThrough >= sequence);
       assert.deepEqual([have.length, read.length], [ONLINE - 1, 10]);
     }
-    const offline = await Promise.all(members.slice(ONLINE).map((one) => online(url, one)));
+    const offline = await Promise.all(members.slice(ONLINE).map((one) => goOnline(url, one)));
     for (const { socket } of offline) {
       const { result } = await socket.call('Sync.ListConversations', { messages: 5 });
       assert.ok(result !== undefined);
-      socket.tell({ receipt: { delivered: [mark] } });
+      socket.sendFrame({ receipt: { delivered: [mark] } });
     }
-    await author.socket.until(
+    await author.socket.waitFor(
       ({ receipts }) =>
         receipts?.counts.some((one) => one.sequence === sequence && one.delivered === GROUP - 1) ??
         false,
     );
     await Promise.all(devices.slice(1, 4).map((one) => sees(one, conversationId, sequence)));
-    const after = await author.do('Messages.ListReceipts', { conversationId, sequence });
+    const after = await author.callOk('Messages.ListReceipts', { conversationId, sequence });
     assert.deepEqual(after.counts, { sequence, of: 49, queued: 0, delivered: 49, read: 10 });
   });
 
   it('in a group of 100 or more, sends bodies to members viewing it and only the head to the others (R007)', async () => {
     const { url } = server();
     const members = crowd.slice(0, 120);
-    const [a, b, c] = await Promise.all(members.slice(0, 3).map((one) => online(url, one)));
+    const [a, b, c] = await Promise.all(members.slice(0, 3).map((one) => goOnline(url, one)));
     assert.ok(a !== undefined && b !== undefined && c !== undefined);
-    const { conversationId } = await a.group(members.slice(1));
-    b.socket.tell({ focus: { conversations: [conversationId] } });
-    await b.socket.ask({ ping: {} });
-    const { sequence } = await a.say(conversationId, 'hear ye');
-    await b.socket.row(conversationId, sequence);
-    const head = await c.socket.until(
+    const { conversationId } = await a.createGroup(members.slice(1));
+    b.socket.sendFrame({ focus: { conversations: [conversationId] } });
+    await b.socket.request({ ping: {} });
+    const { sequence } = await a.sendText(conversationId, 'hear ye');
+    await b.socket.waitForRow(conversationId, sequence);
+    const head = await c.socket.waitFor(
       ({ heads }) =>
         heads?.items.some(
           (one) => one.conversationId === conversationId && one.head === sequence,
@@ -280,8 +284,8 @@ describe('conformance of large groups', () => {
   });
 });
 
-async function sees(one: Speaker, conversationId: string, sequence: number): Promise<void> {
-  const { messages } = await one.do('Messages.List', { conversationId });
+async function sees(one: ApiClient, conversationId: string, sequence: number): Promise<void> {
+  const { messages } = await one.callOk('Messages.List', { conversationId });
   assert.ok(messages.some((message) => message.sequence === sequence));
 }
 

@@ -4,29 +4,29 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';
 import { deliberatePause } from '../../../core/testing/deliberate-pause.ts';
-import { device, people, type Account } from './accounts.ts';
+import { addDevice, createUsers, type Account } from './accounts.ts';
 import {
-  CARRIERS,
+  TRANSPORTS,
   closeAfterEach,
-  nameOf,
-  online,
-  rawRest,
-  speaker,
-  type Carrier,
-  type Speaker,
+  getTransportName,
+  goOnline,
+  fetchRest,
+  createApiClient,
+  type Transport,
+  type ApiClient,
 } from './carriers.ts';
-import { outboxSend } from './said.ts';
-import { ownServer, sharedServer } from './shared-server.ts';
+import { buildOutboxSend } from './said.ts';
+import { useDedicatedServer, useSharedServer } from './shared-server.ts';
 
 const EDIT_WINDOW_MS = 600;
 const EDITS_MAX = 100;
 
-for (const carrier of CARRIERS) {
-  describe(`conformance of receipts and changes on ${nameOf(carrier)}`, () => {
-    const server = sharedServer();
+for (const transport of TRANSPORTS) {
+  describe(`conformance of receipts and changes on ${getTransportName(transport)}`, () => {
+    const server = useSharedServer();
     closeAfterEach();
     const two = async (): Promise<[Account, Account]> => {
-      const [anna, ben] = await people(server().url, 2);
+      const [anna, ben] = await createUsers(server().url, 2);
       assert.ok(anna !== undefined && ben !== undefined);
       return [anna, ben];
     };
@@ -34,18 +34,18 @@ for (const carrier of CARRIERS) {
     it('shows 0 unread on the laptop after a read on the phone, both live and after a restart (case 43, R019)', async () => {
       const { url } = server();
       const [anna, ben] = await two();
-      const writer = await speaker(url, anna, 'rest');
-      const laptop = await online(url, await device(url, ben, 'laptop'), carrier);
-      const phone = await speaker(url, ben, carrier);
-      let last = await writer.say(`direct:${ben.userId}`, 'one');
-      last = await writer.say(`direct:${ben.userId}`, 'two');
+      const writer = await createApiClient(url, anna, 'rest');
+      const laptop = await goOnline(url, await addDevice(url, ben, 'laptop'), transport);
+      const phone = await createApiClient(url, ben, transport);
+      let last = await writer.sendText(`direct:${ben.userId}`, 'one');
+      last = await writer.sendText(`direct:${ben.userId}`, 'two');
       const { conversationId, sequence } = last;
-      const before = await laptop.do('Conversations.Get', { conversationId });
+      const before = await laptop.callOk('Conversations.Get', { conversationId });
       assert.equal(before.me?.unreadCount, 2);
-      await phone.do('Messages.Report', {
+      await phone.callOk('Messages.Report', {
         read: [{ conversationId, epoch: before.epoch, sequence }],
       });
-      const told = await laptop.socket.until(
+      const told = await laptop.socket.waitFor(
         ({ receipts }) => receipts?.conversationId === conversationId && receipts.me !== undefined,
       );
       assert.deepEqual(told.receipts?.me, {
@@ -56,40 +56,40 @@ for (const carrier of CARRIERS) {
         head: sequence,
       });
       laptop.socket.close();
-      const restarted = await online(url, laptop.account, carrier);
-      const { conversations } = await restarted.do('Sync.ListConversations', {});
+      const restarted = await goOnline(url, laptop.account, transport);
+      const { conversations } = await restarted.callOk('Sync.ListConversations', {});
       assert.equal(conversations[0]?.me?.unreadCount, 0);
     });
 
     it('reports stored, delivered and read live as an offline peer connects and opens the chat (case 44, R003, R014, R017, R018)', async () => {
       const { url } = server();
       const [anna, ben] = await two();
-      const author = await online(url, anna, carrier);
-      const sender = carrier === 'rest' ? await speaker(url, anna, 'rest') : author;
-      const sent = await sender.say(`direct:${ben.userId}`, 'are you there?');
+      const author = await goOnline(url, anna, transport);
+      const sender = transport === 'rest' ? await createApiClient(url, anna, 'rest') : author;
+      const sent = await sender.sendText(`direct:${ben.userId}`, 'are you there?');
       const { conversationId, sequence } = sent;
       assert.equal(sent.queued, 1, 'STORED');
       const counts = async (): Promise<unknown> =>
-        (await sender.do('Messages.ListReceipts', { conversationId, sequence })).counts;
+        (await sender.callOk('Messages.ListReceipts', { conversationId, sequence })).counts;
       assert.deepEqual(await counts(), { sequence, of: 1, queued: 1, delivered: 0, read: 0 });
 
-      const peer = await speaker(url, ben, carrier);
-      const listed = await peer.do('Sync.ListConversations', { messages: 5 });
+      const peer = await createApiClient(url, ben, transport);
+      const listed = await peer.callOk('Sync.ListConversations', { messages: 5 });
       const [recent] = listed.recent;
       assert.equal(recent?.messages[0]?.content?.message?.text?.body, 'are you there?');
       const epoch = listed.conversations[0]?.epoch ?? 0;
-      await peer.do('Messages.Report', { delivered: [{ conversationId, epoch, sequence }] });
+      await peer.callOk('Messages.Report', { delivered: [{ conversationId, epoch, sequence }] });
       const heard = (wanted: 'deliveredThrough' | 'readThrough'): Promise<unknown> =>
-        author.socket.until(
+        author.socket.waitFor(
           ({ receipts }) =>
             receipts?.conversationId === conversationId && receipts.peer?.[wanted] === sequence,
         );
       await heard('deliveredThrough');
       assert.deepEqual(await counts(), { sequence, of: 1, queued: 0, delivered: 1, read: 0 });
-      await peer.do('Messages.Report', { read: [{ conversationId, epoch, sequence }] });
+      await peer.callOk('Messages.Report', { read: [{ conversationId, epoch, sequence }] });
       await heard('readThrough');
       assert.deepEqual(await counts(), { sequence, of: 1, queued: 0, delivered: 1, read: 1 });
-      const conversation = await author.do('Conversations.Get', { conversationId });
+      const conversation = await author.callOk('Conversations.Get', { conversationId });
       const { peerDeliveredThrough, peerReadThrough } = conversation;
       assert.deepEqual([peerDeliveredThrough, peerReadThrough], [sequence, sequence]);
     });
@@ -97,47 +97,50 @@ for (const carrier of CARRIERS) {
     it('neither shares nor shows read receipts for a user who hides them (case 47)', async () => {
       const [anna, ben] = await two();
       const { url } = server();
-      const [author, peer] = [await speaker(url, anna, carrier), await speaker(url, ben, carrier)];
-      const { conversationId, sequence } = await author.say(`direct:${ben.userId}`, 'seen?');
+      const [author, peer] = [
+        await createApiClient(url, anna, transport),
+        await createApiClient(url, ben, transport),
+      ];
+      const { conversationId, sequence } = await author.sendText(`direct:${ben.userId}`, 'seen?');
       const counts = async (who: typeof author, of: number): Promise<unknown> =>
-        (await who.do('Messages.ListReceipts', { conversationId, sequence: of })).counts;
-      await peer.do('Users.UpdateMe', { user: { privacy: { reads: 'none' } } });
-      const { epoch } = await peer.do('Conversations.Get', { conversationId });
+        (await who.callOk('Messages.ListReceipts', { conversationId, sequence: of })).counts;
+      await peer.callOk('Users.UpdateMe', { user: { privacy: { reads: 'none' } } });
+      const { epoch } = await peer.callOk('Conversations.Get', { conversationId });
       const read = (through: number): object => ({
         read: [{ conversationId, epoch, sequence: through }],
       });
-      await peer.do('Messages.Report', read(sequence));
+      await peer.callOk('Messages.Report', read(sequence));
       const hidden = { sequence, of: 1, queued: 0, delivered: 1, read: 0 };
       assert.deepEqual(await counts(author, sequence), hidden);
-      const conversation = await author.do('Conversations.Get', { conversationId });
+      const conversation = await author.callOk('Conversations.Get', { conversationId });
       assert.equal(conversation.peerReadThrough, 0);
-      assert.equal((await peer.do('Conversations.Get', { conversationId })).me?.unreadCount, 0);
+      assert.equal((await peer.callOk('Conversations.Get', { conversationId })).me?.unreadCount, 0);
 
-      const answer = await peer.say(conversationId, 'I do not say');
-      await author.do('Messages.Report', read(answer.sequence));
+      const answer = await peer.sendText(conversationId, 'I do not say');
+      await author.callOk('Messages.Report', read(answer.sequence));
       assert.deepEqual(await counts(peer, answer.sequence), {
         ...hidden,
         sequence: answer.sequence,
       });
-      await peer.do('Users.UpdateMe', { user: { privacy: { reads: 'all' } } });
-      await peer.do('Messages.Report', read(answer.sequence));
+      await peer.callOk('Users.UpdateMe', { user: { privacy: { reads: 'all' } } });
+      await peer.callOk('Messages.Report', read(answer.sequence));
       assert.deepEqual(await counts(author, sequence), { ...hidden, read: 1 });
     });
 
     it('ignores an older receipt or one from another epoch, and clamps one above the head (case 45)', async () => {
       const { url } = server();
       const [anna, ben] = await two();
-      const writer = await speaker(url, anna, 'rest');
-      const reader = await speaker(url, ben, carrier);
-      const { conversationId } = await writer.say(`direct:${ben.userId}`, '1');
-      for (const n of [2, 3, 4]) await writer.say(conversationId, `${n}`);
-      const { epoch } = await reader.do('Conversations.Get', { conversationId });
+      const writer = await createApiClient(url, anna, 'rest');
+      const reader = await createApiClient(url, ben, transport);
+      const { conversationId } = await writer.sendText(`direct:${ben.userId}`, '1');
+      for (const n of [2, 3, 4]) await writer.sendText(conversationId, `${n}`);
+      const { epoch } = await reader.callOk('Conversations.Get', { conversationId });
       const marks = async (): Promise<unknown> => {
-        const { me } = await reader.do('Conversations.Get', { conversationId });
+        const { me } = await reader.callOk('Conversations.Get', { conversationId });
         return [me?.deliveredThrough, me?.readThrough, me?.unreadCount];
       };
       const report = (kind: 'read' | 'delivered', sequence: number, of = epoch): Promise<unknown> =>
-        reader.do('Messages.Report', { [kind]: [{ conversationId, epoch: of, sequence }] });
+        reader.callOk('Messages.Report', { [kind]: [{ conversationId, epoch: of, sequence }] });
       await report('read', 3);
       assert.deepEqual(await marks(), [3, 3, 1], 'read implies delivered');
       await report('read', 1);
@@ -147,59 +150,63 @@ for (const carrier of CARRIERS) {
       assert.deepEqual(await marks(), [3, 3, 1]);
       await report('read', 1_000_000);
       assert.deepEqual(await marks(), [4, 4, 0]);
-      await writer.say(conversationId, '5');
+      await writer.sendText(conversationId, '5');
       assert.deepEqual(await marks(), [4, 4, 1], 'what comes later is not read');
     });
 
     it('rejects editing another user’s message with ROLE_REQUIRED and a deleted one with TARGET_DELETED (case 35)', async () => {
       const { url } = server();
       const [anna, ben] = await two();
-      const mine = await speaker(url, anna, carrier);
-      const theirs = await speaker(url, ben, 'rest');
-      const { conversationId, sequence } = await mine.say(`direct:${ben.userId}`, 'first');
+      const mine = await createApiClient(url, anna, transport);
+      const theirs = await createApiClient(url, ben, 'rest');
+      const { conversationId, sequence } = await mine.sendText(`direct:${ben.userId}`, 'first');
       assert.equal(
-        await theirs.refused('Messages.Send', edit(conversationId, sequence, 'ha')),
+        await theirs.expectRejection('Messages.Send', edit(conversationId, sequence, 'ha')),
         'ROLE_REQUIRED',
       );
       assert.equal(
-        await theirs.refused('Messages.Send', remove(conversationId, sequence)),
+        await theirs.expectRejection('Messages.Send', remove(conversationId, sequence)),
         'ROLE_REQUIRED',
       );
-      await mine.do('Messages.Send', edit(conversationId, sequence, 'second'));
-      const [message] = (await theirs.do('Messages.List', { conversationId, sequence })).messages;
+      await mine.callOk('Messages.Send', edit(conversationId, sequence, 'second'));
+      const [message] = (await theirs.callOk('Messages.List', { conversationId, sequence }))
+        .messages;
       assert.equal(message?.content?.message?.text?.body, 'second');
       assert.deepEqual([message.editCount, message.sequence, message.changeSequence], [1, 1, 2]);
-      await mine.do('Messages.Send', remove(conversationId, sequence));
+      await mine.callOk('Messages.Send', remove(conversationId, sequence));
       assert.equal(
-        await mine.refused('Messages.Send', edit(conversationId, sequence, 'third')),
+        await mine.expectRejection('Messages.Send', edit(conversationId, sequence, 'third')),
         'TARGET_DELETED',
       );
-      const again = await mine.do('Messages.Send', remove(conversationId, sequence));
+      const again = await mine.callOk('Messages.Send', remove(conversationId, sequence));
       assert.equal(again.sequence, 3, 'deleted again answers the old sequence');
-      const { head } = await mine.do('Conversations.Get', { conversationId });
+      const { head } = await mine.callOk('Conversations.Get', { conversationId });
       assert.equal(head, 3);
     });
 
     it('removes a deleted message and its edits everywhere but keeps its sequence (case 36)', async () => {
       const { url } = server();
       const [anna, ben] = await two();
-      const author = await speaker(url, anna, carrier);
-      const { conversationId, sequence } = await author.say(`direct:${ben.userId}`, 'SECRET-one');
-      await author.do('Messages.Send', edit(conversationId, sequence, 'SECRET-two'));
-      await author.do('Messages.Send', remove(conversationId, sequence));
-      const reader = await speaker(url, ben, carrier);
-      const list = await reader.do('Messages.List', { conversationId });
+      const author = await createApiClient(url, anna, transport);
+      const { conversationId, sequence } = await author.sendText(
+        `direct:${ben.userId}`,
+        'SECRET-one',
+      );
+      await author.callOk('Messages.Send', edit(conversationId, sequence, 'SECRET-two'));
+      await author.callOk('Messages.Send', remove(conversationId, sequence));
+      const reader = await createApiClient(url, ben, transport);
+      const list = await reader.callOk('Messages.List', { conversationId });
       const [tombstone] = list.messages;
       assert.deepEqual([tombstone?.sequence, tombstone?.deleted], [sequence, true]);
       assert.equal(tombstone?.content, undefined);
-      const rows = await reader.do('Messages.ListRows', { conversationId });
+      const rows = await reader.callOk('Messages.ListRows', { conversationId });
       assert.deepEqual(
         rows.rows.map((row) => row.sequence),
         [1, 2, 3],
       );
-      const { epoch } = await reader.do('Conversations.Get', { conversationId });
-      const sync = await reader.do('Sync.SyncConversation', { conversationId });
-      const changed = await reader.do('Sync.SyncConversation', {
+      const { epoch } = await reader.callOk('Conversations.Get', { conversationId });
+      const sync = await reader.callOk('Sync.SyncConversation', { conversationId });
+      const changed = await reader.callOk('Sync.SyncConversation', {
         conversationId,
         cursor: { epoch, sequence: 1 },
       });
@@ -212,12 +219,12 @@ for (const carrier of CARRIERS) {
         rows,
         sync,
         changed,
-        await reader.do('Sync.ListConversations', { messages: 5 }),
+        await reader.callOk('Sync.ListConversations', { messages: 5 }),
       ];
       for (const token of [anna.accessToken, ben.accessToken]) {
         const target = new URL(`/get-chat-history?conversation_id=${conversationId}`, url);
         const headers = { authorization: `Bearer ${token}` };
-        everywhere.push((await rawRest(target, { method: 'GET', headers })).body as never);
+        everywhere.push((await fetchRest(target, { method: 'GET', headers })).body as never);
       }
       for (const said of everywhere) assert.doesNotMatch(JSON.stringify(said), /SECRET/);
     });
@@ -225,17 +232,17 @@ for (const carrier of CARRIERS) {
     it('pages around, before, after and at a time without gaps or overlaps (case 40, R100)', async () => {
       const { url } = server();
       const [anna, ben] = await two();
-      const author = await online(url, anna);
+      const author = await goOnline(url, anna);
       const times: number[] = [];
       let conversationId = '';
       for (let n = 1; n <= 60; n++) {
-        const commit = (await author.socket.say(`direct:${ben.userId}`, `${n}`)).commit;
+        const commit = (await author.socket.sendText(`direct:${ben.userId}`, `${n}`)).commit;
         times[n] = commit?.timeMs ?? 0;
         conversationId = commit?.conversationId ?? '';
       }
-      const reader = await speaker(url, ben, carrier);
+      const reader = await createApiClient(url, ben, transport);
       const page = async (range: object): Promise<number[]> =>
-        (await reader.do('Messages.List', { conversationId, limit: 7, ...range })).messages.map(
+        (await reader.callOk('Messages.List', { conversationId, limit: 7, ...range })).messages.map(
           ({ sequence }) => sequence,
         );
       const walk = async (from: readonly number[]): Promise<number[]> => {
@@ -266,63 +273,63 @@ for (const carrier of CARRIERS) {
     it('rejects a cursor from another epoch with CURSOR_TRUNCATED and reports where to start (case 42)', async () => {
       const { url } = server();
       const [anna, ben] = await two();
-      const reader = await speaker(url, anna, carrier);
-      const { conversationId } = await reader.say(`direct:${ben.userId}`, 'x');
-      const { epoch } = await reader.do('Conversations.Get', { conversationId });
+      const reader = await createApiClient(url, anna, transport);
+      const { conversationId } = await reader.sendText(`direct:${ben.userId}`, 'x');
+      const { epoch } = await reader.callOk('Conversations.Get', { conversationId });
       for (const method of ['Messages.ListRows', 'Sync.SyncConversation'] as const)
         for (const other of [epoch - 1, epoch + 1]) {
           const cursor = { epoch: other, sequence: 1 };
-          const refusal = await reader.refusal(method, { conversationId, cursor });
-          assert.equal(refusal.reason, 'CURSOR_TRUNCATED');
-          assert.deepEqual(refusal.details, { epoch: String(epoch), first: '1' });
+          const rejection = await reader.refusal(method, { conversationId, cursor });
+          assert.equal(rejection.reason, 'CURSOR_TRUNCATED');
+          assert.deepEqual(rejection.details, { epoch: String(epoch), first: '1' });
         }
     });
   });
 }
 
 describe('conformance of late edits', () => {
-  const server = ownServer({ PARLEY_EDIT_WINDOW_MS: String(EDIT_WINDOW_MS) });
+  const server = useDedicatedServer({ PARLEY_EDIT_WINDOW_MS: String(EDIT_WINDOW_MS) });
   closeAfterEach();
 
   it('rejects a late edit with EDIT_WINDOW_PASSED but allows a late delete (case 35)', async () => {
     const { url } = server();
-    const [anna, ben] = await people(url, 2);
+    const [anna, ben] = await createUsers(url, 2);
     assert.ok(anna !== undefined && ben !== undefined);
-    const late = async (carrier: Carrier, to: string, sequence: number): Promise<Speaker> => {
-      const one = await speaker(url, anna, carrier);
-      const refused = await one.refused('Messages.Send', edit(to, sequence, 'too late'));
-      assert.equal(refused, 'EDIT_WINDOW_PASSED', nameOf(carrier));
+    const late = async (transport: Transport, to: string, sequence: number): Promise<ApiClient> => {
+      const one = await createApiClient(url, anna, transport);
+      const refused = await one.expectRejection('Messages.Send', edit(to, sequence, 'too late'));
+      assert.equal(refused, 'EDIT_WINDOW_PASSED', getTransportName(transport));
       return one;
     };
-    const author = await online(url, anna);
+    const author = await goOnline(url, anna);
     const [to, outbox] = [`direct:${ben.userId}`, randomUUID()];
     // Pipeline both sends, because writing the message to disk may take longer than the edit window.
     const [{ conversationId, sequence }] = await Promise.all([
-      author.send(outboxSend(to, outbox, 1)),
-      author.send({ ...outboxSend(to, outbox, 2), ...edit(to, 1, 'in time') }),
+      author.send(buildOutboxSend(to, outbox, 1)),
+      author.send({ ...buildOutboxSend(to, outbox, 2), ...edit(to, 1, 'in time') }),
     ]);
     await deliberatePause(EDIT_WINDOW_MS + 100, 'the edit window of a real server passes');
-    for (const carrier of CARRIERS) await late(carrier, conversationId, sequence);
-    const rest = await speaker(url, anna, 'rest');
-    await rest.do('Messages.Send', remove(conversationId, sequence));
+    for (const transport of TRANSPORTS) await late(transport, conversationId, sequence);
+    const rest = await createApiClient(url, anna, 'rest');
+    await rest.callOk('Messages.Send', remove(conversationId, sequence));
   });
 });
 
 describe('conformance of many edits', () => {
-  const server = sharedServer();
+  const server = useSharedServer();
   closeAfterEach();
 
   it('allows at most 100 edits of a message (case 35)', async () => {
     const { url } = server();
-    const [anna, ben] = await people(url, 2);
+    const [anna, ben] = await createUsers(url, 2);
     assert.ok(anna !== undefined && ben !== undefined);
-    const author = await online(url, anna);
-    const { conversationId, sequence } = await author.say(`direct:${ben.userId}`, '0');
+    const author = await goOnline(url, anna);
+    const { conversationId, sequence } = await author.sendText(`direct:${ben.userId}`, '0');
     for (let n = 1; n <= EDITS_MAX; n++)
-      await author.do('Messages.Send', edit(conversationId, sequence, `${n}`));
+      await author.callOk('Messages.Send', edit(conversationId, sequence, `${n}`));
     const once = edit(conversationId, sequence, 'more');
-    assert.equal(await author.refused('Messages.Send', once), 'EDIT_WINDOW_PASSED');
-    const [message] = (await author.do('Messages.List', { conversationId })).messages;
+    assert.equal(await author.expectRejection('Messages.Send', once), 'EDIT_WINDOW_PASSED');
+    const [message] = (await author.callOk('Messages.List', { conversationId })).messages;
     assert.deepEqual(
       [message?.content?.message?.text?.body, message?.editCount],
       [String(EDITS_MAX), EDITS_MAX],

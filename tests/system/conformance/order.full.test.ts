@@ -7,18 +7,18 @@ import { describe, it } from 'mocha';
 import type { Plain } from '../../../proto/codec.ts';
 import type { Message, Row } from '../../../proto/gen/parley/v1/types_pb.ts';
 import type { TestClient } from '../../../gateways/testing/test-client.ts';
-import { people, person } from './accounts.ts';
+import { createUsers, createUser } from './accounts.ts';
 import {
-  CARRIERS,
+  TRANSPORTS,
   closeAfterEach,
   connect,
-  nameOf,
-  online,
+  getTransportName,
+  goOnline,
   SOCKETS,
-  speaker,
-  Speaker,
+  createApiClient,
+  ApiClient,
 } from './carriers.ts';
-import { sharedServer } from './shared-server.ts';
+import { useSharedServer } from './shared-server.ts';
 
 const PAGE = 200;
 const SENDERS = 8;
@@ -28,18 +28,18 @@ const CONVERSATIONS = 10_000;
 const AT_ONCE = 250;
 
 describe('conformance of order and sync', () => {
-  const server = sharedServer();
+  const server = useSharedServer();
   closeAfterEach();
 
   it('pushes, List and ListRows all return 1..n for 8 senders x 100 messages on every transport (case 17, R007, R036)', async () => {
     const { url } = server();
-    const all = await people(url, SENDERS + 1);
+    const all = await createUsers(url, SENDERS + 1);
     const speakers = await Promise.all(
-      all.map((one, i) => speaker(url, one, CARRIERS[i % CARRIERS.length] ?? 'json')),
+      all.map((one, i) => createApiClient(url, one, TRANSPORTS[i % TRANSPORTS.length] ?? 'json')),
     );
     const [owner] = speakers;
     assert.ok(owner !== undefined);
-    const { conversationId } = await owner.group(all.slice(1));
+    const { conversationId } = await owner.createGroup(all.slice(1));
     const texts = new Map<number, string>();
     await Promise.all(
       speakers.slice(1).map(async (one, i) => {
@@ -47,8 +47,8 @@ describe('conformance of order and sync', () => {
           const said = `sender ${i} says ${n}`;
           const commit =
             one.socket === undefined
-              ? await one.say(conversationId, said)
-              : (await one.socket.say(conversationId, said)).commit;
+              ? await one.sendText(conversationId, said)
+              : (await one.socket.sendText(conversationId, said)).commit;
           assert.ok(commit !== undefined);
           texts.set(commit.sequence, said);
         }
@@ -61,7 +61,7 @@ describe('conformance of order and sync', () => {
     for (const one of speakers) {
       const { socket } = one;
       if (socket === undefined) continue;
-      await socket.row(conversationId, head);
+      await socket.waitForRow(conversationId, head);
       const rows = socket.rows(conversationId);
       assert.deepEqual(
         rows.map(({ sequence }) => sequence),
@@ -74,10 +74,10 @@ describe('conformance of order and sync', () => {
       owner.socket?.rows(conversationId).map(({ body }) => body),
       wanted,
     );
-    for (const carrier of CARRIERS) {
-      const reader = await speaker(url, owner.account, carrier);
-      assert.deepEqual(await listed(reader, conversationId), wanted, nameOf(carrier));
-      assert.deepEqual(await rowsOf(reader, conversationId), wanted, nameOf(carrier));
+    for (const transport of TRANSPORTS) {
+      const reader = await createApiClient(url, owner.account, transport);
+      assert.deepEqual(await listed(reader, conversationId), wanted, getTransportName(transport));
+      assert.deepEqual(await rowsOf(reader, conversationId), wanted, getTransportName(transport));
     }
     for (const i of Array.from({ length: SENDERS }, (_, n) => n)) {
       const own = wanted.filter((said) => said?.startsWith(`sender ${i} `) === true);
@@ -91,13 +91,13 @@ describe('conformance of order and sync', () => {
   for (const format of SOCKETS)
     it(`reports 1,000 missed messages as a gap that SyncConversation fills, over ${format} (case 29, R003, R030, R044)`, async () => {
       const { url } = server();
-      const [anna, ben] = await people(url, 2);
+      const [anna, ben] = await createUsers(url, 2);
       assert.ok(anna !== undefined && ben !== undefined);
       const before = await connect(url, format);
       const { ready } = await before.hello(ben.accessToken);
-      const writer = await online(url, anna);
-      const first = await writer.say(`direct:${ben.userId}`, '0');
-      await before.row(first.conversationId, 1);
+      const writer = await goOnline(url, anna);
+      const first = await writer.sendText(`direct:${ben.userId}`, '0');
+      await before.waitForRow(first.conversationId, 1);
       before.close();
       await before.ended;
       const { syncToken = '' } =
@@ -119,32 +119,37 @@ describe('conformance of order and sync', () => {
       assert.equal(item?.conversations?.items[0]?.head, MISSED + 1);
 
       // Catch up over the same connection, and over REST from a device that has never connected.
-      for (const reader of [new Speaker(url, ben, format, next), await speaker(url, ben, 'rest')])
+      for (const reader of [
+        new ApiClient(url, ben, format, next),
+        await createApiClient(url, ben, 'rest'),
+      ])
         await completes(reader, { conversationId, epoch, sequence: 1 }, MISSED + 1);
     });
 
   it('a stalled reader gets gaps or 4002 and catches up later, without affecting others (case 30)', async () => {
     const { url } = server();
-    const [anna, ben, cleo] = await people(url, 3);
+    const [anna, ben, cleo] = await createUsers(url, 3);
     assert.ok(anna !== undefined && ben !== undefined && cleo !== undefined);
-    const writer = await online(url, anna);
-    const fine = await online(url, cleo);
-    const stalled = await online(url, ben);
-    const { conversationId, epoch } = await writer.group([ben, cleo]);
-    await stalled.socket.row(conversationId, 1);
+    const writer = await goOnline(url, anna);
+    const fine = await goOnline(url, cleo);
+    const stalled = await goOnline(url, ben);
+    const { conversationId, epoch } = await writer.createGroup([ben, cleo]);
+    await stalled.socket.waitForRow(conversationId, 1);
     stalled.socket.socket.pause();
     const large = '語'.repeat(8000);
     const count = 500;
     for (let sent = 0; sent < count; sent += 20)
-      await Promise.all(Array.from({ length: 20 }, () => writer.socket.say(conversationId, large)));
-    await fine.socket.row(conversationId, count + 1);
+      await Promise.all(
+        Array.from({ length: 20 }, () => writer.socket.sendText(conversationId, large)),
+      );
+    await fine.socket.waitForRow(conversationId, count + 1);
     assert.deepEqual(
       fine.socket.rows(conversationId).map(({ sequence }) => sequence),
       Array.from({ length: count + 1 }, (_, i) => i + 1),
     );
     stalled.socket.socket.resume();
     const told = await Promise.race([
-      stalled.socket.until(({ gap }) => gap?.conversationId === conversationId),
+      stalled.socket.waitFor(({ gap }) => gap?.conversationId === conversationId),
       stalled.socket.ended,
     ]);
     if ('code' in told) assert.equal(told.code, 4002);
@@ -156,11 +161,11 @@ describe('conformance of order and sync', () => {
       'what it was given is dense',
     );
     assert.ok(last < count);
-    const later = await speaker(url, ben, 'rest');
+    const later = await createApiClient(url, ben, 'rest');
     let cursor = { epoch, sequence: last };
     let complete = last;
     while (cursor.sequence < count + 1) {
-      const page = await later.do('Messages.ListRows', { conversationId, cursor, limit: PAGE });
+      const page = await later.callOk('Messages.ListRows', { conversationId, cursor, limit: PAGE });
       complete += page.rows.length;
       assert.ok(page.cursor !== undefined && page.rows.length > 0);
       cursor = page.cursor;
@@ -168,34 +173,34 @@ describe('conformance of order and sync', () => {
     assert.equal(complete, count + 1);
   });
 
-  for (const carrier of CARRIERS)
-    it(`a change and a page produce the same state in either order, on ${nameOf(carrier)} (case 34)`, async () => {
+  for (const transport of TRANSPORTS)
+    it(`a change and a page produce the same state in either order, on ${getTransportName(transport)} (case 34)`, async () => {
       const { url } = server();
-      const [anna, ben] = await people(url, 2);
+      const [anna, ben] = await createUsers(url, 2);
       assert.ok(anna !== undefined && ben !== undefined);
-      const writer = await speaker(url, anna, carrier);
-      const reader = await speaker(url, ben, carrier);
+      const writer = await createApiClient(url, anna, transport);
+      const reader = await createApiClient(url, ben, transport);
       const to = `direct:${ben.userId}`;
       const sends = [];
-      for (let n = 1; n <= 6; n++) sends.push(await writer.say(to, `text ${n}`));
+      for (let n = 1; n <= 6; n++) sends.push(await writer.sendText(to, `text ${n}`));
       const conversationId = sends[0]?.conversationId ?? '';
-      const early = await reader.do('Messages.List', { conversationId });
+      const early = await reader.callOk('Messages.List', { conversationId });
       const control = async (body: object): Promise<number> =>
         (await writer.send({ to, body })).sequence;
       const edit = (sequence: number, body: string): Promise<number> =>
         control({ edit: { target: { sequence }, message: { text: { body } } } });
       await edit(2, 'edited');
       await control({ delete: { target: { sequence: 4 } } });
-      const middle = await reader.do('Messages.List', { conversationId });
+      const middle = await reader.callOk('Messages.List', { conversationId });
       await edit(2, 'edited twice');
       const head = await control({ delete: { target: { sequence: 5 } } });
-      const late = await reader.do('Messages.List', { conversationId });
+      const late = await reader.callOk('Messages.List', { conversationId });
       const { socket } = reader;
-      await socket?.row(conversationId, head);
+      await socket?.waitForRow(conversationId, head);
       // Use pushed rows if the transport has pushes, and otherwise list the rows.
       const rows =
         socket === undefined
-          ? (await reader.do('Messages.ListRows', { conversationId, limit: PAGE })).rows
+          ? (await reader.callOk('Messages.ListRows', { conversationId, limit: PAGE })).rows
           : socket.frames.flatMap((frame) => frame.rows?.items ?? []).flatMap((item) => item.rows);
       const pages = [early.messages, middle.messages, late.messages];
       const orders: (() => Fold)[] = [
@@ -208,7 +213,7 @@ describe('conformance of order and sync', () => {
       const wanted = ['text 1', 'edited twice', 'text 3', '-', '-', 'text 6'];
       for (const [i, order] of orders.entries())
         assert.deepEqual(order().state().slice(0, 6), wanted, `order ${i}`);
-      const sync = await reader.do('Sync.SyncConversation', {
+      const sync = await reader.callOk('Sync.SyncConversation', {
         conversationId,
         cursor: {
           epoch: early.head === 6 ? await epochOf(reader, conversationId) : 0,
@@ -223,30 +228,33 @@ describe('conformance of order and sync', () => {
 
   it('the delta and a resume include all 3 changed conversations out of 10,000 (case 38, R043, R044, R045, R223)', async () => {
     const { url } = server();
-    const anna = await online(url, await person(url));
+    const anna = await goOnline(url, await createUser(url));
     const ids = await manyGroups(anna, CONVERSATIONS);
     const all = await wholeList(anna, '');
     assert.equal(all.ids.size, CONVERSATIONS);
     const touched = [ids[17], ids[5000], ids[9999]].map((id) => id ?? '');
-    await anna.say(touched[0] ?? '', 'news');
-    await anna.do('Conversations.SetMyState', { conversationId: touched[1], me: { pinned: true } });
-    await anna.do('Conversations.Update', {
+    await anna.sendText(touched[0] ?? '', 'news');
+    await anna.callOk('Conversations.SetMyState', {
+      conversationId: touched[1],
+      me: { pinned: true },
+    });
+    await anna.callOk('Conversations.Update', {
       conversationId: touched[2],
       conversation: { name: 'renamed' },
     });
-    for (const carrier of CARRIERS) {
-      const reader = await speaker(url, anna.account, carrier);
+    for (const transport of TRANSPORTS) {
+      const reader = await createApiClient(url, anna.account, transport);
       const delta = await wholeList(reader, all.syncToken);
       assert.deepEqual(
         [...delta.ids].toSorted(compare),
         touched.toSorted(compare),
-        nameOf(carrier),
+        getTransportName(transport),
       );
       const nothing = await wholeList(reader, delta.syncToken);
       assert.deepEqual([...nothing.ids], []);
-      if (carrier === 'rest') continue;
+      if (transport === 'rest') continue;
       // Connected, authenticated and caught up.
-      const resumed = await speaker(url, anna.account, carrier, {
+      const resumed = await createApiClient(url, anna.account, transport, {
         resume: { syncToken: all.syncToken, cursors: [] },
       });
       const items = resumed.socket?.frames.flatMap((frame) => frame.conversations?.items ?? []);
@@ -259,26 +267,26 @@ describe('conformance of order and sync', () => {
 
   it('changes made while the list is paginated appear in the next delta (case 39)', async () => {
     const { url } = server();
-    for (const carrier of CARRIERS) {
-      const anna = await speaker(url, await person(url), carrier);
+    for (const transport of TRANSPORTS) {
+      const anna = await createApiClient(url, await createUser(url), transport);
       const groups = [];
-      for (let n = 0; n < 12; n++) groups.push(await anna.group([], { name: `${n}` }));
+      for (let n = 0; n < 12; n++) groups.push(await anna.createGroup([], { name: `${n}` }));
       const seen = new Set<string>();
-      let page = await anna.do('Sync.ListConversations', { pageSize: 5 });
+      let page = await anna.callOk('Sync.ListConversations', { pageSize: 5 });
       const last = groups[0]?.conversationId ?? '';
       const newest = groups[11]?.conversationId ?? '';
       for (const { conversationId } of page.conversations) seen.add(conversationId);
       assert.ok(!seen.has(last), 'it would have come on the last page');
-      await anna.say(last, 'moved up');
-      await anna.say(newest, 'moved too');
+      await anna.sendText(last, 'moved up');
+      await anna.sendText(newest, 'moved too');
       while (page.nextPageToken !== '') {
-        page = await anna.do('Sync.ListConversations', {
+        page = await anna.callOk('Sync.ListConversations', {
           pageSize: 5,
           pageToken: page.nextPageToken,
         });
         for (const { conversationId } of page.conversations) seen.add(conversationId);
       }
-      const delta = await anna.do('Sync.ListConversations', { since: page.syncToken });
+      const delta = await anna.callOk('Sync.ListConversations', { since: page.syncToken });
       const moved = delta.conversations.map(({ conversationId, head }) => [conversationId, head]);
       assert.deepEqual(Object.fromEntries(moved), { [last]: 2, [newest]: 2 });
       // Groups created in the same millisecond have no defined order, so the newest may not be listed first.
@@ -291,20 +299,24 @@ describe('conformance of order and sync', () => {
 
 /** Calls SyncConversation from the cursor, then List for the remaining gap, and checks that every sequence is present. */
 async function completes(
-  reader: Speaker,
+  reader: ApiClient,
   from: { readonly conversationId: string; readonly epoch: number; readonly sequence: number },
   head: number,
 ): Promise<void> {
   const { conversationId, epoch, sequence } = from;
   const cursor = { epoch, sequence };
-  const sync = await reader.do('Sync.SyncConversation', { conversationId, cursor, limit: PAGE });
+  const sync = await reader.callOk('Sync.SyncConversation', {
+    conversationId,
+    cursor,
+    limit: PAGE,
+  });
   const found = new Set(sync.messages.map((message) => message.sequence));
   assert.deepEqual(sync.cursor, { epoch, sequence: head });
   let { before: upTo = 0, after = 0 } = sync.hole ?? {};
   assert.equal(after, sequence);
   while (upTo > after + 1) {
     const page = { conversationId, before: upTo, limit: PAGE };
-    const { messages } = await reader.do('Messages.List', page);
+    const { messages } = await reader.callOk('Messages.List', page);
     for (const message of messages) if (message.sequence > sequence) found.add(message.sequence);
     upTo = messages[0]?.sequence ?? 0;
   }
@@ -353,14 +365,14 @@ function compare(a: string, b: string): number {
   return a < b ? -1 : 1;
 }
 
-async function epochOf(reader: Speaker, conversationId: string): Promise<number> {
-  return (await reader.do('Conversations.Get', { conversationId })).epoch;
+async function epochOf(reader: ApiClient, conversationId: string): Promise<number> {
+  return (await reader.callOk('Conversations.Get', { conversationId })).epoch;
 }
 
-async function listed(reader: Speaker, conversationId: string): Promise<(string | undefined)[]> {
+async function listed(reader: ApiClient, conversationId: string): Promise<(string | undefined)[]> {
   const found: (string | undefined)[] = [];
   for (let after = 0, head = 1; after < head; ) {
-    const page = await reader.do('Messages.List', {
+    const page = await reader.callOk('Messages.List', {
       conversationId,
       ...(after === 0 ? { before: PAGE + 1 } : { after }),
       limit: PAGE,
@@ -377,11 +389,15 @@ async function listed(reader: Speaker, conversationId: string): Promise<(string 
   return found;
 }
 
-async function rowsOf(reader: Speaker, conversationId: string): Promise<(string | undefined)[]> {
+async function rowsOf(reader: ApiClient, conversationId: string): Promise<(string | undefined)[]> {
   const found: (string | undefined)[] = [];
   let cursor: object = {};
   for (;;) {
-    const page = await reader.do('Messages.ListRows', { conversationId, ...cursor, limit: PAGE });
+    const page = await reader.callOk('Messages.ListRows', {
+      conversationId,
+      ...cursor,
+      limit: PAGE,
+    });
     if (page.rows.length === 0) return found;
     for (const { sequence, body } of page.rows) {
       assert.equal(sequence, found.length + 1);
@@ -394,7 +410,7 @@ async function rowsOf(reader: Speaker, conversationId: string): Promise<(string 
 
 async function flood(client: TestClient, to: string, count: number): Promise<void> {
   for (let sent = 0; sent < count; sent += 20)
-    await Promise.all(Array.from({ length: 20 }, (_, i) => client.say(to, `${sent + i + 1}`)));
+    await Promise.all(Array.from({ length: 20 }, (_, i) => client.sendText(to, `${sent + i + 1}`)));
 }
 
 /** Creates single-member groups with raw frames, so that the test client does not have to process each response. */
@@ -409,8 +425,8 @@ async function manyGroups({ socket }: { socket: TestClient }, count: number): Pr
         request: { requestId: randomUUID(), name: `${made + i}` },
       },
     }));
-    socket.raw(JSON.stringify(frames));
-    await socket.until(() => socket.frames.filter(({ id }) => id >= from).length === AT_ONCE);
+    socket.sendRaw(JSON.stringify(frames));
+    await socket.waitFor(() => socket.frames.filter(({ id }) => id >= from).length === AT_ONCE);
     for (const frame of socket.frames) {
       if (frame.id < from) continue;
       const { response } = frame.result as unknown as { response: { conversationId: string } };
@@ -422,12 +438,16 @@ async function manyGroups({ socket }: { socket: TestClient }, count: number): Pr
 }
 
 async function wholeList(
-  reader: Speaker,
+  reader: ApiClient,
   since: string,
 ): Promise<{ readonly ids: ReadonlySet<string>; readonly syncToken: string }> {
   const ids = new Set<string>();
   for (let pageToken = ''; ; ) {
-    const page = await reader.do('Sync.ListConversations', { since, pageSize: PAGE, pageToken });
+    const page = await reader.callOk('Sync.ListConversations', {
+      since,
+      pageSize: PAGE,
+      pageToken,
+    });
     for (const { conversationId } of page.conversations) {
       assert.ok(!ids.has(conversationId), 'each once');
       ids.add(conversationId);

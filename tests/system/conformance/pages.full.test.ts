@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { deliberatePause } from '../../../core/testing/deliberate-pause.ts';
 import { TestClient } from '../../../gateways/testing/test-client.ts';
-import { people } from './accounts.ts';
-import { Speaker, speaker } from './carriers.ts';
-import { sharedServer } from './shared-server.ts';
+import { createUsers } from './accounts.ts';
+import { ApiClient, createApiClient } from './carriers.ts';
+import { useSharedServer } from './shared-server.ts';
 
 const MESSAGES = 60;
 const PAGE = 50;
@@ -19,7 +19,7 @@ function bodyOf(conversation: number, sequence: number): string {
 }
 
 describe('pages for many concurrent readers (R004, R100)', () => {
-  const server = sharedServer();
+  const server = useSharedServer();
 
   it('contain the messages of their own conversation, on both ports and in both subprotocols', async () => {
     const { url } = server();
@@ -27,18 +27,18 @@ describe('pages for many concurrent readers (R004, R100)', () => {
     const ways = [meta.webSocketUrl, `${url.replace('http', 'ws')}/v1/ws`].flatMap((to) =>
       (['json', 'proto'] as const).map((format) => ({ to, format })),
     );
-    const users = await people(url, 2 * ways.length);
+    const users = await createUsers(url, 2 * ways.length);
     const readers = await Promise.all(
       ways.map(async ({ to, format }, i) => {
         const [writer, reader] = users.slice(2 * i, 2 * i + 2);
         assert.ok(writer !== undefined && reader !== undefined);
-        const author = await speaker(url, writer, 'rest');
+        const author = await createApiClient(url, writer, 'rest');
         let conversationId = '';
         for (let n = 1; n <= MESSAGES; n++)
-          ({ conversationId } = await author.say(`direct:${reader.userId}`, bodyOf(i, n)));
-        const socket = await new TestClient({ url: to, format }).opened();
+          ({ conversationId } = await author.sendText(`direct:${reader.userId}`, bodyOf(i, n)));
+        const socket = await new TestClient({ url: to, format }).waitForOpen();
         await socket.hello(reader.accessToken, {});
-        const by = new Speaker(url, reader, format, socket);
+        const by = new ApiClient(url, reader, format, socket);
         return { by, author, conversationId, i, socket };
       }),
     );
@@ -49,9 +49,9 @@ describe('pages for many concurrent readers (R004, R100)', () => {
           (_, k) => PAGE + 1 + ((round + 3 * k) % 10),
         );
         const pages = await Promise.all([
-          ...befores.map((before) => by.do('Messages.List', { conversationId, before })),
+          ...befores.map((before) => by.callOk('Messages.List', { conversationId, before })),
           // Pushed rows share buffers with responses.
-          author.say(conversationId, 'meanwhile'),
+          author.sendText(conversationId, 'meanwhile'),
         ]);
         for (const [k, before] of befores.entries()) {
           const page = pages[k];
@@ -70,23 +70,23 @@ describe('pages for many concurrent readers (R004, R100)', () => {
   it('all arrive when a client requests forty pages of the largest messages at once and then pauses reading', async () => {
     const { url } = server();
     const meta = (await (await fetch(new URL('/v1/meta', url))).json()) as { webSocketUrl: string };
-    const [writer, reader] = await people(url, 2);
+    const [writer, reader] = await createUsers(url, 2);
     assert.ok(writer !== undefined && reader !== undefined);
-    const author = await speaker(url, writer, 'rest');
+    const author = await createApiClient(url, writer, 'rest');
     let conversationId = '';
     for (let n = 0; n < MESSAGES; n++)
-      ({ conversationId } = await author.say(`direct:${reader.userId}`, '語'.repeat(8000)));
+      ({ conversationId } = await author.sendText(`direct:${reader.userId}`, '語'.repeat(8000)));
     for (const to of [meta.webSocketUrl, `${url.replace('http', 'ws')}/v1/ws`])
       for (const format of ['json', 'proto'] as const) {
-        const socket = await new TestClient({ url: to, format }).opened();
+        const socket = await new TestClient({ url: to, format }).waitForOpen();
         await socket.hello(reader.accessToken, {});
-        const by = new Speaker(url, reader, format, socket);
+        const by = new ApiClient(url, reader, format, socket);
         const pages = Array.from({ length: 40 }, () =>
-          by.do('Messages.List', { conversationId, limit: 200 }),
+          by.callOk('Messages.List', { conversationId, limit: 200 }),
         );
         socket.socket.pause();
         // Allow time for all pages to be read and queued.
-        for (let n = 0; n < 5; n++) await author.say(`direct:${writer.userId}`, 'meanwhile');
+        for (let n = 0; n < 5; n++) await author.sendText(`direct:${writer.userId}`, 'meanwhile');
         await deliberatePause(500, 'how long the client does not read');
         socket.socket.resume();
         const told = await Promise.race([Promise.all(pages), socket.ended]);
@@ -109,11 +109,11 @@ describe('pages for many concurrent readers (R004, R100)', () => {
 
   it('are complete for the largest messages in the plain API, which cannot signal truncation', async () => {
     const { url } = server();
-    const [writer, reader] = await people(url, 2);
+    const [writer, reader] = await createUsers(url, 2);
     assert.ok(writer !== undefined && reader !== undefined);
-    const author = await speaker(url, writer, 'rest');
+    const author = await createApiClient(url, writer, 'rest');
     for (let n = 1; n <= MESSAGES; n++)
-      await author.say(`direct:${reader.userId}`, `${n}/${'語'.repeat(7000)}`);
+      await author.sendText(`direct:${reader.userId}`, `${n}/${'語'.repeat(7000)}`);
     const authorization = `Bearer ${reader.accessToken}`;
     const asked = async (path: string): Promise<number[]> => {
       const answer = await fetch(new URL(path, url), { headers: { authorization } });

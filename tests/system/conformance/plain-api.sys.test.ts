@@ -4,14 +4,14 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';
 import { call } from '../../../bench/accounts.ts';
-import { closeAfterEach, online, rawRest, speaker } from './carriers.ts';
+import { closeAfterEach, goOnline, fetchRest, createApiClient } from './carriers.ts';
 import type { Account } from './accounts.ts';
-import { sharedServer } from './shared-server.ts';
+import { useSharedServer } from './shared-server.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
 describe('conformance of the plain API', () => {
-  const server = sharedServer();
+  const server = useSharedServer();
   closeAfterEach();
   let made = 0;
 
@@ -21,7 +21,7 @@ describe('conformance of the plain API', () => {
     options: { body?: object; as?: Json; key?: string } = {},
   ): Promise<{ status: number; body: Json; headers: Headers }> => {
     const { body, as, key } = options;
-    return rawRest(new URL(path, server().url), {
+    return fetchRest(new URL(path, server().url), {
       method: verb,
       headers: {
         ...(as === undefined ? {} : { authorization: `Bearer ${String(as['access_token'])}` }),
@@ -96,9 +96,9 @@ describe('conformance of the plain API', () => {
       const again = await ask('POST', path, { body, as: anna, key });
       assert.equal(again.headers.get('idempotent-replayed'), 'true');
       assert.equal(again.body['message_id'], sent.body['message_id']);
-      const reader = await speaker(server().url, accountOf(ben), 'rest');
+      const reader = await createApiClient(server().url, accountOf(ben), 'rest');
       const conversationId = String(sent.body['conversation_id']);
-      const { messages } = await reader.do('Messages.List', { conversationId });
+      const { messages } = await reader.callOk('Messages.List', { conversationId });
       const last = messages.at(-1);
       assert.deepEqual(sent.body, {
         message_id: last?.messageId,
@@ -133,9 +133,9 @@ describe('conformance of the plain API', () => {
     const theirs = await ask('GET', '/messages?filter=unread', { as: ben });
     assert.deepEqual(theirs.body['unread_count'], 3);
     const [first] = theirs.body['messages'] as Json[];
-    const reader = await speaker(server().url, accountOf(ben), 'rest');
+    const reader = await createApiClient(server().url, accountOf(ben), 'rest');
     const conversationId = String(first?.['conversation_id']);
-    const { messages } = await reader.do('Messages.List', { conversationId });
+    const { messages } = await reader.callOk('Messages.List', { conversationId });
     assert.deepEqual(first, {
       message_id: messages[0]?.messageId,
       channel_id: null,
@@ -153,8 +153,8 @@ describe('conformance of the plain API', () => {
       status: 'sent',
       read: false,
     });
-    const { epoch } = await reader.do('Conversations.Get', { conversationId });
-    await reader.do('Messages.Report', {
+    const { epoch } = await reader.callOk('Conversations.Get', { conversationId });
+    await reader.callOk('Messages.Report', {
       delivered: [{ conversationId, epoch, sequence: 2 }],
       read: [{ conversationId, epoch, sequence: 1 }],
     });
@@ -190,9 +190,9 @@ describe('conformance of the plain API', () => {
     assert.deepEqual(idsOf(all), ids);
     assert.equal(all['next_page_token'], null);
     const [first] = all['conversations'] as Json[];
-    const reader = await speaker(server().url, accountOf(ben), 'rest');
+    const reader = await createApiClient(server().url, accountOf(ben), 'rest');
     const conversationId = String(ids[0]);
-    const resource = await reader.do('Conversations.Get', { conversationId });
+    const resource = await reader.callOk('Conversations.Get', { conversationId });
     assert.deepEqual(first, {
       user_id: ben['user_id'],
       conversation_id: conversationId,
@@ -244,10 +244,12 @@ describe('conformance of the plain API', () => {
 
   it('finds unread messages beyond pages of the user’s own messages, up to `before` (case 55, R121)', async () => {
     const [anna, ben] = [await signUp(), await signUp()];
-    const writer = await online(server().url, accountOf(anna));
-    for (let n = 1; n <= 60; n++) await writer.say(`direct:${String(ben['user_id'])}`, `own ${n}`);
-    const reader = await speaker(server().url, accountOf(ben), 'rest');
-    for (const n of [1, 2, 3]) await reader.say(`direct:${String(anna['user_id'])}`, `answer ${n}`);
+    const writer = await goOnline(server().url, accountOf(anna));
+    for (let n = 1; n <= 60; n++)
+      await writer.sendText(`direct:${String(ben['user_id'])}`, `own ${n}`);
+    const reader = await createApiClient(server().url, accountOf(ben), 'rest');
+    for (const n of [1, 2, 3])
+      await reader.sendText(`direct:${String(anna['user_id'])}`, `answer ${n}`);
     const unread = async (more: string): Promise<unknown[]> => {
       const { status, body } = await ask('GET', `/messages?limit=50${more}`, { as: anna });
       assert.equal(status, 200, JSON.stringify(body));
@@ -262,7 +264,7 @@ describe('conformance of the plain API', () => {
 
   it('GET /get-messages returns undelivered messages until they are acknowledged (case 55, R125, R031)', async () => {
     const [anna, ben] = [await signUp(), await signUp()];
-    const live = await online(server().url, accountOf(anna));
+    const live = await goOnline(server().url, accountOf(anna));
     for (const content of ['one', 'two'])
       await ask('POST', '/messages', { body: { receiver_id: ben['user_id'], content }, as: anna });
     const fetched = async (query = ''): Promise<[unknown[], string]> => {
@@ -275,7 +277,7 @@ describe('conformance of the plain API', () => {
     assert.deepEqual(first, ['one', 'two']);
     assert.deepEqual((await fetched())[0], first, 'what was not acknowledged comes again');
     assert.deepEqual((await fetched(`?ack=${encodeURIComponent(ack)}`))[0], []);
-    await live.socket.until(({ receipts }) => receipts?.peer?.deliveredThrough === 2);
+    await live.socket.waitFor(({ receipts }) => receipts?.peer?.deliveredThrough === 2);
     const wrong = await ask('GET', '/get-messages?ack=nonsense', { as: ben });
     assert.deepEqual([wrong.status, wrong.body['reason']], [400, 'BAD_CURSOR']);
     // An ack from an epoch before a restore, in which the same sequences referred to other messages.
@@ -292,13 +294,13 @@ describe('conformance of the plain API', () => {
 
   it('GET /get-messages returns an ack that fits in a URL for any number of conversations and skips the user’s own messages (case 55, R125)', async () => {
     const [anna, ben] = [await signUp(), await signUp()];
-    const writer = await online(server().url, accountOf(anna));
+    const writer = await goOnline(server().url, accountOf(anna));
     const groups = 250;
     for (let made = 0; made < groups; made += 50)
       await Promise.all(
         Array.from({ length: 50 }, async () => {
-          const { conversationId } = await writer.group([{ userId: String(ben['user_id']) }]);
-          await writer.say(conversationId, conversationId);
+          const { conversationId } = await writer.createGroup([{ userId: String(ben['user_id']) }]);
+          await writer.sendText(conversationId, conversationId);
         }),
       );
     const seen = new Set<unknown>();
@@ -316,9 +318,10 @@ describe('conformance of the plain API', () => {
     assert.deepEqual(own.body, { messages: [], ack: '' }, 'nobody else wrote anything');
     // If the user's own messages precede another user's message, that message is still returned exactly once.
     const direct = `direct:${String(ben['user_id'])}`;
-    for (let n = 0; n < 12; n++) await writer.say(direct, `own ${n}`);
-    const reader = await speaker(server().url, accountOf(ben), 'rest');
-    for (const n of [1, 2]) await reader.say(`direct:${String(anna['user_id'])}`, `answer ${n}`);
+    for (let n = 0; n < 12; n++) await writer.sendText(direct, `own ${n}`);
+    const reader = await createApiClient(server().url, accountOf(ben), 'rest');
+    for (const n of [1, 2])
+      await reader.sendText(`direct:${String(anna['user_id'])}`, `answer ${n}`);
     const handed: unknown[] = [];
     for (let ack = '', round = 0; round < 3; round++) {
       const query = `/get-messages?limit=1&ack=${encodeURIComponent(ack)}`;
@@ -345,8 +348,8 @@ describe('conformance of the plain API', () => {
       status_text: 'in a meeting',
     });
     assert.ok(lastSeen === null || (typeof lastSeen === 'string' && Date.parse(lastSeen) > 0));
-    const reader = await speaker(server().url, accountOf(ben), 'rest');
-    const user = await reader.do('Users.Get', { userId: anna['user_id'] });
+    const reader = await createApiClient(server().url, accountOf(ben), 'rest');
+    const user = await reader.callOk('Users.Get', { userId: anna['user_id'] });
     assert.equal(user.statusText, 'in a meeting');
     const wrong = await ask('POST', '/update-status', { body: { status: 'asleep' }, as: anna });
     assert.deepEqual([wrong.status, wrong.body['reason']], [400, 'UNKNOWN_FIELD']);
@@ -361,8 +364,8 @@ describe('conformance of the plain API', () => {
     });
     assert.equal(created.status, 201);
     const groupId = String(created.body['group_id']);
-    const owner = await speaker(server().url, accountOf(anna), 'rest');
-    const group = await owner.do('Conversations.Get', { conversationId: groupId });
+    const owner = await createApiClient(server().url, accountOf(anna), 'rest');
+    const group = await owner.callOk('Conversations.Get', { conversationId: groupId });
     assert.deepEqual(created.body, {
       group_id: group.conversationId,
       group_name: 'walkers',
@@ -375,7 +378,9 @@ describe('conformance of the plain API', () => {
       body: { ...member, role: 'admin' },
       as: anna,
     });
-    const { members } = await owner.do('Conversations.ListMembers', { conversationId: groupId });
+    const { members } = await owner.callOk('Conversations.ListMembers', {
+      conversationId: groupId,
+    });
     const found = members.find(({ userId }) => userId === cleo['user_id']);
     assert.deepEqual(added.body, {
       ...member,

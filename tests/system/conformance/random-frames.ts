@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { codecOf } from '../../../proto/codec.ts';
+import { getCodec } from '../../../proto/codec.ts';
 import { ClientFrameSchema } from '../../../proto/gen/parley/client/v1/session_pb.ts';
-import { methodNamed } from '../../../gateways/methods.ts';
-import { delimited } from '../../../gateways/wire.ts';
+import { getMethod } from '../../../gateways/methods.ts';
+import { addLengthPrefix } from '../../../gateways/wire.ts';
 import type { MethodName } from '../../../gateways/api/method-names.ts';
-import { connect, restCall, type RestAnswer } from './carriers.ts';
+import { connect, callRest, type RestResponse } from './carriers.ts';
 
 type Json = Record<string, unknown>;
 
@@ -30,7 +30,7 @@ const JUNK: readonly unknown[] = [
   true,
   '9'.repeat(40),
 ];
-const up = codecOf(ClientFrameSchema);
+const up = getCodec(ClientFrameSchema);
 
 export class RandomFrames {
   readonly #soundFrames: readonly Json[];
@@ -44,23 +44,23 @@ export class RandomFrames {
   }
 
   /** Sends a hello and a batch of frames, then waits until all are handled or the connection closes. */
-  async tell(url: string, token: string, format: 'json' | 'proto'): Promise<number> {
+  async sendFrames(url: string, token: string, format: 'json' | 'proto'): Promise<number> {
     const client = await connect(url, format);
     const ended = client.ended.then(({ code, reason }) => ({ ended: `${code} ${reason}` }));
     const hello = await Promise.race([client.hello(token), ended]);
     assert.ok('ready' in hello && hello.ready !== undefined, JSON.stringify(hello));
     let told = 0;
     for (; told < BATCH && client.socket.readyState === 1; told++)
-      client.raw(format === 'json' ? this.#json() : this.#bytes());
-    await Promise.race([client.ask({ ping: {} }), client.ended]);
+      client.sendRaw(format === 'json' ? this.#json() : this.#bytes());
+    await Promise.race([client.request({ ping: {} }), client.ended]);
     for (const { error } of client.frames) if (error !== undefined) this.reasons.add(error.reason);
     client.close();
     return told;
   }
 
   /** Sends the same requests over HTTP, and returns the responses that indicate a server error. */
-  async ask(url: string, token: string, count: number): Promise<readonly RestAnswer[]> {
-    const faults: RestAnswer[] = [];
+  async sendRequests(url: string, token: string, count: number): Promise<readonly RestResponse[]> {
+    const faults: RestResponse[] = [];
     for (let i = 0; i < count; i++) {
       const frame = structuredClone(this.#pick(this.#soundFrames));
       const call = (frame['call'] ?? {
@@ -71,7 +71,7 @@ export class RandomFrames {
       for (let spoilt = this.#below(3); spoilt >= 0 && Object.keys(request).length > 0; spoilt--)
         this.#spoil(request);
       const method = call['method'] as MethodName;
-      const answer = await restCall(url, { method, fields: request, token }).catch(inNoUrl);
+      const answer = await callRest(url, { method, fields: request, token }).catch(inNoUrl);
       if (answer === undefined) continue;
       const { reason } = answer.body;
       this.reasons.add(typeof reason === 'string' ? reason : 'done');
@@ -91,7 +91,7 @@ export class RandomFrames {
 
   #bytes(): Buffer {
     const seed = this.#pick(this.#soundFrames);
-    const bytes = Buffer.from(delimited(up.encode(protoFrame(seed))));
+    const bytes = Buffer.from(addLengthPrefix(up.encode(protoFrame(seed))));
     if (this.#below(500) === 0) bytes[0] = this.#below(256);
     for (let i = this.#below(3); i >= 0; i--)
       bytes[Math.min(bytes.length - 1, 4 + this.#below(bytes.length))] = this.#below(256);
@@ -120,7 +120,7 @@ export class RandomFrames {
 }
 
 /** Returns a process's resident memory in MiB. */
-export function residentMiB(pid: number): number {
+export function readResidentMiB(pid: number): number {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8');
   return Math.round(Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? 0) / 1024);
 }
@@ -133,7 +133,7 @@ function inNoUrl(error: unknown): undefined {
 function protoFrame(frame: Json): object {
   const call = frame['call'] as { method: 'Messages.List'; request: object } | undefined;
   if (call === undefined) return frame;
-  const { input } = methodNamed(call.method);
+  const { input } = getMethod(call.method);
   return {
     ...frame,
     call: { ...call, request: input.encode(input.fromJson(call.request) as never) },

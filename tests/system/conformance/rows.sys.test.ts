@@ -6,24 +6,24 @@ import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';
 import { call } from '../../../bench/accounts.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { device, people, type Account } from './accounts.ts';
+import { addDevice, createUsers, type Account } from './accounts.ts';
 import {
-  CARRIERS,
+  TRANSPORTS,
   closeAfterEach,
   connect,
-  nameOf,
-  online,
-  rawRest,
+  getTransportName,
+  goOnline,
+  fetchRest,
   SOCKETS,
-  speaker,
+  createApiClient,
 } from './carriers.ts';
-import { sharedServer } from './shared-server.ts';
+import { useSharedServer } from './shared-server.ts';
 
 describe('requirements not covered by the cases', () => {
-  const server = sharedServer();
+  const server = useSharedServer();
   closeAfterEach();
   const two = async (): Promise<[Account, Account]> => {
-    const [anna, ben] = await people(server().url, 2);
+    const [anna, ben] = await createUsers(server().url, 2);
     assert.ok(anna !== undefined && ben !== undefined);
     return [anna, ben];
   };
@@ -37,25 +37,28 @@ describe('requirements not covered by the cases', () => {
     it(`each device has its own queue, delivered immediately if connected and otherwise on connect, over ${format} (R002, R035, R040, R042)`, async () => {
       const { url } = server();
       const [anna, ben] = await two();
-      const [laptop, tablet] = [await device(url, ben, 'laptop'), await device(url, ben, 'tablet')];
-      const writer = await online(url, anna, format);
-      const first = await writer.say(`direct:${ben.userId}`, '1');
+      const [laptop, tablet] = [
+        await addDevice(url, ben, 'laptop'),
+        await addDevice(url, ben, 'tablet'),
+      ];
+      const writer = await goOnline(url, anna, format);
+      const first = await writer.sendText(`direct:${ben.userId}`, '1');
       const { conversationId } = first;
       // The tablet receives the first message and disconnects. The other devices stay connected.
-      const early = await online(url, tablet, format);
-      const { syncToken } = await early.do('Sync.ListConversations', {});
-      const { epoch } = await early.do('Conversations.Get', { conversationId });
+      const early = await goOnline(url, tablet, format);
+      const { syncToken } = await early.callOk('Sync.ListConversations', {});
+      const { epoch } = await early.callOk('Conversations.Get', { conversationId });
       early.socket.close();
-      const staying = [await online(url, ben, format), await online(url, laptop, format)];
-      for (const n of [2, 3]) await writer.say(conversationId, `${n}`);
+      const staying = [await goOnline(url, ben, format), await goOnline(url, laptop, format)];
+      for (const n of [2, 3]) await writer.sendText(conversationId, `${n}`);
       const wanted = [2, 3].map((n) => ({ sequence: n, body: `${n}` }));
       for (const { socket } of staying) {
-        await socket.row(conversationId, 3);
+        await socket.waitForRow(conversationId, 3);
         assert.deepEqual(socket.rows(conversationId), wanted, 'without having asked for anything');
       }
       // Messages that one of the user's devices has received are still delivered to the user's other devices.
       const mark = { conversationId, epoch, sequence: 3 };
-      await staying[0]?.do('Messages.Report', { delivered: [mark], read: [mark] });
+      await staying[0]?.callOk('Messages.Report', { delivered: [mark], read: [mark] });
       const late = await connect(url, format);
       const cursors = [{ conversationId, epoch, sequence: 1 }];
       const { ready } = await late.hello(tablet.accessToken, { resume: { syncToken, cursors } });
@@ -65,19 +68,19 @@ describe('requirements not covered by the cases', () => {
 
   it('history is paginated and filtered by user or by conversation (R100, R101)', async () => {
     const { url } = server();
-    const [anna, ben, cleo] = await people(url, 3);
+    const [anna, ben, cleo] = await createUsers(url, 3);
     assert.ok(anna !== undefined && ben !== undefined && cleo !== undefined);
-    const writer = await online(url, anna);
-    const { conversationId } = await writer.group([ben, cleo]);
+    const writer = await goOnline(url, anna);
+    const { conversationId } = await writer.createGroup([ben, cleo]);
     for (let n = 1; n <= 7; n++) {
-      await writer.say(`direct:${ben.userId}`, `ben ${n}`);
-      await writer.say(`direct:${cleo.userId}`, `cleo ${n}`);
-      await writer.say(conversationId, `all ${n}`);
+      await writer.sendText(`direct:${ben.userId}`, `ben ${n}`);
+      await writer.sendText(`direct:${cleo.userId}`, `cleo ${n}`);
+      await writer.sendText(conversationId, `all ${n}`);
     }
     const history = async (query: string): Promise<unknown[]> => {
       const target = new URL(`/get-chat-history?${query}`, url);
       const headers = { authorization: `Bearer ${anna.accessToken}` };
-      const { body } = await rawRest(target, { method: 'GET', headers });
+      const { body } = await fetchRest(target, { method: 'GET', headers });
       return (body['messages'] as { content: string }[]).map(({ content }) => content);
     };
     const said = (who: string): string[] => Array.from({ length: 7 }, (_, i) => `${who} ${i + 1}`);
@@ -92,13 +95,13 @@ describe('requirements not covered by the cases', () => {
   it('message ids are unique, sort by time and by sequence within a conversation, and identify one message together with the conversation (R142, R150, R151)', async () => {
     const { url } = server();
     const [anna, ben] = await two();
-    const [a, b] = [await online(url, anna), await online(url, ben)];
-    const group = await a.group([ben]);
+    const [a, b] = [await goOnline(url, anna), await goOnline(url, ben)];
+    const group = await a.createGroup([ben]);
     const commits = [];
     for (let n = 0; n < 30; n++) {
       const to = n % 3 === 0 ? group.conversationId : `direct:${ben.userId}`;
       const back = n % 3 === 0 ? group.conversationId : `direct:${anna.userId}`;
-      commits.push(...(await Promise.all([a.say(to, `a ${n}`), b.say(back, `b ${n}`)])));
+      commits.push(...(await Promise.all([a.sendText(to, `a ${n}`), b.sendText(back, `b ${n}`)])));
     }
     assert.equal(new Set(commits.map(({ messageId }) => messageId)).size, commits.length);
     const sorted = commits.toSorted((x, y) => (x.messageId < y.messageId ? -1 : 1));
@@ -114,7 +117,7 @@ describe('requirements not covered by the cases', () => {
       const key = conversationId === group.conversationId ? 'channel_id' : 'conversation_id';
       const target = new URL(`/messages?${key}=${conversationId}&limit=100`, url);
       const headers = { authorization: `Bearer ${ben.accessToken}` };
-      const { body } = await rawRest(target, { method: 'GET', headers });
+      const { body } = await fetchRest(target, { method: 'GET', headers });
       const ids = (body['messages'] as { message_id: string }[]).map((one) => one.message_id);
       assert.deepEqual(
         ids,
@@ -127,79 +130,84 @@ describe('requirements not covered by the cases', () => {
     it(`a client viewing a conversation sees who is typing, over ${format} (R052)`, async () => {
       const { url } = server();
       const [anna, ben] = await two();
-      const [a, b] = [await online(url, anna, format), await online(url, ben, format)];
-      const { conversationId } = await a.say(`direct:${ben.userId}`, 'hi');
-      await b.socket.ask({ focus: { conversations: [conversationId] } });
-      await a.socket.ask({ typing: { conversationId, state: 'typing' } });
-      const { typing } = await b.socket.until((frame) => frame.typing !== undefined);
+      const [a, b] = [await goOnline(url, anna, format), await goOnline(url, ben, format)];
+      const { conversationId } = await a.sendText(`direct:${ben.userId}`, 'hi');
+      await b.socket.request({ focus: { conversations: [conversationId] } });
+      await a.socket.request({ typing: { conversationId, state: 'typing' } });
+      const { typing } = await b.socket.waitFor((frame) => frame.typing !== undefined);
       assert.deepEqual(typing, { conversationId, userId: anna.userId, state: 'typing' });
-      await a.socket.ask({ typing: { conversationId, state: 'stopped' } });
-      await b.socket.until((frame) => frame.typing?.state === 'stopped');
-      assert.equal((await b.do('Conversations.Get', { conversationId })).head, 1, 'in no log');
+      await a.socket.request({ typing: { conversationId, state: 'stopped' } });
+      await b.socket.waitFor((frame) => frame.typing?.state === 'stopped');
+      assert.equal((await b.callOk('Conversations.Get', { conversationId })).head, 1, 'in no log');
     });
 
   it("last seen is shared according to the user's settings, including in the plain API (R051)", async () => {
     const { url } = server();
     const [anna, ben] = await two();
-    const watcher = await speaker(url, ben, 'rest');
+    const watcher = await createApiClient(url, ben, 'rest');
     const beganMs = Date.now();
-    const live = await online(url, anna);
-    live.socket.tell({ bye: {} });
+    const live = await goOnline(url, anna);
+    live.socket.sendFrame({ bye: {} });
     await live.socket.ended;
     const seen = async (): Promise<number> =>
-      (await watcher.do('Users.Get', { userId: anna.userId })).lastSeenTimeMs ?? 0;
+      (await watcher.callOk('Users.Get', { userId: anna.userId })).lastSeenTimeMs ?? 0;
     await waitFor(async () => (await seen()) >= beganMs);
     const lastMs = await seen();
     assert.ok(lastMs >= beganMs && lastMs <= Date.now());
     const target = new URL(`/get-status?user_id=${anna.userId}`, url);
     const headers = { authorization: `Bearer ${ben.accessToken}` };
-    const { body } = await rawRest(target, { method: 'GET', headers });
+    const { body } = await fetchRest(target, { method: 'GET', headers });
     assert.equal(Date.parse(String(body['last_seen'])), lastMs);
-    const hers = await speaker(url, anna, 'rest');
-    await hers.do('Users.UpdateMe', { user: { privacy: { lastSeen: 'none' } } });
+    const hers = await createApiClient(url, anna, 'rest');
+    await hers.callOk('Users.UpdateMe', { user: { privacy: { lastSeen: 'none' } } });
     assert.equal(await seen(), 0, 'hidden from others');
-    assert.ok(((await hers.do('Users.Get', { userId: 'me' })).lastSeenTimeMs ?? 0) >= lastMs);
+    assert.ok(((await hers.callOk('Users.Get', { userId: 'me' })).lastSeenTimeMs ?? 0) >= lastMs);
   });
 
   it('a message carries its reply target and its forwarding source on every transport (R242)', async () => {
     const { url } = server();
     const [anna, ben] = await two();
-    const writer = await online(url, anna);
-    const asked = await writer.say(`direct:${ben.userId}`, 'shall we?');
+    const writer = await goOnline(url, anna);
+    const asked = await writer.sendText(`direct:${ben.userId}`, 'shall we?');
     const { conversationId: to, sequence: replyTo, messageId: forwardOf } = asked;
-    for (const carrier of CARRIERS) {
-      const one = await speaker(url, ben, carrier);
+    for (const transport of TRANSPORTS) {
+      const one = await createApiClient(url, ben, transport);
       const message = { text: { body: 'yes' }, replyTo, forwardOf };
       const request = { to, clientMessageId: randomUUID(), body: { message } };
-      const { sequence } = await one.do('Messages.Send', request);
-      const [found] = (await one.do('Messages.List', { conversationId: to, sequence })).messages;
+      const { sequence } = await one.callOk('Messages.Send', request);
+      const [found] = (await one.callOk('Messages.List', { conversationId: to, sequence }))
+        .messages;
       const { replyTo: reply, forwardOf: origin } = found?.content?.message ?? {};
-      assert.deepEqual([reply, origin], [replyTo, forwardOf], nameOf(carrier));
+      assert.deepEqual([reply, origin], [replyTo, forwardOf], getTransportName(transport));
     }
   });
 
   it('users cannot forward unreadable or deleted messages on any transport', async () => {
     const { url } = server();
-    const [anna, ben, cleo] = await people(url, 3);
+    const [anna, ben, cleo] = await createUsers(url, 3);
     assert.ok(anna !== undefined && ben !== undefined && cleo !== undefined);
-    const writer = await online(url, anna);
-    const { messageId } = await writer.say(`direct:${ben.userId}`, 'between us');
-    const gone = await writer.say(`direct:${ben.userId}`, 'forget it');
+    const writer = await goOnline(url, anna);
+    const { messageId } = await writer.sendText(`direct:${ben.userId}`, 'between us');
+    const gone = await writer.sendText(`direct:${ben.userId}`, 'forget it');
     const target = { sequence: gone.sequence };
-    await writer.do('Messages.Send', {
+    await writer.callOk('Messages.Send', {
       to: gone.conversationId,
       clientMessageId: randomUUID(),
       body: { delete: { target } },
     });
-    for (const carrier of CARRIERS) {
+    for (const transport of TRANSPORTS) {
       const forward = async (who: Account, forwardOf: string): Promise<string> =>
-        (await speaker(url, who, carrier)).refused('Messages.Send', {
+        (await createApiClient(url, who, transport)).expectRejection('Messages.Send', {
           to: `direct:${who.userId}`,
           clientMessageId: randomUUID(),
           body: { message: { text: { body: 'she said' }, forwardOf } },
         });
-      assert.equal(await forward(cleo, messageId), 'MESSAGE_UNKNOWN', nameOf(carrier));
-      assert.equal(await forward(ben, gone.messageId), 'TARGET_DELETED', nameOf(carrier));
+      assert.equal(await forward(cleo, messageId), 'MESSAGE_UNKNOWN', getTransportName(transport));
+      assert.equal(
+        await forward(ben, gone.messageId),
+        'TARGET_DELETED',
+        getTransportName(transport),
+      );
     }
   });
 
@@ -209,10 +217,10 @@ describe('requirements not covered by the cases', () => {
     const { status, body } = await call(url, 'GET', '/v1/meta');
     assert.equal(status, 200);
     assert.match(String(body['webSocketUrl']), /^ws:\/\/127\.0\.0\.1:\d+\/v1\/ws$/);
-    const live = await online(url, anna, 'proto');
-    const { commit } = await live.socket.say(`direct:${ben.userId}`, 'over the HTTP port');
-    const rest = await speaker(url, ben, 'rest');
-    const { rows } = await rest.do('Messages.ListRows', {
+    const live = await goOnline(url, anna, 'proto');
+    const { commit } = await live.socket.sendText(`direct:${ben.userId}`, 'over the HTTP port');
+    const rest = await createApiClient(url, ben, 'rest');
+    const { rows } = await rest.callOk('Messages.ListRows', {
       conversationId: commit?.conversationId ?? '',
     });
     assert.equal(rows.length, 1);
@@ -226,15 +234,15 @@ describe('requirements not covered by the cases', () => {
     const started = await metric('parley_process_process_start_time_seconds');
     assert.ok(started > 1e9 && started * 1000 <= Date.now());
     const before = await metric('parley_gateway_connections');
-    const [a, b] = [await online(url, anna), await online(url, ben)];
+    const [a, b] = [await goOnline(url, anna), await goOnline(url, ben)];
     assert.equal(await metric('parley_gateway_connections'), before + 2);
-    const refusals = 'parley_gateway_http_requests_total{status="404"}';
-    const refused = await metric(refusals);
-    const rest = await speaker(url, anna, 'rest');
+    const rejections = 'parley_gateway_http_requests_total{status="404"}';
+    const refused = await metric(rejections);
+    const rest = await createApiClient(url, anna, 'rest');
     const one = { conversationId: `direct:${ben.userId}`, sequence: 9 };
-    assert.equal(await rest.refused('Messages.List', one), 'MESSAGE_UNKNOWN');
-    assert.equal(await metric(refusals), refused + 1);
-    for (const { socket } of [a, b]) socket.tell({ bye: {} });
+    assert.equal(await rest.expectRejection('Messages.List', one), 'MESSAGE_UNKNOWN');
+    assert.equal(await metric(rejections), refused + 1);
+    for (const { socket } of [a, b]) socket.sendFrame({ bye: {} });
     await Promise.all([a.socket.ended, b.socket.ended]);
     assert.equal(await metric('parley_gateway_connections'), before);
   });

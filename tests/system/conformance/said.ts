@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { directConversationRaw, encodeId, parseId } from '../../../core/ids.ts';
-import { text, type Speaker } from './carriers.ts';
+import { textContent, type ApiClient } from './carriers.ts';
 
-export function directId(a: Speaker, b: Speaker): string {
+export function getDirectId(a: ApiClient, b: ApiClient): string {
   const [x, y] = [a, b].map(({ userId }) => parseId('usr', userId, 'user'));
   assert.ok(x !== undefined && y !== undefined);
   return encodeId('cnv', directConversationRaw(x, y));
 }
 
-export function outboxSend(
+export function buildOutboxSend(
   to: string,
   outboxId: string,
   clientSeq: number,
@@ -28,19 +28,22 @@ export function outboxSend(
     clientSeq,
     after: clientSeq - 1,
     clientMessageId: randomUUID(),
-    body: text(String(clientSeq)),
+    body: textContent(String(clientSeq)),
   };
 }
 
-export async function rows(reader: Speaker, conversationId: string): Promise<readonly object[]> {
-  return (await reader.do('Messages.ListRows', { conversationId, limit: 200 })).rows;
+export async function listRows(
+  reader: ApiClient,
+  conversationId: string,
+): Promise<readonly object[]> {
+  return (await reader.callOk('Messages.ListRows', { conversationId, limit: 200 })).rows;
 }
 
-export async function bodies(
-  reader: Speaker,
+export async function listBodies(
+  reader: ApiClient,
   conversationId: string,
 ): Promise<(string | undefined)[]> {
-  const { messages } = await reader.do('Messages.List', { conversationId, limit: 200 });
+  const { messages } = await reader.callOk('Messages.List', { conversationId, limit: 200 });
   return messages
     .filter((message) => message.content?.message !== undefined)
     .map((message) => message.content?.message?.text?.body);

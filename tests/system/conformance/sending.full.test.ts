@@ -11,44 +11,46 @@ import {
   parseId,
   decodeUuid,
 } from '../../../core/ids.ts';
-import { people } from './accounts.ts';
+import { createUsers } from './accounts.ts';
 import {
-  CARRIERS,
+  TRANSPORTS,
   closeAfterEach,
-  nameOf,
-  speaker,
-  text,
-  type Carrier,
-  type Refusal,
-  type Speaker,
+  getTransportName,
+  createApiClient,
+  textContent,
+  type Transport,
+  type Rejection,
+  type ApiClient,
 } from './carriers.ts';
-import { sharedServer } from './shared-server.ts';
-import { directId, outboxSend, rows, bodies } from './said.ts';
+import { useSharedServer } from './shared-server.ts';
+import { getDirectId, buildOutboxSend, listRows, listBodies } from './said.ts';
 
-type Committed = Awaited<ReturnType<Speaker['say']>>;
+type Committed = Awaited<ReturnType<ApiClient['sendText']>>;
 
-for (const carrier of CARRIERS) {
-  describe(`conformance of sending on ${nameOf(carrier)}`, () => {
-    const server = sharedServer();
+for (const transport of TRANSPORTS) {
+  describe(`conformance of sending on ${getTransportName(transport)}`, () => {
+    const server = useSharedServer();
     closeAfterEach();
-    const speakers = async (count: number): Promise<Speaker[]> => {
+    const speakers = async (count: number): Promise<ApiClient[]> => {
       const { url } = server();
-      return Promise.all((await people(url, count)).map((one) => speaker(url, one, carrier)));
+      return Promise.all(
+        (await createUsers(url, count)).map((one) => createApiClient(url, one, transport)),
+      );
     };
 
     it('creates one conversation with the computed id and both rows in one order when both users send first concurrently (case 1)', async () => {
       const [anna, ben] = await pair(speakers);
       const [a, b] = await Promise.all([
-        anna.say(`direct:${ben.userId}`, 'from anna'),
-        ben.say(`direct:${anna.userId}`, 'from ben'),
+        anna.sendText(`direct:${ben.userId}`, 'from anna'),
+        ben.sendText(`direct:${anna.userId}`, 'from ben'),
       ]);
-      assert.equal(a.conversationId, directId(anna, ben));
+      assert.equal(a.conversationId, getDirectId(anna, ben));
       assert.equal(b.conversationId, a.conversationId);
       assert.deepEqual(
         [a.sequence, b.sequence].toSorted((x, y) => x - y),
         [1, 2],
       );
-      const seen = await Promise.all([anna, ben].map((one) => bodies(one, a.conversationId)));
+      const seen = await Promise.all([anna, ben].map((one) => listBodies(one, a.conversationId)));
       assert.deepEqual(seen[0], seen[1]);
       assert.equal(seen[0]?.[a.sequence - 1], 'from anna');
     });
@@ -58,8 +60,8 @@ for (const carrier of CARRIERS) {
       const requestId = randomUUID();
       const request = { requestId, name: 'walkers', members: [ben.userId] };
       const [first, second] = await Promise.all([
-        anna.do('Conversations.Create', request),
-        anna.do('Conversations.Create', request),
+        anna.callOk('Conversations.Create', request),
+        anna.callOk('Conversations.Create', request),
       ]);
       const id = groupConversationRaw(
         parseId('usr', anna.userId, 'user'),
@@ -68,13 +70,13 @@ for (const carrier of CARRIERS) {
       assert.equal(first.conversationId, encodeId('cnv', id));
       assert.equal(second.conversationId, first.conversationId);
       assert.equal(first.creatorUserId, anna.userId);
-      await anna.do('Conversations.Update', {
+      await anna.callOk('Conversations.Update', {
         conversationId: first.conversationId,
         conversation: { name: 'runners' },
       });
-      const third = await anna.do('Conversations.Create', request);
+      const third = await anna.callOk('Conversations.Create', request);
       assert.equal(third.name, 'runners', 'again = as it stands');
-      assert.equal((await rows(anna, first.conversationId)).length, 2);
+      assert.equal((await listRows(anna, first.conversationId)).length, 2);
     });
 
     it('delivers sends queued for a group created offline in order once the group exists (case 3)', async () => {
@@ -94,22 +96,22 @@ for (const carrier of CARRIERS) {
         clientSeq: n,
         after: n - 1,
         clientMessageId: randomUUID(),
-        body: text(`queued ${n}`),
+        body: textContent(`queued ${n}`),
       });
-      assert.equal(await anna.refused('Messages.Send', send(1)), 'CONVERSATION_UNKNOWN');
-      await anna.do('Conversations.Create', { requestId, name: 'g', members: [ben.userId] });
-      for (const n of [1, 2, 3]) await anna.do('Messages.Send', send(n));
-      assert.deepEqual(await bodies(ben, id), ['queued 1', 'queued 2', 'queued 3']);
+      assert.equal(await anna.expectRejection('Messages.Send', send(1)), 'CONVERSATION_UNKNOWN');
+      await anna.callOk('Conversations.Create', { requestId, name: 'g', members: [ben.userId] });
+      for (const n of [1, 2, 3]) await anna.callOk('Messages.Send', send(n));
+      assert.deepEqual(await listBodies(ben, id), ['queued 1', 'queued 2', 'queued 3']);
     });
 
     it('gives a non-member the same response for a real and a random conversation (case 4, R004)', async () => {
       const [anna, ben, eve] = await speakers(3);
       assert.ok(anna !== undefined && ben !== undefined && eve !== undefined);
-      const { conversationId } = await anna.say(`direct:${ben.userId}`, 'private');
-      const group = await anna.group([ben]);
+      const { conversationId } = await anna.sendText(`direct:${ben.userId}`, 'private');
+      const group = await anna.createGroup([ben]);
       const nobodys = groupConversationRaw(newRawId(Date.now()), newRawId(Date.now()));
       const random = encodeId('cnv', nobodys);
-      const asked = async (id: string): Promise<Refusal[]> => [
+      const asked = async (id: string): Promise<Rejection[]> => [
         await eve.refusal('Conversations.Get', { conversationId: id }),
         await eve.refusal('Conversations.ListMembers', { conversationId: id }),
         await eve.refusal('Messages.List', { conversationId: id }),
@@ -119,7 +121,7 @@ for (const carrier of CARRIERS) {
         await eve.refusal('Messages.Send', {
           to: id,
           clientMessageId: randomUUID(),
-          body: text('x'),
+          body: textContent('x'),
         }),
         await eve.refusal('Conversations.AddMembers', {
           conversationId: id,
@@ -154,80 +156,80 @@ for (const carrier of CARRIERS) {
         'reason, code, text and details',
       );
       assert.deepEqual(await asked(conversationId), unknown);
-      const { sequence } = await anna.say(group.conversationId, 'for members');
+      const { sequence } = await anna.sendText(group.conversationId, 'for members');
       const mark = { epoch: group.epoch, sequence };
       for (const id of [random, group.conversationId])
-        await eve.do('Messages.Report', { read: [{ conversationId: id, ...mark }] });
+        await eve.callOk('Messages.Report', { read: [{ conversationId: id, ...mark }] });
       const receipts = { conversationId: group.conversationId, sequence };
-      const { counts } = await anna.do('Messages.ListReceipts', receipts);
+      const { counts } = await anna.callOk('Messages.ListReceipts', receipts);
       assert.deepEqual([counts?.of, counts?.read], [1, 0], 'a stranger’s mark counts for nothing');
     });
 
     it('returns the original commit for a repeated number, even over another connection (case 6, R138)', async () => {
       const { url } = server();
       const [anna, ben] = await pair(speakers);
-      const sent = outboxSend(`direct:${ben.userId}`, randomUUID(), 1);
+      const sent = buildOutboxSend(`direct:${ben.userId}`, randomUUID(), 1);
       const first = await anna.send(sent);
       const again = await anna.send(sent);
       assert.equal(first.replayed, false);
       isReplay(again, first);
-      const other: Carrier = carrier === 'rest' ? 'json' : 'rest';
-      const elsewhere = await speaker(url, anna.account, other);
+      const other: Transport = transport === 'rest' ? 'json' : 'rest';
+      const elsewhere = await createApiClient(url, anna.account, other);
       isReplay(await elsewhere.send(sent), first);
-      assert.deepEqual(await bodies(ben, first.conversationId), ['1']);
+      assert.deepEqual(await listBodies(ben, first.conversationId), ['1']);
     });
 
     it('stores one row for an id reused without an outbox, and reports a conflict if the content differs (cases 7, 8)', async () => {
       const [anna, ben] = await pair(speakers);
       const to = `direct:${ben.userId}`;
       const clientMessageId = randomUUID();
-      const first = await anna.send({ to, clientMessageId, body: text('once') });
-      const again = await anna.send({ to, clientMessageId, body: text('once') });
+      const first = await anna.send({ to, clientMessageId, body: textContent('once') });
+      const again = await anna.send({ to, clientMessageId, body: textContent('once') });
       isReplay(again, first);
-      const changed = { to, clientMessageId, body: text('twice') };
-      assert.equal(await anna.refused('Messages.Send', changed), 'IDEMPOTENCY_CONFLICT');
-      assert.deepEqual(await bodies(ben, first.conversationId), ['once']);
+      const changed = { to, clientMessageId, body: textContent('twice') };
+      assert.equal(await anna.expectRejection('Messages.Send', changed), 'IDEMPOTENCY_CONFLICT');
+      assert.deepEqual(await listBodies(ben, first.conversationId), ['once']);
     });
 
     it('rejects a repeated number with different content with IDEMPOTENCY_CONFLICT and appends nothing (case 8)', async () => {
       const [anna, ben] = await pair(speakers);
-      const sent = outboxSend(`direct:${ben.userId}`, randomUUID(), 1);
+      const sent = buildOutboxSend(`direct:${ben.userId}`, randomUUID(), 1);
       const { conversationId } = await anna.send(sent);
-      const otherText = { ...sent, body: text('other') };
+      const otherText = { ...sent, body: textContent('other') };
       const otherName = { ...sent, clientMessageId: randomUUID() };
-      assert.equal(await anna.refused('Messages.Send', otherText), 'IDEMPOTENCY_CONFLICT');
-      assert.equal(await anna.refused('Messages.Send', otherName), 'IDEMPOTENCY_CONFLICT');
-      assert.deepEqual(await bodies(ben, conversationId), ['1']);
+      assert.equal(await anna.expectRejection('Messages.Send', otherText), 'IDEMPOTENCY_CONFLICT');
+      assert.equal(await anna.expectRejection('Messages.Send', otherName), 'IDEMPOTENCY_CONFLICT');
+      assert.deepEqual(await listBodies(ben, conversationId), ['1']);
     });
 
     it('rejects a send whose predecessor is missing with OUT_OF_ORDER, and accepts both in order (case 9)', async () => {
       const [anna, ben] = await pair(speakers);
       const to = `direct:${ben.userId}`;
       const outbox = randomUUID();
-      const second = outboxSend(to, outbox, 2);
-      const third = outboxSend(to, outbox, 3);
-      const { conversationId } = await anna.send(outboxSend(to, outbox, 1));
-      const refusal = await anna.refusal('Messages.Send', third);
-      assert.equal(refusal.reason, 'OUT_OF_ORDER');
-      assert.equal(refusal.details['lastAccepted'], '1');
+      const second = buildOutboxSend(to, outbox, 2);
+      const third = buildOutboxSend(to, outbox, 3);
+      const { conversationId } = await anna.send(buildOutboxSend(to, outbox, 1));
+      const rejection = await anna.refusal('Messages.Send', third);
+      assert.equal(rejection.reason, 'OUT_OF_ORDER');
+      assert.equal(rejection.details['lastAccepted'], '1');
       await anna.send(second);
       await anna.send(third);
       assert.equal(
-        await anna.refused('Messages.Send', outboxSend(to, randomUUID(), 5)),
+        await anna.expectRejection('Messages.Send', buildOutboxSend(to, randomUUID(), 5)),
         'OUT_OF_ORDER',
         'a new outbox begins with after 0',
       );
-      assert.deepEqual(await bodies(ben, conversationId), ['1', '2', '3']);
+      assert.deepEqual(await listBodies(ben, conversationId), ['1', '2', '3']);
     });
 
     it('allows skipping numbers, but not using a skipped number later (case 9)', async () => {
       const [anna, ben] = await pair(speakers);
       const to = `direct:${ben.userId}`;
       const outbox = randomUUID();
-      await anna.send({ ...outboxSend(to, outbox, 4), after: 0 });
-      await anna.send({ ...outboxSend(to, outbox, 9), after: 4 });
-      const skipped = { ...outboxSend(to, outbox, 6), after: 4 };
-      assert.equal(await anna.refused('Messages.Send', skipped), 'OUT_OF_ORDER');
+      await anna.send({ ...buildOutboxSend(to, outbox, 4), after: 0 });
+      await anna.send({ ...buildOutboxSend(to, outbox, 9), after: 4 });
+      const skipped = { ...buildOutboxSend(to, outbox, 6), after: 4 };
+      assert.equal(await anna.expectRejection('Messages.Send', skipped), 'OUT_OF_ORDER');
     });
 
     it('gives a restored phone IDEMPOTENCY_CONFLICT within the window and TOO_OLD below it (case 11)', async () => {
@@ -236,66 +238,76 @@ for (const carrier of CARRIERS) {
       const outbox = randomUUID();
       let conversationId = '';
       for (let n = 1; n <= 40; n++)
-        ({ conversationId } = await anna.send(outboxSend(to, outbox, n)));
+        ({ conversationId } = await anna.send(buildOutboxSend(to, outbox, n)));
       const restored = (n: number): object => ({
-        ...outboxSend(to, outbox, n),
-        body: text('after the backup'),
+        ...buildOutboxSend(to, outbox, n),
+        body: textContent('after the backup'),
       });
-      assert.equal(await anna.refused('Messages.Send', restored(40)), 'IDEMPOTENCY_CONFLICT');
-      assert.equal(await anna.refused('Messages.Send', restored(9)), 'IDEMPOTENCY_CONFLICT');
-      assert.equal(await anna.refused('Messages.Send', restored(8)), 'TOO_OLD');
-      await anna.send(outboxSend(to, randomUUID(), 1));
-      assert.equal((await rows(ben, conversationId)).length, 41);
+      assert.equal(
+        await anna.expectRejection('Messages.Send', restored(40)),
+        'IDEMPOTENCY_CONFLICT',
+      );
+      assert.equal(
+        await anna.expectRejection('Messages.Send', restored(9)),
+        'IDEMPOTENCY_CONFLICT',
+      );
+      assert.equal(await anna.expectRejection('Messages.Send', restored(8)), 'TOO_OLD');
+      await anna.send(buildOutboxSend(to, randomUUID(), 1));
+      assert.equal((await listRows(ben, conversationId)).length, 41);
     });
 
     it('returns the original commit for a send retried after a removal, but rejects a new send (case 12, G5)', async () => {
       const [anna, ben] = await pair(speakers);
-      const { conversationId } = await anna.group([ben]);
-      const sent = outboxSend(conversationId, randomUUID(), 1);
-      const named = { to: conversationId, clientMessageId: randomUUID(), body: text('by name') };
+      const { conversationId } = await anna.createGroup([ben]);
+      const sent = buildOutboxSend(conversationId, randomUUID(), 1);
+      const named = {
+        to: conversationId,
+        clientMessageId: randomUUID(),
+        body: textContent('by name'),
+      };
       const first = await ben.send(sent);
       const second = await ben.send(named);
-      await anna.do('Conversations.RemoveMember', { conversationId, userId: ben.userId });
+      await anna.callOk('Conversations.RemoveMember', { conversationId, userId: ben.userId });
       isReplay(await ben.send(sent), first);
       isReplay(await ben.send(named), second);
-      const next = outboxSend(conversationId, sent.outboxId, 2);
-      assert.equal(await ben.refused('Messages.Send', next), 'NOT_A_MEMBER');
-      assert.deepEqual(await bodies(anna, conversationId), ['1', 'by name']);
+      const next = buildOutboxSend(conversationId, sent.outboxId, 2);
+      assert.equal(await ben.expectRejection('Messages.Send', next), 'NOT_A_MEMBER');
+      assert.deepEqual(await listBodies(anna, conversationId), ['1', 'by name']);
     });
 
     it('accepts 8,000 code points, rejects 8,001 with BAD_TEXT and rejects 65 KiB with PAYLOAD_TOO_LARGE (case 14)', async () => {
       const [anna, ben] = await pair(speakers);
       const to = `direct:${ben.userId}`;
       const full = '👋'.repeat(8000);
-      const { conversationId } = await anna.say(to, full);
+      const { conversationId } = await anna.sendText(to, full);
       const send = (body: string): object => ({
         to,
         clientMessageId: randomUUID(),
-        body: text(body),
+        body: textContent(body),
       });
-      assert.equal(await anna.refused('Messages.Send', send('x'.repeat(8001))), 'BAD_TEXT');
-      assert.equal(await anna.refused('Messages.Send', send(`${full}!`)), 'BAD_TEXT');
+      assert.equal(await anna.expectRejection('Messages.Send', send('x'.repeat(8001))), 'BAD_TEXT');
+      assert.equal(await anna.expectRejection('Messages.Send', send(`${full}!`)), 'BAD_TEXT');
       assert.equal(
-        await anna.refused('Messages.Send', send('x'.repeat(65 * 1024))),
+        await anna.expectRejection('Messages.Send', send('x'.repeat(65 * 1024))),
         'PAYLOAD_TOO_LARGE',
       );
-      assert.deepEqual(await bodies(ben, conversationId), [full]);
+      assert.deepEqual(await listBodies(ben, conversationId), [full]);
     });
 
     it('preserves joiners, right-to-left marks and decomposed letters byte for byte (case 15)', async () => {
       const [anna, ben] = await pair(speakers);
       const odd = ['👩‍👩‍👧', '\u202eabc\u202c', 'e\u0301', '\u00e9', 'a\tb\nc', '\ufeffx', ' x '];
       const commits = [];
-      for (const one of odd) commits.push(await anna.say(`direct:${ben.userId}`, one));
-      assert.deepEqual(await bodies(ben, commits[0]?.conversationId ?? ''), odd);
+      for (const one of odd) commits.push(await anna.sendText(`direct:${ben.userId}`, one));
+      assert.deepEqual(await listBodies(ben, commits[0]?.conversationId ?? ''), odd);
     });
 
     it('lists a conversation for both users immediately after its first commit (G8)', async () => {
       for (let n = 0; n < 15; n++) {
         const [anna, ben] = await pair(speakers);
-        const { conversationId } = await anna.say(`direct:${ben.userId}`, 'first');
+        const { conversationId } = await anna.sendText(`direct:${ben.userId}`, 'first');
         for (const one of [ben, anna]) {
-          const { conversations } = await one.do('Sync.ListConversations', {});
+          const { conversations } = await one.callOk('Sync.ListConversations', {});
           assert.deepEqual(
             conversations.map((conversation) => conversation.conversationId),
             [conversationId],
@@ -306,10 +318,10 @@ for (const carrier of CARRIERS) {
 
     it('gives a message sent after another user’s commit a higher sequence and no earlier time (case 18, G4)', async () => {
       const [anna, ben] = await pair(speakers);
-      const { conversationId } = await anna.group([ben]);
+      const { conversationId } = await anna.createGroup([ben]);
       let last = { sequence: 1, timeMs: 0 };
       for (let i = 0; i < 20; i++) {
-        const commit = await (i % 2 === 0 ? anna : ben).say(conversationId, `${i}`);
+        const commit = await (i % 2 === 0 ? anna : ben).sendText(conversationId, `${i}`);
         assert.equal(commit.sequence, last.sequence + 1);
         assert.ok(commit.timeMs >= last.timeMs);
         last = commit;
@@ -318,7 +330,9 @@ for (const carrier of CARRIERS) {
   });
 }
 
-async function pair(speakers: (count: number) => Promise<Speaker[]>): Promise<[Speaker, Speaker]> {
+async function pair(
+  speakers: (count: number) => Promise<ApiClient[]>,
+): Promise<[ApiClient, ApiClient]> {
   const [anna, ben] = await speakers(2);
   assert.ok(anna !== undefined && ben !== undefined);
   return [anna, ben];

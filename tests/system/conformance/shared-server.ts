@@ -14,7 +14,7 @@ const GENEROUS = {
 const shared = { users: 0, server: undefined as Promise<ServerUnderTest> | undefined };
 
 /** Call this inside `describe`. The address is available from `before` onward. */
-export function sharedServer(): () => ServerUnderTest {
+export function useSharedServer(): () => ServerUnderTest {
   let server: ServerUnderTest | undefined;
   shared.users++;
   before(async () => {
@@ -31,7 +31,7 @@ export function sharedServer(): () => ServerUnderTest {
 }
 
 /** Starts a dedicated server with its own settings for one `describe`. */
-export function ownServer(env: Readonly<Record<string, string>>): () => ServerUnderTest {
+export function useDedicatedServer(env: Readonly<Record<string, string>>): () => ServerUnderTest {
   let server: ServerUnderTest | undefined;
   before(async () => {
     server = await started({ ...GENEROUS, ...env });

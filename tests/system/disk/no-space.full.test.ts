@@ -14,11 +14,11 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { call, type Called } from '../../../bench/accounts.ts';
+import { call, type ApiResponse } from '../../../bench/accounts.ts';
 import { deliberatePause } from '../../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { person, type Account } from '../conformance/accounts.ts';
-import { isAlive, refusedStart } from '../life-kit.ts';
+import { createUser, type Account } from '../conformance/accounts.ts';
+import { isAlive, assertStartFails } from '../life-kit.ts';
 import { ServerUnderTest } from '../server-under-test.ts';
 
 const MIB = 1 << 20;
@@ -36,7 +36,7 @@ describe('a disk that fills up (R144, R210, R224)', () => {
     const size = `size=${DISK_BYTES},mode=700`;
     execFileSync('mount', ['-t', 'tmpfs', '-o', size, 'parley-test', server.dataDir]);
     await server.start();
-    ana = await person(server.url, 'ana');
+    ana = await createUser(server.url, 'ana');
   });
   after(async () => {
     await server.stop();
@@ -57,7 +57,7 @@ describe('a disk that fills up (R144, R210, R224)', () => {
   });
 
   it('allows deletes, markers, settings and account operations while space is low, but not edits or new groups', async () => {
-    const bo = await person(server.url, 'bo');
+    const bo = await createUser(server.url, 'bo');
     const crew = { requestId: crypto.randomUUID(), name: 'crew', members: [bo.userId] };
     const made = await ask('POST', '/v1/conversations', crew);
     assert.equal(made.status, 201, JSON.stringify(made.body));
@@ -95,7 +95,7 @@ describe('a disk that fills up (R144, R210, R224)', () => {
       const { status, body: said } = await ask(verb, path, body);
       assert.ok(status < 300, `${verb} ${path}: ${status} ${JSON.stringify(said)}`);
     }
-    assert.ok((await person(server.url, 'late')).accessToken !== '', 'signs up');
+    assert.ok((await createUser(server.url, 'late')).accessToken !== '', 'signs up');
     rmSync(filler);
     await waitFor(async () => (await send()) === 'accepted', 'accepted again');
     const { body } = await ask('GET', `${group}/messages?limit=100`);
@@ -116,11 +116,11 @@ describe('a disk that fills up (R144, R210, R224)', () => {
     await deliberatePause(2000, 'how long the server runs on a full disk');
     await server.killAll();
     fill(0);
-    await refusedStart(server, [
+    await assertStartFails(server, [
       /no space left|ENOSPC|disk is full/i,
       /free some space|free disk space/,
     ]);
-    assert.ok(!isAlive(server.postmasterPid() ?? 2 ** 22), 'no PostgreSQL is left');
+    assert.ok(!isAlive(server.readPostmasterPid() ?? 2 ** 22), 'no PostgreSQL is left');
     rmSync(filler);
     await server.start();
     assert.equal(await missing(), 0);
@@ -146,7 +146,7 @@ describe('a disk that fills up (R144, R210, R224)', () => {
       void execFileSync('mount', ['-o', `remount,${how}`, server.dataDir]);
     remount('ro');
     try {
-      await refusedStart(server, [/is not writable \(EROFS\)/, /check/]);
+      await assertStartFails(server, [/is not writable \(EROFS\)/, /check/]);
     } finally {
       remount('rw');
     }
@@ -176,7 +176,7 @@ describe('a disk that fills up (R144, R210, R224)', () => {
     while (performance.now() < end) if ((await send()) !== 'accepted') return;
   }
 
-  function ask(verb: string, path: string, body?: object): Promise<Called> {
+  function ask(verb: string, path: string, body?: object): Promise<ApiResponse> {
     const more = body === undefined ? {} : { body };
     return call(server.url, verb, path, { ...more, token: ana.accessToken });
   }

@@ -2,7 +2,13 @@
 // @no-rerun
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { judged, loseThePower, NEMESIS_ENV, runNemesis, seeded } from '../nemesis-run.ts';
+import {
+  assertGuarantees,
+  cutPower,
+  NEMESIS_ENV,
+  runNemesis,
+  createRandom,
+} from '../nemesis-run.ts';
 import { buildInterposer } from '../power-cut.ts';
 import { ServerUnderTest } from '../server-under-test.ts';
 
@@ -14,7 +20,7 @@ describe('a machine that loses power under load (R016, R144, R210)', () => {
   after(() => server.remove());
 
   it('keeps every guarantee through 3 power cuts that lose, keep or tear unsynced writes', async () => {
-    const random = seeded(2);
+    const random = createRandom(2);
     const interposer = buildInterposer(server.dataDir, server.root);
     await server.start(interposer.env);
     const lost: number[] = [];
@@ -22,11 +28,11 @@ describe('a machine that loses power under load (R016, R144, R210)', () => {
       server,
       faults: 3,
       random,
-      fault: async () => {
-        lost.push((await loseThePower(server, interposer, random)).lost);
+      injectFault: async () => {
+        lost.push((await cutPower(server, interposer, random)).lost);
       },
     });
-    judged(report);
+    assertGuarantees(report);
     assert.ok(lost.every(Boolean), `a cut that loses nothing proves nothing: ${lost.join()}`);
   });
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, describe, it } from 'mocha';
 import { call } from '../../../bench/accounts.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
-import { person, type Account } from '../conformance/accounts.ts';
+import { createUser, type Account } from '../conformance/accounts.ts';
 import { isAlive } from '../life-kit.ts';
 import { buildInterposer } from '../power-cut.ts';
 import { ServerUnderTest } from '../server-under-test.ts';
@@ -21,7 +21,7 @@ describe('a server whose disk stops responding', () => {
     const interposer = buildInterposer(server.dataDir, server.root);
     const deadline = { PARLEY_DRAIN_DEADLINE_MS: String(DRAIN_DEADLINE_MS) };
     await server.start({ ...interposer.env, ...deadline });
-    const ana = await person(server.url, 'ana');
+    const ana = await createUser(server.url, 'ana');
     assert.equal(await send(ana, 'acknowledged'), 201);
     interposer.holdSyncs();
     const unanswered = send(ana, 'never synced').catch(() => 0);

@@ -13,7 +13,7 @@ const STEP_MS = 2_000;
 const ALONE_MS_MAX = 4_000;
 
 /** Returns the maximum duration of an attempt, after which it is abandoned. */
-export function attemptMsMax(transports: number): number {
+export function getAttemptTimeoutMs(transports: number): number {
   return transports < 2 ? ALONE_MS_MAX : STEP_MS * (transports + 1);
 }
 
@@ -24,10 +24,10 @@ interface AttemptOptions {
   readonly transports: readonly Transport[];
   readonly events: TransportEvents;
   /** Called when the server has responded on this transport. */
-  won(transport: Transport): void;
+  onWin(transport: Transport): void;
 }
 
-interface Runner {
+interface Candidate {
   readonly transport: Transport;
   connection?: TransportConnection;
   isOpen: boolean;
@@ -36,19 +36,19 @@ interface Runner {
 export class Attempt implements TransportConnection {
   readonly #options: AttemptOptions;
   readonly #waiting: Transport[];
-  readonly #runners = new Set<Runner>();
+  readonly #candidates = new Set<Candidate>();
   /** The transport that is currently used to send the hello. */
-  #speaker: Runner | undefined;
+  #active: Candidate | undefined;
   #hello: readonly ClientFrame[] | undefined;
   #winner: Transport | undefined;
-  #isOver = false;
+  #isClosed = false;
   #stopTimer: (() => void) | undefined;
 
   constructor(options: AttemptOptions) {
     this.#options = options;
     this.#waiting = [...options.transports];
-    this.#next();
-    if (this.#waiting.length > 0) this.later(STEP_MS, () => this.#step());
+    this.#startNext();
+    if (this.#waiting.length > 0) this.schedule(STEP_MS, () => this.#onTimeout());
   }
 
   /** Undefined until the server has responded. */
@@ -57,101 +57,101 @@ export class Attempt implements TransportConnection {
   }
 
   get isOver(): boolean {
-    return this.#isOver;
+    return this.#isClosed;
   }
 
   send(frames: readonly ClientFrame[]): void {
     // Saved so that it can be resent if another transport takes over.
     this.#hello ??= frames;
-    this.#speaker?.connection?.send(frames);
+    this.#active?.connection?.send(frames);
   }
 
   close(code: number, reason: string): void {
     this.#end();
-    for (const { connection } of this.#runners) connection?.close(code, reason);
-    this.#runners.clear();
+    for (const { connection } of this.#candidates) connection?.close(code, reason);
+    this.#candidates.clear();
   }
 
   /** Calls `fn` once after the delay, unless the connection has ended by then. */
-  later(ms: number, fn: () => void): void {
+  schedule(ms: number, fn: () => void): void {
     this.#stopTimer?.();
     this.#stopTimer = this.#options.host.after(ms, fn);
   }
 
   /** Makes the client reconnect, as a server does before it shuts down. */
-  renew(): void {
+  reconnect(): void {
     this.#options.events.frames([{ drain: { reconnectAfterMs: 0 } }]);
   }
 
-  #next(): void {
+  #startNext(): void {
     const transport = this.#waiting.shift();
     if (transport === undefined) return;
-    const runner: Runner = { transport, isOpen: false };
-    this.#runners.add(runner);
+    const runner: Candidate = { transport, isOpen: false };
+    this.#candidates.add(runner);
     runner.connection = transport.open(this.#options.url, {
       opened: () => {
         runner.isOpen = true;
-        if (this.#speaker === undefined) this.#speak(runner);
+        if (this.#active === undefined) this.#activate(runner);
       },
-      frames: (frames) => this.#hear(runner, frames),
-      closed: (code, reason) => this.#closed(runner, code, reason),
+      frames: (frames) => this.#onFrames(runner, frames),
+      closed: (code, reason) => this.#onClose(runner, code, reason),
     });
   }
 
   /** Called when no transport has received a response for a while. */
-  #step(): void {
-    const silent = this.#speaker;
-    const spare = this.#spare();
-    this.later(STEP_MS, () => this.#step());
-    if (spare === undefined) return this.#next();
+  #onTimeout(): void {
+    const silent = this.#active;
+    const spare = this.#findSpare();
+    this.schedule(STEP_MS, () => this.#onTimeout());
+    if (spare === undefined) return this.#startNext();
     if (silent !== undefined) {
-      this.#runners.delete(silent);
+      this.#candidates.delete(silent);
       silent.connection?.close(1000, '');
     }
-    this.#speak(spare);
+    this.#activate(spare);
   }
 
-  #spare(): Runner | undefined {
-    return [...this.#runners].find((runner) => runner.isOpen && runner !== this.#speaker);
+  #findSpare(): Candidate | undefined {
+    return [...this.#candidates].find((runner) => runner.isOpen && runner !== this.#active);
   }
 
-  #speak(runner: Runner): void {
-    this.#speaker = runner;
+  #activate(runner: Candidate): void {
+    this.#active = runner;
     if (this.#hello === undefined) this.#options.events.opened();
     else runner.connection?.send(this.#hello);
   }
 
-  #hear(runner: Runner, frames: readonly ServerFrame[]): void {
-    if (runner !== this.#speaker) return;
+  #onFrames(runner: Candidate, frames: readonly ServerFrame[]): void {
+    if (runner !== this.#active) return;
     if (this.#winner === undefined) {
       this.#winner = runner.transport;
       this.#stopTimer?.();
-      this.#runners.delete(runner);
-      for (const { connection } of this.#runners) connection?.close(1000, '');
-      this.#runners.clear();
-      this.#runners.add(runner);
-      this.#options.won(runner.transport);
+      this.#candidates.delete(runner);
+      for (const { connection } of this.#candidates) connection?.close(1000, '');
+      this.#candidates.clear();
+      this.#candidates.add(runner);
+      this.#options.onWin(runner.transport);
     }
     this.#options.events.frames(frames);
   }
 
-  #closed(runner: Runner, code: number, reason: string): void {
-    if (!this.#runners.delete(runner)) return;
+  #onClose(runner: Candidate, code: number, reason: string): void {
+    if (!this.#candidates.delete(runner)) return;
     // A protocol close code comes from the server, which would respond the same way on any transport.
-    const isAnswer = runner === this.#speaker && code >= 4_000;
-    if (runner === this.#speaker) this.#speaker = undefined;
+    const isAnswer = runner === this.#active && code >= 4_000;
+    if (runner === this.#active) this.#active = undefined;
     if (this.#winner === undefined && !isAnswer) {
-      const spare = this.#spare();
-      if (this.#speaker === undefined && spare !== undefined) return this.#speak(spare);
-      this.#next();
-      if (this.#runners.size > 0) return;
+      const spare = this.#findSpare();
+      if (this.#active === undefined && spare !== undefined) return this.#activate(spare);
+      this.#startNext();
+      if (this.#candidates.size > 0) return;
     }
     this.close(1000, '');
     this.#options.events.closed(code, reason);
   }
 
   #end(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#stopTimer?.();
   }
 }

@@ -4,9 +4,9 @@
  * compression.
  */
 import type { ClientFrame, ServerFrame } from '../protocol/contract.ts';
-import { ClientError, knownReason } from '../protocol/errors.ts';
-import { gatewaysOf } from './gateways.ts';
-import { type Fetch, HttpConnection, unanswered } from './http-connection.ts';
+import { ClientError, toKnownReason } from '../protocol/errors.ts';
+import { fetchGateways } from './gateways.ts';
+import { type Fetch, HttpConnection, noResponseError } from './http-connection.ts';
 import type { Transport } from './transport.ts';
 
 const SERVICE = '/parley.client.v1.SessionService';
@@ -27,7 +27,7 @@ export function connectTransport(fetch?: Fetch): Transport {
   return {
     name: 'connect',
     open: (url, events) => new ConnectConnection({ url, events, fetch }),
-    gateways: gatewaysOf,
+    gateways: fetchGateways,
   };
 }
 
@@ -35,30 +35,30 @@ class ConnectConnection extends HttpConnection {
   protected readonly submitPath = `${SERVICE}/Submit`;
 
   protected async follow(hello: ClientFrame): Promise<never> {
-    const body = enveloped(JSON.stringify(hello));
+    const body = encodeEnvelope(JSON.stringify(hello));
     const { response } = await this.request(`${SERVICE}/Stream`, { body, type: TYPE });
     const reader = response.body?.getReader();
     if (reader === undefined || response.headers.get('content-type')?.startsWith(TYPE) !== true)
-      throw unanswered('no stream');
-    const envelopes = new Envelopes();
+      throw noResponseError('no stream');
+    const envelopes = new EnvelopeDecoder();
     for (;;) {
       const { value } = await reader.read();
-      if (value === undefined) throw unanswered('the stream was interrupted');
+      if (value === undefined) throw noResponseError('the stream was interrupted');
       const { frames, end } = envelopes.take(value);
-      if (frames.length > 0) this.hear(frames);
-      if (end !== undefined) throw refusalOf(end);
+      if (frames.length > 0) this.receive(frames);
+      if (end !== undefined) throw parseStreamError(end);
     }
   }
 }
 
 /** Reassembles envelopes from chunks. */
-class Envelopes {
-  #held = new Uint8Array();
+class EnvelopeDecoder {
+  #buffer = new Uint8Array();
 
   take(piece: Uint8Array): { readonly frames: ServerFrame[]; readonly end?: EndOfStream } {
-    const bytes = new Uint8Array(this.#held.length + piece.length);
-    bytes.set(this.#held);
-    bytes.set(piece, this.#held.length);
+    const bytes = new Uint8Array(this.#buffer.length + piece.length);
+    bytes.set(this.#buffer);
+    bytes.set(piece, this.#buffer.length);
     const view = new DataView(bytes.buffer);
     const frames: ServerFrame[] = [];
     let at = 0;
@@ -71,12 +71,12 @@ class Envelopes {
       frames.push(message as ServerFrame);
       at = next;
     }
-    this.#held = bytes.slice(at);
+    this.#buffer = bytes.slice(at);
     return { frames };
   }
 }
 
-function enveloped(text: string): Uint8Array<ArrayBuffer> {
+function encodeEnvelope(text: string): Uint8Array<ArrayBuffer> {
   const message = new TextEncoder().encode(text);
   const bytes = new Uint8Array(HEAD_BYTES + message.length);
   new DataView(bytes.buffer).setUint32(1, message.length);
@@ -85,10 +85,10 @@ function enveloped(text: string): Uint8Array<ArrayBuffer> {
 }
 
 /** The reason is the first field of `parley.v1.ErrorInfo`, encoded as a tag, a length and the characters. */
-function refusalOf({ error }: EndOfStream): ClientError {
+function parseStreamError({ error }: EndOfStream): ClientError {
   const value = error?.details?.find(({ type }) => type === 'parley.v1.ErrorInfo')?.value;
-  if (value === undefined) return unanswered(error?.message);
+  if (value === undefined) return noResponseError(error?.message);
   const info = atob(value);
   const reason = info.slice(2, 2 + info.charCodeAt(1));
-  return new ClientError(knownReason(reason), error?.message ?? reason);
+  return new ClientError(toKnownReason(reason), error?.message ?? reason);
 }

@@ -5,7 +5,7 @@ import {
   type ConnectionEvent,
   ConnectionMachine,
 } from './connection-machine.ts';
-import { ANA, BO, say, World } from '../../test/world.ts';
+import { ANA, BO, textContent, ClientFixture } from '../../test/world.ts';
 
 /** Feeds events to the machine at chosen times and returns its effects. */
 class Script {
@@ -353,113 +353,114 @@ describe('connection', () => {
   });
 
   it('renews an expiring token once on the open connection without signing anyone out (web case 10)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    const before = world.server.attempts;
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    const before = fixture.server.attempts;
     for (let i = 0; i < 5; i++) {
-      world.server.toUser(ANA, { auth: { expiresInMs: 60_000 } });
-      await world.advance(1_000);
+      fixture.server.pushToUser(ANA, { auth: { expiresInMs: 60_000 } });
+      await fixture.advance(1_000);
     }
-    const [connection] = world.server.of(ANA);
+    const [connection] = fixture.server.getConnections(ANA);
     assert.equal(connection?.heard.filter((frame) => frame.auth !== undefined).length, 5);
-    assert.equal(world.server.attempts, before);
+    assert.equal(fixture.server.attempts, before);
     assert.equal(ana.client.connection.get().phase, 'live');
   });
 
   it('signs out with the reason when the session is revoked, and keeps the draft and outbox for the same user (web case 11, case 32)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const out: string[] = [];
     ana.client.on('signedOut', ({ reason }) => out.push(reason));
-    world.server.onRequest = (frame) =>
+    fixture.server.onRequest = (frame) =>
       frame.send === undefined
         ? undefined
         : { error: { reason: 'OVERLOADED', retryAfterMs: 9_000 } };
-    ana.client.direct(BO).send(say('queued'));
+    ana.client.direct(BO).send(textContent('queued'));
     ana.client.direct(BO).draft.set({ text: 'half a thou' });
-    await world.advance(500);
-    for (const connection of world.server.of(ANA)) connection.cut(4502, 'SESSION_REVOKED');
-    await world.advance(500);
+    await fixture.advance(500);
+    for (const connection of fixture.server.getConnections(ANA))
+      connection.disconnect(4502, 'SESSION_REVOKED');
+    await fixture.advance(500);
     assert.deepEqual(out, ['SESSION_REVOKED']);
     assert.equal(ana.client.connection.get().phase, 'stopped');
     assert.equal(ana.client.connection.get().reason, 'SESSION_REVOKED');
     await ana.client.signOut(false);
-    world.server.onRequest = () => undefined;
-    const again = await world.started(ANA, { store: ana.store });
+    fixture.server.onRequest = () => undefined;
+    const again = await fixture.startDevice(ANA, { store: ana.store });
     assert.equal(again.client.direct(BO).draft.get().text, 'half a thou');
-    assert.equal(world.server.direct(ANA, BO).head, 1);
+    assert.equal(fixture.server.direct(ANA, BO).head, 1);
     assert.equal(again.client.conversations({ filter: 'all' }).get().rows[0]?.draft, 'half a thou');
   });
 
   it('never lets another account’s credential touch this account’s data', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     ana.client.direct(BO).draft.set({ text: 'private' });
-    await world.advance(500);
+    await fixture.advance(500);
     await ana.client.stop();
-    const bo = world.phone(BO, { store: ana.store });
+    const bo = fixture.createDevice(BO, { store: ana.store });
     await bo.client.start();
-    await world.advance(500);
+    await fixture.advance(500);
     assert.equal(bo.client.connection.get().reason, 'SENDER_MISMATCH');
-    assert.equal(world.server.of(BO).length, 0);
+    assert.equal(fixture.server.getConnections(BO).length, 0);
   });
 
   it('leaves no timer, listener or socket after stop (S18)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
     chat.timeline();
     chat.draft.set({ text: 'typing' });
-    chat.send(say('x'));
+    chat.send(textContent('x'));
     ana.client.conversations({ filter: 'all' });
     await ana.client.stop();
     assert.equal(ana.host.timerCount, 0);
     assert.equal(ana.host.listenerCount, 0);
-    assert.equal(world.server.of(ANA).length, 0);
+    assert.equal(fixture.server.getConnections(ANA).length, 0);
     assert.equal(ana.client.connection.get().phase, 'stopped');
   });
 
   it('leaves no timer when stopped while offline and backing off (S18)', async () => {
-    const world = new World();
-    world.server.isUp = false;
-    const ana = await world.started(ANA);
-    ana.client.direct(BO).send(say('x'));
-    await world.advance(20_000);
+    const fixture = new ClientFixture();
+    fixture.server.isUp = false;
+    const ana = await fixture.startDevice(ANA);
+    ana.client.direct(BO).send(textContent('x'));
+    await fixture.advance(20_000);
     await ana.client.stop();
     assert.equal(ana.host.timerCount, 0);
-    const attempts = world.server.attempts;
-    await world.advance(60_000);
-    assert.equal(world.server.attempts, attempts);
+    const attempts = fixture.server.attempts;
+    await fixture.advance(60_000);
+    assert.equal(fixture.server.attempts, attempts);
   });
 
   it('never runs if it is stopped during startup (S18)', async () => {
-    const world = new World();
-    const seeded = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const seeded = await fixture.startDevice(ANA);
     await seeded.client.stop();
-    const before = world.server.attempts;
+    const before = fixture.server.attempts;
     for (const store of [undefined, seeded.store]) {
-      const phone = world.phone(ANA, store === undefined ? {} : { store });
+      const phone = fixture.createDevice(ANA, store === undefined ? {} : { store });
       const starting = phone.client.start();
       await phone.client.stop();
       await starting;
-      await world.advance(5_000);
+      await fixture.advance(5_000);
       assert.equal(phone.host.timerCount, 0);
       assert.equal(phone.client.connection.get().phase, 'stopped');
     }
-    assert.equal(world.server.attempts, before);
+    assert.equal(fixture.server.attempts, before);
   });
 
   it('resumes where it left off when restarted after a stop', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    ana.client.direct(BO).send(say('one'));
-    await world.advance(300);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    ana.client.direct(BO).send(textContent('one'));
+    await fixture.advance(300);
     await ana.client.stop();
     await ana.client.start();
-    await world.advance(1_000);
+    await fixture.advance(1_000);
     assert.equal(ana.client.connection.get().phase, 'live');
-    ana.client.direct(BO).send(say('two'));
-    await world.advance(300);
-    assert.equal(world.server.direct(ANA, BO).head, 2);
+    ana.client.direct(BO).send(textContent('two'));
+    await fixture.advance(300);
+    assert.equal(fixture.server.direct(ANA, BO).head, 2);
   });
 });

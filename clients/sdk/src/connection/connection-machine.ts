@@ -8,8 +8,8 @@
  * the network comes back or the user returns to the app.
  */
 import type { Phase } from '../client-interface.ts';
-import { knownReason } from '../protocol/errors.ts';
-import type { Moment } from '../host.ts';
+import { toKnownReason } from '../protocol/errors.ts';
+import type { EventContext } from '../host.ts';
 import { REASONS, type Reason } from '../protocol/reasons.ts';
 
 export const SILENCE_MS_MAX = 30_000;
@@ -88,13 +88,13 @@ export class ConnectionMachine {
   #baseMs = BASE_MS;
   #maxMs = MAX_MS;
   #token = '';
-  #tokenEndsMs = 0;
-  #isAsking = false;
-  #wasAsked = false;
+  #tokenExpiryMs = 0;
+  #isFetching = false;
+  #hasFetched = false;
   /** The number of consecutive failures to get a new credential while connected. */
-  #asksFailed = 0;
+  #fetchFailures = 0;
   /** The number of consecutive credential rejections without a `ready` in between. */
-  #refusals = 0;
+  #rejections = 0;
   /** The earliest time at which the server allows a new attempt. */
   #notBeforeMs = 0;
   #silenceDueMs = 0;
@@ -132,13 +132,13 @@ export class ConnectionMachine {
     return this.#mode === 'catching-up' || this.#mode === 'live';
   }
 
-  step(event: ConnectionEvent, moment: Moment): readonly ConnectionEffect[] {
+  step(event: ConnectionEvent, moment: EventContext): readonly ConnectionEffect[] {
     this.#effects = [];
-    this.#take(event, moment);
+    this.#handle(event, moment);
     return this.#effects;
   }
 
-  #take(event: ConnectionEvent, moment: Moment): void {
+  #handle(event: ConnectionEvent, moment: EventContext): void {
     switch (event.is) {
       case 'start':
         if (this.#mode === 'stopped') this.#start(moment);
@@ -146,45 +146,45 @@ export class ConnectionMachine {
       case 'stop':
         return this.#stop(event.reason);
       case 'credential':
-        return this.#credential(event, moment);
+        return this.#onCredential(event, moment);
       case 'credential-failed':
-        return this.#credentialFailed(event, moment);
+        return this.#onCredentialError(event, moment);
       case 'opened':
         if (this.#mode !== 'opening') return;
         this.#mode = 'greeting';
         this.#effects.push({ is: 'hello', token: this.#token });
         return;
       case 'heard':
-        return this.#heard(moment);
+        return this.#onActivity(moment);
       case 'ready':
-        return this.#ready(event);
+        return this.#onReady(event);
       case 'caught-up':
         if (this.#mode !== 'catching-up') return;
         this.#mode = 'live';
-        this.#notSlow();
+        this.#clearSlow();
         return;
       case 'refused':
-        return this.#ended(event.reason, event.retryAfterMs, moment);
+        return this.#onEnd(event.reason, event.retryAfterMs, moment);
       case 'expiring':
-        return this.#ask('expiring');
+        return this.#requestCredential('expiring');
       case 'drain':
         // Add jitter, so that the clients of a stopping server do not all hit the next server at once.
-        return this.#timer('drain', moment.chance * event.reconnectAfterMs);
+        return this.#setTimer('drain', moment.chance * event.reconnectAfterMs);
       case 'closed':
-        return this.#closed(event.code, event.reason, moment);
+        return this.#onClose(event.code, event.reason, moment);
       case 'signal':
-        return this.#signal(event.signal, moment);
+        return this.#onSignal(event.signal, moment);
       case 'timer':
-        return this.#timeout(event.name, moment);
+        return this.#onTimeout(event.name, moment);
     }
   }
 
-  #start(moment: Moment): void {
+  #start(moment: EventContext): void {
     this.#reason = undefined;
     this.#attempts = 0;
-    this.#refusals = 0;
+    this.#rejections = 0;
     this.#notBeforeMs = 0;
-    this.#timer('slow', SLOW_MS);
+    this.#setTimer('slow', SLOW_MS);
     this.#connect(moment);
   }
 
@@ -198,50 +198,50 @@ export class ConnectionMachine {
     if (wasOpen) this.#effects.push({ is: 'close' });
   }
 
-  #connect(moment: Moment): void {
+  #connect(moment: EventContext): void {
     this.#nextTryAtMs = undefined;
-    if (this.#token !== '' && moment.monotonicMs < this.#tokenEndsMs) return this.#open();
+    if (this.#token !== '' && moment.monotonicMs < this.#tokenExpiryMs) return this.#open();
     this.#mode = 'asking';
-    const why = this.#refusals > 0 ? 'refused' : this.#wasAsked ? 'expiring' : 'start';
-    this.#ask(why);
+    const why = this.#rejections > 0 ? 'refused' : this.#hasFetched ? 'expiring' : 'start';
+    this.#requestCredential(why);
   }
 
   #open(): void {
     this.#mode = 'opening';
     this.#effects.push({ is: 'open' });
-    this.#timer('ready', this.#readyMsMax);
+    this.#setTimer('ready', this.#readyMsMax);
   }
 
-  #ask(why: 'start' | 'expiring' | 'refused'): void {
-    if (this.#isAsking) return;
-    this.#isAsking = true;
-    this.#wasAsked = true;
+  #requestCredential(why: 'start' | 'expiring' | 'refused'): void {
+    if (this.#isFetching) return;
+    this.#isFetching = true;
+    this.#hasFetched = true;
     this.#effects.push({ is: 'credential', why });
   }
 
-  #credential(
+  #onCredential(
     event: { readonly token: string; readonly expiresInMs: number },
-    moment: Moment,
+    moment: EventContext,
   ): void {
-    this.#isAsking = false;
+    this.#isFetching = false;
     if (event.expiresInMs <= 0) {
       // Reject an expired credential locally, since the server would reject it too.
-      if (this.#mode === 'asking') this.#wait('TOKEN_EXPIRED', 0, moment);
-      else this.#askAgain(0, moment);
+      if (this.#mode === 'asking') this.#backOff('TOKEN_EXPIRED', 0, moment);
+      else this.#retryCredential(0, moment);
       return;
     }
-    this.#asksFailed = 0;
+    this.#fetchFailures = 0;
     this.#token = event.token;
-    this.#tokenEndsMs = moment.monotonicMs + event.expiresInMs;
+    this.#tokenExpiryMs = moment.monotonicMs + event.expiresInMs;
     if (this.#mode === 'asking') this.#open();
     else if (this.isReady) this.#effects.push({ is: 'auth', token: event.token });
   }
 
-  #credentialFailed(
+  #onCredentialError(
     event: { readonly reason: Reason; readonly retryAfterMs: number },
-    moment: Moment,
+    moment: EventContext,
   ): void {
-    this.#isAsking = false;
+    this.#isFetching = false;
     if (this.#mode === 'stopped') return;
     // When a refresh returns these errors, the session has ended. When an access token causes them, they only mean that
     // a refresh is needed.
@@ -249,52 +249,52 @@ export class ConnectionMachine {
       SIGNED_OUT.has(event.reason) ||
       event.reason === 'TOKEN_INVALID' ||
       event.reason === 'TOKEN_EXPIRED';
-    if (isOver) this.#signedOut(event.reason);
-    else if (this.#mode === 'asking') this.#wait(event.reason, event.retryAfterMs, moment);
-    else this.#askAgain(event.retryAfterMs, moment);
+    if (isOver) this.#signOut(event.reason);
+    else if (this.#mode === 'asking') this.#backOff(event.reason, event.retryAfterMs, moment);
+    else this.#retryCredential(event.retryAfterMs, moment);
   }
 
   /** Retries the credential request with backoff, because the current token expires soon. */
-  #askAgain(retryAfterMs: number, moment: Moment): void {
+  #retryCredential(retryAfterMs: number, moment: EventContext): void {
     if (!this.isReady) return;
-    const spread = Math.min(this.#maxMs, this.#baseMs * 2 ** Math.min(this.#asksFailed, 16));
-    this.#asksFailed += 1;
-    this.#timer('credential', Math.max(retryAfterMs, moment.chance * spread));
+    const spread = Math.min(this.#maxMs, this.#baseMs * 2 ** Math.min(this.#fetchFailures, 16));
+    this.#fetchFailures += 1;
+    this.#setTimer('credential', Math.max(retryAfterMs, moment.chance * spread));
   }
 
-  #ready(event: { readonly baseMs: number; readonly maxMs: number }): void {
+  #onReady(event: { readonly baseMs: number; readonly maxMs: number }): void {
     if (this.#mode !== 'greeting') return;
     this.#mode = 'catching-up';
     this.#reason = undefined;
-    this.#refusals = 0;
+    this.#rejections = 0;
     if (event.baseMs > 0) this.#baseMs = event.baseMs;
     if (event.maxMs > 0) this.#maxMs = event.maxMs;
     this.#effects.push({ is: 'clear', name: 'ready' });
-    this.#timer('stable', STABLE_MS);
+    this.#setTimer('stable', STABLE_MS);
   }
 
-  #heard(moment: Moment): void {
+  #onActivity(moment: EventContext): void {
     this.#effects.push({ is: 'clear', name: 'pong' });
     this.#silenceDueMs = moment.monotonicMs + SILENCE_MS_MAX;
-    this.#timer('silence', SILENCE_MS_MAX);
+    this.#setTimer('silence', SILENCE_MS_MAX);
   }
 
-  #closed(code: number, text: string, moment: Moment): void {
+  #onClose(code: number, text: string, moment: EventContext): void {
     if (!this.#hasSocket()) return;
     const named = (Object.keys(REASONS) as Reason[]).find(
       (reason) => code >= 4000 && REASONS[reason].close === code,
     );
-    const reason = named ?? (text in REASONS ? knownReason(text) : 'BACKEND_UNAVAILABLE');
+    const reason = named ?? (text in REASONS ? toKnownReason(text) : 'BACKEND_UNAVAILABLE');
     this.#mode = 'waiting';
     if (named === undefined && code >= 4500 && code <= 4999)
       return this.#stop('PROTOCOL_UNSUPPORTED');
-    this.#ended(reason, 0, moment);
+    this.#onEnd(reason, 0, moment);
   }
 
   /** Called when the connection closes or its hello is rejected. */
-  #ended(reason: Reason, retryAfterMs: number, moment: Moment): void {
+  #onEnd(reason: Reason, retryAfterMs: number, moment: EventContext): void {
     if (this.#mode === 'stopped') return;
-    if (SIGNED_OUT.has(reason)) return this.#signedOut(reason);
+    if (SIGNED_OUT.has(reason)) return this.#signOut(reason);
     if (reason === 'REPLACED') {
       this.#stop('REPLACED');
       this.#effects.push({ is: 'replaced' });
@@ -302,24 +302,24 @@ export class ConnectionMachine {
     }
     if (reason === 'TOKEN_INVALID' || reason === 'TOKEN_EXPIRED') {
       this.#token = '';
-      this.#refusals += 1;
-      if (reason === 'TOKEN_INVALID' && this.#refusals > 1) return this.#signedOut(reason);
+      this.#rejections += 1;
+      if (reason === 'TOKEN_INVALID' && this.#rejections > 1) return this.#signOut(reason);
       // Request a new credential immediately after the first rejection, and with a delay after later ones.
-      if (this.#refusals === 1) {
+      if (this.#rejections === 1) {
         this.#drop();
         return this.#connect(moment);
       }
     } else if (REASONS[reason].close >= 4500) return this.#stop(reason);
-    this.#wait(reason, retryAfterMs, moment);
+    this.#backOff(reason, retryAfterMs, moment);
   }
 
-  #signedOut(reason: Reason): void {
+  #signOut(reason: Reason): void {
     this.#token = '';
     this.#stop(reason);
     this.#effects.push({ is: 'signed-out', reason });
   }
 
-  #wait(reason: Reason, retryAfterMs: number, moment: Moment): void {
+  #backOff(reason: Reason, retryAfterMs: number, moment: EventContext): void {
     this.#drop();
     this.#mode = 'waiting';
     this.#reason = reason;
@@ -328,12 +328,12 @@ export class ConnectionMachine {
     this.#attempts += 1;
     this.#notBeforeMs = moment.monotonicMs + retryAfterMs;
     this.#retryIn(delayMs, moment);
-    if (!this.#isSlow) this.#timer('slow', SLOW_MS);
+    if (!this.#isSlow) this.#setTimer('slow', SLOW_MS);
   }
 
-  #retryIn(ms: number, moment: Moment): void {
+  #retryIn(ms: number, moment: EventContext): void {
     this.#nextTryAtMs = moment.nowMs + ms;
-    this.#timer('retry', ms);
+    this.#setTimer('retry', ms);
   }
 
   /** Closes the current socket, if any. */
@@ -344,29 +344,29 @@ export class ConnectionMachine {
     this.#mode = 'waiting';
   }
 
-  #signal(signal: 'online' | 'offline' | 'wake', moment: Moment): void {
+  #onSignal(signal: 'online' | 'offline' | 'wake', moment: EventContext): void {
     if (this.#mode === 'waiting' && signal !== 'offline') {
       const allowedInMs = Math.max(0, this.#notBeforeMs - moment.monotonicMs);
       this.#retryIn(allowedInMs + moment.chance * NUDGE_MS_MAX, moment);
     } else if (this.isReady) {
       this.#ping(PONG_WAKE_MS_MAX);
-      if (this.#asksFailed > 0) this.#timer('credential', moment.chance * NUDGE_MS_MAX);
+      if (this.#fetchFailures > 0) this.#setTimer('credential', moment.chance * NUDGE_MS_MAX);
     }
   }
 
   #ping(withinMs: number): void {
     this.#effects.push({ is: 'ping' });
-    this.#timer('pong', withinMs);
+    this.#setTimer('pong', withinMs);
   }
 
-  #timeout(name: TimerName, moment: Moment): void {
+  #onTimeout(name: TimerName, moment: EventContext): void {
     switch (name) {
       case 'retry':
         if (this.#mode === 'waiting') this.#connect(moment);
         return;
       case 'ready':
         if (this.#mode === 'opening' || this.#mode === 'greeting')
-          this.#wait('HELLO_TIMEOUT', 0, moment);
+          this.#backOff('HELLO_TIMEOUT', 0, moment);
         return;
       case 'silence': {
         const hasSlept = moment.monotonicMs - this.#silenceDueMs > SLEPT_MS;
@@ -374,10 +374,10 @@ export class ConnectionMachine {
         return;
       }
       case 'pong':
-        if (this.isReady) this.#wait('PING_TIMEOUT', 0, moment);
+        if (this.isReady) this.#backOff('PING_TIMEOUT', 0, moment);
         return;
       case 'credential':
-        if (this.isReady) this.#ask('expiring');
+        if (this.isReady) this.#requestCredential('expiring');
         return;
       case 'slow':
         this.#isSlow = this.#mode !== 'live' && this.#mode !== 'stopped';
@@ -392,7 +392,7 @@ export class ConnectionMachine {
     }
   }
 
-  #notSlow(): void {
+  #clearSlow(): void {
     this.#isSlow = false;
     this.#effects.push({ is: 'clear', name: 'slow' });
   }
@@ -401,7 +401,7 @@ export class ConnectionMachine {
     return this.#mode === 'opening' || this.#mode === 'greeting' || this.isReady;
   }
 
-  #timer(name: TimerName, ms: number): void {
+  #setTimer(name: TimerName, ms: number): void {
     this.#effects.push({ is: 'timer', name, ms });
   }
 }

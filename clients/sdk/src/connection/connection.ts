@@ -12,28 +12,28 @@ import {
   type TimerName,
 } from './connection-machine.ts';
 import type { ClientFrame, Ready, ServerFrame, WireError } from '../protocol/contract.ts';
-import { ClientError, errorOf, knownReason, reasonOf } from '../protocol/errors.ts';
-import { type HostPort, momentOf } from '../host.ts';
+import { ClientError, toClientError, toKnownReason, getReason } from '../protocol/errors.ts';
+import { type HostPort, createEventContext } from '../host.ts';
 import type { Reason } from '../protocol/reasons.ts';
 import { Cell, isShallowEqual } from '../store.ts';
 import { Gateways } from './gateways.ts';
-import { type Attempt, attemptMsMax } from './attempt.ts';
+import { type Attempt, getAttemptTimeoutMs } from './attempt.ts';
 import { Race } from './race.ts';
-import type { SavedStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/saved-store.ts';
 import type { StoredPair } from '../storage/store-port.ts';
 import type { Transport } from './transport.ts';
 
 /** The maximum number of pending calls. Sends are limited by the outbox, and the server allows 256 calls and sends combined. */
 const CALLS_MAX = 48;
 const CALL_MS_MAX = 15_000;
-const ASK_MS_MAX = 10_000;
+const READY_WAIT_MS = 10_000;
 
 /** Calls server methods over the live connection. */
 export interface ServerCalls {
   isReady(): boolean;
   call<T>(method: string, request: unknown): Promise<T>;
   /** Like `call`, but waits for a connection first. Use it for user-initiated requests. */
-  ask<T>(method: string, request: unknown): Promise<T>;
+  callWhenReady<T>(method: string, request: unknown): Promise<T>;
 }
 
 export interface ConnectionListener {
@@ -41,7 +41,7 @@ export interface ConnectionListener {
   resume(): NonNullable<ClientFrame['hello']>['resume'];
   ready(ready: Ready): void;
   /** Called with pushed frames, in order. */
-  pushed(frames: readonly ServerFrame[]): void;
+  onPush(frames: readonly ServerFrame[]): void;
   /** Called when a ready connection closes. */
   lost(): void;
   signedOut(reason: Reason): void;
@@ -54,7 +54,7 @@ export interface ConnectionOptions {
   readonly transports: readonly Transport[];
   readonly host: HostPort;
   /** Persists which transport worked. */
-  readonly store: SavedStore;
+  readonly store: ResilientStore;
   credential(why: CredentialWhy, url?: string): Promise<Credential>;
 }
 
@@ -78,12 +78,12 @@ export class Connection {
    * The start time of the current outage: the period during which the device had no connection although its network may
    * have been available. 0 if there is no outage.
    */
-  #lackingMs = 0;
-  #unhear: (() => void) | undefined;
+  #outageStartMs = 0;
+  #unsubscribe: (() => void) | undefined;
 
   constructor(options: ConnectionOptions, listener: ConnectionListener) {
     this.#options = options;
-    this.#machine = new ConnectionMachine(attemptMsMax(options.transports.length));
+    this.#machine = new ConnectionMachine(getAttemptTimeoutMs(options.transports.length));
     this.#race = new Race(options);
     this.#gateways = new Gateways(options.url);
     this.#listener = listener;
@@ -93,7 +93,7 @@ export class Connection {
         slow: false,
         readOnly: false,
         saved: true,
-        ...ownership(false),
+        ...toOwnership(false),
       },
       isShallowEqual,
     );
@@ -104,23 +104,23 @@ export class Connection {
   }
 
   /** Loads the stored record of which transports worked. Call this before starting. */
-  recall(pairs: readonly StoredPair[]): void {
-    this.#race.recall(pairs);
+  restore(pairs: readonly StoredPair[]): void {
+    this.#race.restore(pairs);
   }
 
   start(): void {
-    this.#unhear ??= this.#options.host.onSignal((signal) => {
+    this.#unsubscribe ??= this.#options.host.onSignal((signal) => {
       // Time before the device woke up or regained its network does not count as a server outage.
-      this.#lackingMs &&= this.#options.host.monotonicMs();
+      this.#outageStartMs &&= this.#options.host.monotonicMs();
       this.#step({ is: 'signal', signal });
     });
-    this.#lackingMs = 0;
+    this.#outageStartMs = 0;
     this.#step({ is: 'start' });
   }
 
   stop(reason?: Reason): void {
-    this.#unhear?.();
-    this.#unhear = undefined;
+    this.#unsubscribe?.();
+    this.#unsubscribe = undefined;
     this.#step(reason === undefined ? { is: 'stop' } : { is: 'stop', reason });
   }
 
@@ -136,27 +136,27 @@ export class Connection {
   }
 
   /** Sets the state that is managed by other parts of the client: ownership and storage. */
-  note(change: Partial<Pick<ConnectionState, 'readOnly' | 'saved' | 'passive'>>): void {
+  patchState(change: Partial<Pick<ConnectionState, 'readOnly' | 'saved' | 'passive'>>): void {
     const state = { ...this.state.get(), ...change };
-    this.state.set({ ...state, ...ownership(state.passive) });
+    this.state.set({ ...state, ...toOwnership(state.passive) });
   }
 
   /** Waits for a connection, then makes the call. Use it for user-initiated requests. */
-  async ask<T>(method: string, request: unknown): Promise<T> {
+  async callWhenReady<T>(method: string, request: unknown): Promise<T> {
     await this.untilReady();
     return this.call<T>(method, request);
   }
 
   /** Rejects on timeout, or if the client has been stopped. */
-  untilReady(ms: number = ASK_MS_MAX): Promise<void> {
+  untilReady(ms: number = READY_WAIT_MS): Promise<void> {
     if (this.isReady) return Promise.resolve();
-    if (this.state.get().phase === 'stopped') return Promise.reject(offline());
+    if (this.state.get().phase === 'stopped') return Promise.reject(offlineError());
     return new Promise((resolve, reject) => {
       const end = (isReady: boolean): void => {
         stopTimer();
         unsubscribe();
         if (isReady) resolve();
-        else reject(offline());
+        else reject(offlineError());
       };
       const stopTimer = this.#options.host.after(ms, () => end(false));
       const unsubscribe = this.state.subscribe(() => {
@@ -167,7 +167,7 @@ export class Connection {
   }
 
   /** Sends a frame that does not expect a reply (receipts, typing, focus). Returns false if there is no connection. */
-  tell(frame: ClientFrame): boolean {
+  notify(frame: ClientFrame): boolean {
     if (!this.isReady) return false;
     this.#socket?.send([frame]);
     return true;
@@ -182,7 +182,7 @@ export class Connection {
     answered: (i: number, answer: Parameters<Reply>[0]) => void,
   ): void {
     if (!this.isReady) {
-      frames.forEach((_, i) => answered(i, { error: offline() }));
+      frames.forEach((_, i) => answered(i, { error: offlineError() }));
       return;
     }
     const numbered = frames.map((frame, i) => {
@@ -196,7 +196,7 @@ export class Connection {
   /** Calls a server method. Rejects with ClientError. */
   call<T>(method: string, request: unknown): Promise<T> {
     return new Promise((resolve, reject) => {
-      if (!this.isReady) return reject(offline());
+      if (!this.isReady) return reject(offlineError());
       if (this.#calls >= CALLS_MAX) return reject(new ClientError('OVERLOADED', 'too many calls'));
       this.#calls += 1;
       const id = this.#nextId++;
@@ -208,7 +208,7 @@ export class Connection {
         stopTimer();
         this.#calls -= 1;
         if ('error' in answer) reject(answer.error);
-        else if (answer.frame.error !== undefined) reject(errorOf(answer.frame.error));
+        else if (answer.frame.error !== undefined) reject(toClientError(answer.frame.error));
         else resolve((answer.frame.result ?? {}) as T);
       };
       this.#replies.set(id, settle);
@@ -217,10 +217,10 @@ export class Connection {
   }
 
   #step(event: ConnectionEvent): void {
-    const moment = momentOf(this.#options.host);
+    const moment = createEventContext(this.#options.host);
     for (const effect of this.#machine.step(event, moment)) this.#perform(effect);
-    this.#show();
-    if (this.#wasReady && !this.#machine.isReady) this.#lose();
+    this.#publishState();
+    if (this.#wasReady && !this.#machine.isReady) this.#onLost();
     this.#wasReady = this.#machine.isReady;
   }
 
@@ -229,7 +229,7 @@ export class Connection {
       case 'open':
         return this.#open();
       case 'hello':
-        return this.#hello(effect.token);
+        return this.#sendHello(effect.token);
       case 'auth':
         return this.#socket?.send([{ auth: { token: effect.token } }]);
       case 'ping':
@@ -237,7 +237,7 @@ export class Connection {
       case 'close':
         return this.#close();
       case 'credential':
-        return this.#ask(effect.why);
+        return this.#fetchCredential(effect.why);
       case 'timer':
         return this.#setTimer(effect.name, effect.ms);
       case 'clear':
@@ -259,12 +259,12 @@ export class Connection {
         if (isCurrent()) this.#step({ is: 'opened' });
       },
       frames: (frames) => {
-        if (isCurrent()) this.#hear(frames);
+        if (isCurrent()) this.#onFrames(frames);
       },
       closed: (code, reason) => {
         if (!isCurrent()) return;
         this.#socket = undefined;
-        this.#ended();
+        this.#onEnd();
         this.#step({ is: 'closed', code, reason });
       },
     });
@@ -272,54 +272,54 @@ export class Connection {
     this.#socket = connection;
   }
 
-  #hello(token: string): void {
+  #sendHello(token: string): void {
     const resume = this.#listener.resume();
     this.#helloId = this.#nextId++;
     const hello = { token, push: 'full' as const, ...(resume && { resume }) };
     this.#socket?.send([{ id: this.#helloId, hello }]);
   }
 
-  #hear(frames: readonly ServerFrame[]): void {
+  #onFrames(frames: readonly ServerFrame[]): void {
     this.#step({ is: 'heard' });
     let pushes: ServerFrame[] = [];
     const flush = (): void => {
-      if (pushes.length > 0) this.#listener.pushed(pushes);
+      if (pushes.length > 0) this.#listener.onPush(pushes);
       pushes = [];
     };
     for (const frame of frames) {
       if (frame.id !== undefined && frame.id > 0) {
         // A reply may depend on the pushes that preceded it.
         flush();
-        this.#replied(frame.id, frame);
-      } else if (!this.#control(frame)) pushes.push(frame);
+        this.#onReply(frame.id, frame);
+      } else if (!this.#handleControl(frame)) pushes.push(frame);
     }
     flush();
   }
 
-  #replied(id: number, frame: ServerFrame): void {
+  #onReply(id: number, frame: ServerFrame): void {
     if (id === this.#helloId && frame.ready !== undefined) {
       const { baseMs = 0, maxMs = 0 } = frame.ready.reconnect ?? {};
       this.#step({ is: 'ready', baseMs, maxMs });
       // Servers track outage time but cannot measure it themselves.
-      if (this.#lackingMs > 0 && frame.ready.takesOutage === true)
+      if (this.#outageStartMs > 0 && frame.ready.takesOutage === true)
         this.#socket?.send([
-          { outage: { ms: Math.round(this.#options.host.monotonicMs() - this.#lackingMs) } },
+          { outage: { ms: Math.round(this.#options.host.monotonicMs() - this.#outageStartMs) } },
         ]);
-      this.#lackingMs = 0;
+      this.#outageStartMs = 0;
       this.#listener.ready(frame.ready);
       const gateways = this.#socket?.transport?.gateways?.(this.#gateways.url);
-      gateways?.then((urls) => this.#gateways.named(urls)).catch(() => undefined);
-    } else if (id === this.#helloId && frame.error !== undefined) this.#refuse(frame.error);
+      gateways?.then((urls) => this.#gateways.setUrls(urls)).catch(() => undefined);
+    } else if (id === this.#helloId && frame.error !== undefined) this.#onRejected(frame.error);
     else this.#replies.get(id)?.({ frame });
   }
 
-  #refuse(error: WireError): void {
+  #onRejected(error: WireError): void {
     const { retryAfterMs = 0 } = error;
-    this.#step({ is: 'refused', reason: knownReason(error.reason), retryAfterMs });
+    this.#step({ is: 'refused', reason: toKnownReason(error.reason), retryAfterMs });
   }
 
   /** Handles connection control frames. Returns false for any other frame. */
-  #control(frame: ServerFrame): boolean {
+  #handleControl(frame: ServerFrame): boolean {
     if (frame.ping !== undefined) this.#socket?.send([{ pong: {} }]);
     else if (frame.auth !== undefined) this.#step({ is: 'expiring' });
     else if (frame.drain !== undefined)
@@ -329,7 +329,7 @@ export class Connection {
       this.#socket = undefined;
       const { code = 1006, reason = '' } = frame.close;
       this.#step({ is: 'closed', code, reason });
-    } else if (frame.error !== undefined && !this.isReady) this.#refuse(frame.error);
+    } else if (frame.error !== undefined && !this.isReady) this.#onRejected(frame.error);
     else return frame.pong !== undefined;
     return true;
   }
@@ -339,23 +339,23 @@ export class Connection {
     this.#socket = undefined;
     socket?.send([{ bye: {} }]);
     socket?.close(1000, '');
-    this.#ended();
+    this.#onEnd();
   }
 
   /** A gateway is retried once if an established connection to it fails. */
-  #ended(): void {
+  #onEnd(): void {
     if (!this.#wasReady) this.#gateways.failed();
   }
 
-  #lose(): void {
-    this.#lackingMs = this.#options.host.monotonicMs();
+  #onLost(): void {
+    this.#outageStartMs = this.#options.host.monotonicMs();
     const replies = [...this.#replies.values()];
-    for (const reply of replies) reply({ error: offline() });
+    for (const reply of replies) reply({ error: offlineError() });
     this.#replies.clear();
     this.#listener.lost();
   }
 
-  #ask(why: CredentialWhy): void {
+  #fetchCredential(why: CredentialWhy): void {
     this.#options.credential(why, this.#gateways.other).then(
       ({ token, expiresInMs }) =>
         this.#step({
@@ -367,7 +367,7 @@ export class Connection {
         this.#gateways.failed();
         this.#step({
           is: 'credential-failed',
-          reason: error instanceof ClientError ? reasonOf(error) : 'BACKEND_UNAVAILABLE',
+          reason: error instanceof ClientError ? getReason(error) : 'BACKEND_UNAVAILABLE',
           retryAfterMs: error instanceof ClientError ? error.retryAfterMs : 0,
         });
       },
@@ -385,7 +385,7 @@ export class Connection {
     );
   }
 
-  #show(): void {
+  #publishState(): void {
     const machine = this.#machine;
     const transport = this.#socket?.transport;
     const { readOnly, saved, passive } = this.state.get();
@@ -394,7 +394,7 @@ export class Connection {
       slow: machine.isSlow,
       readOnly,
       saved,
-      ...ownership(passive),
+      ...toOwnership(passive),
       ...(machine.isReady && transport !== undefined ? { transport: transport.name } : {}),
       ...(machine.nextTryAtMs === undefined ? {} : { nextTryAt: machine.nextTryAtMs }),
       ...(machine.reason === undefined ? {} : { reason: machine.reason }),
@@ -403,10 +403,10 @@ export class Connection {
 }
 
 /** Older applications read `follower`. */
-function ownership(passive: boolean): { passive: boolean; follower: boolean } {
+function toOwnership(passive: boolean): { passive: boolean; follower: boolean } {
   return { passive, follower: passive };
 }
 
-function offline(): ClientError {
+function offlineError(): ClientError {
   return new ClientError('BACKEND_UNAVAILABLE', 'not connected');
 }

@@ -3,14 +3,14 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it } from 'mocha';
-import { Gateways, gatewaysOf } from './gateways.ts';
+import { Gateways, fetchGateways } from './gateways.ts';
 
 describe('gateways', () => {
   it('uses the application’s URL until it stops responding, then tries each other gateway in turn', () => {
     const gateways = new Gateways('own');
     gateways.failed();
     assert.equal(gateways.url, 'own');
-    gateways.named(['a', 'own', 'b']);
+    gateways.setUrls(['a', 'own', 'b']);
     const used = [0, 1, 2, 3].map(() => {
       const { url } = gateways;
       gateways.failed();
@@ -21,10 +21,10 @@ describe('gateways', () => {
 
   it('keeps using a working gateway and remembers the application’s URL', () => {
     const gateways = new Gateways('own');
-    gateways.named(['a']);
+    gateways.setUrls(['a']);
     gateways.failed();
     assert.equal(gateways.other, 'a');
-    gateways.named(['a', 'b']);
+    gateways.setUrls(['a', 'b']);
     assert.equal(gateways.url, 'a');
     gateways.failed();
     assert.equal(gateways.other, undefined);
@@ -36,7 +36,7 @@ describe('gateways', () => {
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;
     try {
-      assert.deepEqual(await gatewaysOf(`http://127.0.0.1:${port}/`), ['a', 'b']);
+      assert.deepEqual(await fetchGateways(`http://127.0.0.1:${port}/`), ['a', 'b']);
     } finally {
       server.close();
     }

@@ -3,31 +3,31 @@
  * server advertised on the last connection.
  */
 export class Gateways {
-  readonly #own: string;
+  readonly #primary: string;
   #urls: readonly string[];
 
   constructor(url: string) {
-    this.#own = url;
+    this.#primary = url;
     this.#urls = [url];
   }
 
   /** The URL to use now. */
   get url(): string {
-    return this.#urls[0] ?? this.#own;
+    return this.#urls[0] ?? this.#primary;
   }
 
   /** The fallback gateway's URL, or undefined while the application's URL is in use. */
   get other(): string | undefined {
-    return this.url === this.#own ? undefined : this.url;
+    return this.url === this.#primary ? undefined : this.url;
   }
 
-  named(urls: readonly string[]): void {
-    this.#urls = [...new Set([this.url, this.#own, ...urls])];
+  setUrls(urls: readonly string[]): void {
+    this.#urls = [...new Set([this.url, this.#primary, ...urls])];
   }
 
   /** Moves on to the next URL because the current one is unreachable. */
   failed(): void {
-    const [first = this.#own, ...others] = this.#urls;
+    const [first = this.#primary, ...others] = this.#urls;
     this.#urls = [...others, first];
   }
 }
@@ -36,7 +36,7 @@ export class Gateways {
  * Returns the HTTP URLs of the server's gateways, any of which can replace the current one. The server includes
  * draining gateways at the end of the list, because they may be serving again by the time they are needed.
  */
-export async function gatewaysOf(url: string): Promise<readonly string[]> {
+export async function fetchGateways(url: string): Promise<readonly string[]> {
   // LIMIT: a web page does not fail over to other hostnames, because they would have to allow its origin.
   if ('location' in globalThis || !url.startsWith('http')) return [];
   const answer = await fetch(`${url.replace(/\/$/, '')}/v1/gateways`);

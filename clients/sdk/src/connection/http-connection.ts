@@ -3,7 +3,7 @@
  * that block WebSockets. Outgoing frames are sent in separate requests. The subclass implements receiving.
  */
 import type { ClientFrame, ServerFrame, WireError } from '../protocol/contract.ts';
-import { ClientError, errorOf } from '../protocol/errors.ts';
+import { ClientError, toClientError } from '../protocol/errors.ts';
 import { REASONS } from '../protocol/reasons.ts';
 import { takeBatch } from './frame-batch.ts';
 import type { TransportConnection, TransportEvents } from './transport.ts';
@@ -59,7 +59,7 @@ export abstract class HttpConnection implements TransportConnection {
     for (const frame of frames) {
       this.#token = (frame.hello ?? frame.auth)?.token ?? this.#token;
       if (frame.hello !== undefined)
-        this.follow(frame).catch((error: unknown) => this.#failed(error, frame.id));
+        this.follow(frame).catch((error: unknown) => this.#onError(error, frame.id));
       else if (frame.bye !== undefined) this.#leave();
       else if (frame.send ?? frame.receipt ?? frame.typing ?? frame.focus)
         this.#ordered.push(frame);
@@ -74,7 +74,7 @@ export abstract class HttpConnection implements TransportConnection {
   }
 
   /** Forwards received frames, unless the connection has already closed. */
-  protected hear(frames: readonly ServerFrame[]): void {
+  protected receive(frames: readonly ServerFrame[]): void {
     if (this.isDone) return;
     this.connectionId ||= frames[0]?.ready?.connectionId ?? '';
     this.events.frames(frames);
@@ -85,7 +85,7 @@ export abstract class HttpConnection implements TransportConnection {
     try {
       return (await response.json()) as T;
     } catch (cause) {
-      throw unanswered(cause);
+      throw noResponseError(cause);
     } finally {
       done();
     }
@@ -104,17 +104,17 @@ export abstract class HttpConnection implements TransportConnection {
       this.#running.delete(abort);
     };
     try {
-      const init = { ...this.#post(o.body, o.type), signal: abort.signal };
+      const init = { ...this.#buildPost(o.body, o.type), signal: abort.signal };
       const response = await (this.#fetch ?? fetch)(this.#url + path, init);
       if (response.ok) return { response, done };
-      throw errorOf(await refusalIn(response));
+      throw toClientError(await readError(response));
     } catch (error) {
       done();
-      throw error instanceof ClientError ? error : unanswered(error);
+      throw error instanceof ClientError ? error : noResponseError(error);
     }
   }
 
-  #post(body: BodyInit, type = 'application/json'): RequestInit {
+  #buildPost(body: BodyInit, type = 'application/json'): RequestInit {
     const headers = { 'content-type': type, authorization: `Bearer ${this.#token}` };
     return { method: 'POST', headers, body };
   }
@@ -134,54 +134,54 @@ export abstract class HttpConnection implements TransportConnection {
   #submit(batch: readonly string[], ended: () => void): void {
     this.post<{ readonly frames?: readonly ServerFrame[] }>(
       this.submitPath,
-      this.#submission(batch),
+      this.#encodeBatch(batch),
       SUBMIT_MS_MAX,
     ).then(
       ({ frames = [] }) => {
         ended();
-        if (frames.length > 0) this.hear(frames);
+        if (frames.length > 0) this.receive(frames);
         this.#flush();
       },
       (error: unknown) => {
         ended();
         const isOver = error instanceof ClientError && error.reason === 'CONNECTION_UNKNOWN';
-        if (!isOver) return this.#failed(error);
+        if (!isOver) return this.#onError(error);
         // If the receive channel is still open, the session's last frame will report why the session ended.
-        AbortSignal.timeout(LAST_FRAME_MS).addEventListener('abort', () => this.#failed(error));
+        AbortSignal.timeout(LAST_FRAME_MS).addEventListener('abort', () => this.#onError(error));
       },
     );
   }
 
-  #submission(batch: readonly string[]): string {
+  #encodeBatch(batch: readonly string[]): string {
     return `{"connectionId":${JSON.stringify(this.connectionId)},"frames":[${batch.join(',')}]}`;
   }
 
   /** The request is sent even if the page is closing. */
   #leave(): void {
     if (this.connectionId === '') return;
-    const init = { ...this.#post(this.#submission(['{"bye":{}}'])), keepalive: true };
+    const init = { ...this.#buildPost(this.#encodeBatch(['{"bye":{}}'])), keepalive: true };
     (this.#fetch ?? fetch)(this.#url + this.submitPath, init).catch(() => undefined);
   }
 
   /** `helloId` is the ID of the hello that may have been rejected. */
-  #failed(thrown: unknown, helloId?: number): void {
+  #onError(thrown: unknown, helloId?: number): void {
     if (this.isDone) return;
-    const error = thrown instanceof ClientError ? thrown : unanswered(thrown);
+    const error = thrown instanceof ClientError ? thrown : noResponseError(thrown);
     const { reason, message, retryAfterMs, metadata } = error;
     const isAnswer = reason !== 'BACKEND_UNAVAILABLE' && reason !== 'PROTOCOL_UNSUPPORTED';
     if (isAnswer && helloId !== undefined && this.connectionId === '')
-      return this.hear([{ id: helloId, error: { reason, message, retryAfterMs, metadata } }]);
+      return this.receive([{ id: helloId, error: { reason, message, retryAfterMs, metadata } }]);
     this.close();
     this.events.closed((isAnswer && REASONS[reason].close) || 1006, isAnswer ? reason : '');
   }
 }
 
 /** Returns the error for a request that the server did not respond to. A page generated by a proxy does not count as a response. */
-export function unanswered(cause: unknown): ClientError {
+export function noResponseError(cause: unknown): ClientError {
   return new ClientError('BACKEND_UNAVAILABLE', 'no response', { cause });
 }
 
-async function refusalIn(response: Response): Promise<WireError> {
-  const refusal = (await response.json()) as WireError;
-  return refusal.reason === undefined ? { reason: 'BACKEND_UNAVAILABLE' } : refusal;
+async function readError(response: Response): Promise<WireError> {
+  const error = (await response.json()) as WireError;
+  return error.reason === undefined ? { reason: 'BACKEND_UNAVAILABLE' } : error;
 }

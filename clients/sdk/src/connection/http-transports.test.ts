@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
-import { type Asked, ScriptedHttp, tick } from '../../test/scripted-http.ts';
+import { type ScriptedRequest, ScriptedHttp, tick } from '../../test/scripted-http.ts';
 import type { ClientFrame, ServerFrame } from '../protocol/contract.ts';
 import { connectTransport } from './connect.ts';
 import { longPollTransport } from './long-poll.ts';
@@ -37,33 +37,33 @@ class Talk {
 
 describe('long-poll transport', () => {
   let talk: Talk;
-  let poll: Asked;
+  let poll: ScriptedRequest;
   beforeEach(async () => {
     talk = new Talk(longPollTransport);
     const open = await talk.http.next('/v1/session:open');
     assert.deepEqual(open.json, { id: 1, hello: { token: 't1', push: 'full', features: [] } });
-    open.answer(READY);
+    open.respond(READY);
     poll = await talk.http.next('/v1/session:poll');
     assert.deepEqual(poll.json, { connectionId: 'con_1', after: 0, waitMs: 25_000 });
     assert.deepEqual(await talk.took(), [READY]);
   });
 
   it('acknowledges received frames with the next poll', async () => {
-    poll.answer({ frames: [{ ping: {} }, { token: { syncToken: 't' } }], last: 2 });
+    poll.respond({ frames: [{ ping: {} }, { token: { syncToken: 't' } }], last: 2 });
     assert.equal((await talk.http.next()).json['after'], 2);
     assert.deepEqual(await talk.took(), [{ ping: {} }, { token: { syncToken: 't' } }]);
   });
 
   it('retries a lost response with a shorter wait and gives up after the third', async () => {
-    poll.answer({ frames: [{ pong: {} }], last: 1 });
+    poll.respond({ frames: [{ pong: {} }], last: 1 });
     (await talk.http.next()).fail();
     const second = await talk.http.next();
     assert.deepEqual([second.json['after'], second.json['waitMs']], [1, 12_500]);
-    second.answer('<h1>504 Gateway Time-out</h1>', 504);
+    second.respond('<h1>504 Gateway Time-out</h1>', 504);
     (await talk.http.next()).fail();
     await tick();
     assert.deepEqual(talk.closed, [[1006, '']]);
-    await talk.http.nothing();
+    await talk.http.assertNoRequests();
   });
 
   it('submits sends in order, one request at a time, without blocking calls', async () => {
@@ -74,10 +74,10 @@ describe('long-poll transport', () => {
     talk.connection.send([{ ...SEND, id: 10 }, CALL]);
     const call = await talk.http.next('/v1/session:submit');
     assert.deepEqual(call.json['frames'], [CALL]);
-    await talk.http.nothing();
-    call.answer({ frames: [{ id: 8, result: {} }] });
+    await talk.http.assertNoRequests();
+    call.respond({ frames: [{ id: 8, result: {} }] });
     assert.deepEqual(await talk.took(), [{ id: 8, result: {} }]);
-    first.answer({ frames: [{ id: 7, commit: {} }] });
+    first.respond({ frames: [{ id: 7, commit: {} }] });
     const rest = (await talk.http.next()).json['frames'] as ClientFrame[];
     assert.deepEqual(
       rest.map((frame) => frame.id),
@@ -101,13 +101,13 @@ describe('long-poll transport', () => {
 
   it('takes the close reason from the session’s last frame, not from a late submit', async () => {
     talk.connection.send([SEND]);
-    (await talk.http.next()).answer({ reason: 'CONNECTION_UNKNOWN' }, 404);
+    (await talk.http.next()).respond({ reason: 'CONNECTION_UNKNOWN' }, 404);
     await tick();
     assert.deepEqual(talk.closed, []);
     const close = { close: { code: 4505, reason: 'REPLACED' } };
-    poll.answer({ frames: [close], last: 1 });
+    poll.respond({ frames: [close], last: 1 });
     assert.deepEqual(await talk.took(), [close]);
-    (await talk.http.next()).answer({ reason: 'CONNECTION_UNKNOWN' }, 404);
+    (await talk.http.next()).respond({ reason: 'CONNECTION_UNKNOWN' }, 404);
     await tick();
     assert.deepEqual(talk.closed, [[1006, 'CONNECTION_UNKNOWN']]);
   });
@@ -118,7 +118,7 @@ describe('long-poll transport', () => {
     assert.deepEqual((await talk.http.next()).json['frames'], [{ bye: {} }]);
     assert.ok(poll.signal.aborted);
     talk.connection.send([SEND]);
-    await talk.http.nothing();
+    await talk.http.assertNoRequests();
     assert.deepEqual(talk.closed, []);
   });
 });
@@ -175,7 +175,7 @@ describe('Connect transport', () => {
 
   it('does not treat a proxy’s page as a response', async () => {
     const talk = new Talk(connectTransport);
-    (await talk.http.next(STREAM)).answer('<h1>Sign in to the guest network</h1>');
+    (await talk.http.next(STREAM)).respond('<h1>Sign in to the guest network</h1>');
     await tick();
     assert.deepEqual(talk.closed, [[1006, '']]);
   });

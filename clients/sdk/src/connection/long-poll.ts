@@ -1,7 +1,7 @@
 /** The long-polling transport. The server holds each request open until it has frames to return. */
 import type { ClientFrame, ServerFrame } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
-import { gatewaysOf } from './gateways.ts';
+import { fetchGateways } from './gateways.ts';
 import { type Fetch, HttpConnection } from './http-connection.ts';
 import type { Transport } from './transport.ts';
 
@@ -13,7 +13,7 @@ const LATE_MS = 8_000;
 /** The limit on consecutive failures. The server retains unacknowledged frames. */
 const FAILURES_MAX = 2;
 
-interface Polled {
+interface PollResponse {
   readonly frames?: readonly ServerFrame[];
   readonly last?: number;
 }
@@ -23,7 +23,7 @@ export function longPollTransport(fetch?: Fetch): Transport {
   return {
     name: 'long-poll',
     open: (url, events) => new LongPollConnection({ url, events, fetch }),
-    gateways: gatewaysOf,
+    gateways: fetchGateways,
   };
 }
 
@@ -36,7 +36,7 @@ class LongPollConnection extends HttpConnection {
       JSON.stringify(hello),
       OPEN_MS_MAX,
     );
-    this.hear([ready]);
+    this.receive([ready]);
     let after = 0;
     let failures = 0;
     for (;;) {
@@ -44,10 +44,10 @@ class LongPollConnection extends HttpConnection {
       const waitMs = WAIT_MS / 2 ** failures;
       const request = JSON.stringify({ connectionId: this.connectionId, after, waitMs });
       try {
-        const answer = await this.post<Polled>('/v1/session:poll', request, waitMs + LATE_MS);
+        const answer = await this.post<PollResponse>('/v1/session:poll', request, waitMs + LATE_MS);
         if (answer.last !== undefined && answer.last > after) failures = 0;
         after = answer.last ?? after;
-        this.hear(answer.frames ?? []);
+        this.receive(answer.frames ?? []);
       } catch (error) {
         const isLost = error instanceof ClientError && error.reason === 'BACKEND_UNAVAILABLE';
         if (!isLost || this.isDone || ++failures > FAILURES_MAX) throw error;

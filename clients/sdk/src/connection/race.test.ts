@@ -42,7 +42,7 @@ class Track {
         },
       },
     });
-    this.race.recall(this.stored);
+    this.race.restore(this.stored);
   }
 
   start(): void {

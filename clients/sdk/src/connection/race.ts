@@ -4,7 +4,7 @@
  * wins.
  */
 import type { HostPort } from '../host.ts';
-import type { SavedStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/saved-store.ts';
 import type { StoredPair } from '../storage/store-port.ts';
 import { Attempt } from './attempt.ts';
 import type { Transport, TransportEvents, TransportName } from './transport.ts';
@@ -17,48 +17,48 @@ interface RaceOptions {
   /** In order of preference. */
   readonly transports: readonly Transport[];
   readonly host: HostPort;
-  readonly store: Pick<SavedStore, 'writeCache'>;
+  readonly store: Pick<ResilientStore, 'writeCache'>;
 }
 
 export class Race {
   readonly #options: RaceOptions;
   /** The name of the transport that last worked, by URL. */
-  readonly #worked = new Map<unknown, unknown>();
-  #againMs = AGAIN_MS;
+  readonly #preferred = new Map<unknown, unknown>();
+  #upgradeDelayMs = AGAIN_MS;
 
   constructor(options: RaceOptions) {
     this.#options = options;
   }
 
   /** Loads the data stored by a previous run. */
-  recall(pairs: readonly StoredPair[]): void {
-    for (const { key, value } of pairs) this.#worked.set(key[1], value);
+  restore(pairs: readonly StoredPair[]): void {
+    for (const { key, value } of pairs) this.#preferred.set(key[1], value);
   }
 
   open(url: string, events: TransportEvents): Attempt {
     const { transports, host } = this.#options;
-    const last = this.#worked.get(url);
+    const last = this.#preferred.get(url);
     const first = transports.filter(({ name }) => name === last);
     const attempt: Attempt = new Attempt({
       url,
       host,
       events,
       transports: [...first, ...transports.filter(({ name }) => name !== last)],
-      won: ({ name }) => this.#won({ url, name }, attempt),
+      onWin: ({ name }) => this.#onWin({ url, name }, attempt),
     });
     return attempt;
   }
 
-  #won({ url, name }: { readonly url: string; readonly name: TransportName }, on: Attempt): void {
+  #onWin({ url, name }: { readonly url: string; readonly name: TransportName }, on: Attempt): void {
     const { transports } = this.#options;
-    if (name !== (this.#worked.get(url) ?? transports[0]?.name)) this.#note(url, name);
+    if (name !== (this.#preferred.get(url) ?? transports[0]?.name)) this.#remember(url, name);
     const webSocket = transports.find((each) => each.name === 'websocket');
-    if (name === 'websocket') this.#againMs = AGAIN_MS;
-    else if (webSocket !== undefined) this.#again(webSocket, url, on);
+    if (name === 'websocket') this.#upgradeDelayMs = AGAIN_MS;
+    else if (webSocket !== undefined) this.#scheduleUpgrade(webSocket, url, on);
   }
 
-  #note(url: string, name: TransportName): void {
-    this.#worked.set(url, name);
+  #remember(url: string, name: TransportName): void {
+    this.#preferred.set(url, name);
     const put = { table: 'meta' as const, key: ['transport', url], value: name };
     // If this write fails, the client tries the preferred transport first on the next start.
     this.#options.store.writeCache([put]).catch(() => undefined);
@@ -68,20 +68,20 @@ export class Race {
    * Moves a live connection to a WebSocket once one can be opened, so that a brief failure does not cause a permanent
    * fallback.
    */
-  #again(webSocket: Transport, url: string, on: Attempt): void {
-    const waitMs = this.#againMs;
-    this.#againMs = Math.min(2 * waitMs, AGAIN_MS_MAX);
-    on.later(waitMs, () => {
+  #scheduleUpgrade(webSocket: Transport, url: string, on: Attempt): void {
+    const waitMs = this.#upgradeDelayMs;
+    this.#upgradeDelayMs = Math.min(2 * waitMs, AGAIN_MS_MAX);
+    on.schedule(waitMs, () => {
       const probe = webSocket.open(url, {
         opened: () => {
           probe.close(1000, '');
           if (on.isOver) return;
-          this.#note(url, 'websocket');
-          on.renew();
+          this.#remember(url, 'websocket');
+          on.reconnect();
         },
         frames: () => undefined,
         closed: () => {
-          if (!on.isOver) this.#again(webSocket, url, on);
+          if (!on.isOver) this.#scheduleUpgrade(webSocket, url, on);
         },
       });
     });

@@ -14,7 +14,7 @@ const MAKERS: Readonly<Record<TransportName, () => Transport>> = {
 const NAMES = Object.keys(MAKERS) as readonly TransportName[];
 
 /** Defaults to all transports. Throws BAD_FIELD for an unknown name. */
-export function transportsOf(
+export function resolveTransports(
   wanted: readonly (Transport | TransportName)[] = NAMES,
 ): readonly Transport[] {
   return wanted.map((each) => {

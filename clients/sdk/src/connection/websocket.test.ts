@@ -28,7 +28,7 @@ class FakeSocket {
     this.closedWith = code;
   }
 
-  say(data: unknown): void {
+  emitMessage(data: unknown): void {
     this.onmessage?.({ data } as never);
   }
 }
@@ -76,15 +76,15 @@ describe('WebSocket transport', () => {
 
   it('receives frames and arrays of frames in order, and closes with 1007 on invalid data', () => {
     const { socket, heard, closed } = opened();
-    socket.say('{"ping":{}}');
-    socket.say('[{"pong":{}},{"drain":{}}]');
+    socket.emitMessage('{"ping":{}}');
+    socket.emitMessage('[{"pong":{}},{"drain":{}}]');
     assert.deepEqual(
       heard.map((frame) => Object.keys(frame)[0]),
       ['ping', 'pong', 'drain'],
     );
-    socket.say('not json');
+    socket.emitMessage('not json');
     assert.deepEqual(closed, [1007]);
-    socket.say('{"ping":{}}');
+    socket.emitMessage('{"ping":{}}');
     assert.equal(heard.length, 3);
   });
 

@@ -1,7 +1,7 @@
 /** `parley.v1.json` over WebSocket: each message is a frame or an array of frames. */
 import type { ClientFrame, ServerFrame } from '../protocol/contract.ts';
 import { takeBatch } from './frame-batch.ts';
-import { gatewaysOf } from './gateways.ts';
+import { fetchGateways } from './gateways.ts';
 import type { Transport, TransportConnection, TransportEvents } from './transport.ts';
 
 /** The subset of the WebSocket API that is used. The browser, Node and `ws` implementations all satisfy it. */
@@ -24,19 +24,20 @@ export function webSocketTransport(socket?: SocketConstructor): Transport {
     name: 'websocket',
     open(url, events) {
       const make = socket ?? (globalThis as { WebSocket?: SocketConstructor }).WebSocket;
-      if (make === undefined) return failed(events, 'no WebSocket on this platform');
+      if (make === undefined)
+        return createFailedConnection(events, 'no WebSocket on this platform');
       try {
-        return new WebSocketConnection(new make(liveUrl(url), [SUBPROTOCOL]), events);
+        return new WebSocketConnection(new make(toWebSocketUrl(url), [SUBPROTOCOL]), events);
       } catch (error) {
-        return failed(events, String(error));
+        return createFailedConnection(events, String(error));
       }
     },
-    gateways: gatewaysOf,
+    gateways: fetchGateways,
   };
 }
 
 /** Converts `https://host` to `wss://host/v1/ws`. A ws: URL is returned unchanged. */
-function liveUrl(url: string): string {
+function toWebSocketUrl(url: string): string {
   if (/^wss?:/.test(url)) return url;
   return `${url.replace(/^http/, 'ws').replace(/\/$/, '')}/v1/ws`;
 }
@@ -55,7 +56,7 @@ class WebSocketConnection implements TransportConnection {
     };
     socket.onmessage = (event: { data: unknown }) => {
       if (this.#isDone) return;
-      const frames = framesOf(event.data);
+      const frames = parseFrames(event.data);
       if (frames !== undefined) events.frames(frames);
       else this.#end(events, 1007, 'invalid frame');
     };
@@ -89,7 +90,7 @@ class WebSocketConnection implements TransportConnection {
   }
 }
 
-function framesOf(data: unknown): readonly ServerFrame[] | undefined {
+function parseFrames(data: unknown): readonly ServerFrame[] | undefined {
   if (typeof data !== 'string') return undefined;
   try {
     const value: unknown = JSON.parse(data);
@@ -102,7 +103,7 @@ function framesOf(data: unknown): readonly ServerFrame[] | undefined {
   }
 }
 
-function failed(events: TransportEvents, reason: string): TransportConnection {
+function createFailedConnection(events: TransportEvents, reason: string): TransportConnection {
   let isDone = false;
   queueMicrotask(() => {
     if (!isDone) events.closed(1006, reason);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { afterEach, describe, it } from 'mocha';
-import type { SealedDevice } from '../../test/sealed-device.ts';
-import { Two } from '../../test/two.ts';
+import type { E2eeDevice } from '../../test/sealed-device.ts';
+import { E2eeFixture } from '../../test/two.ts';
 import { ANA } from '../../test/world.ts';
 
 /** Creating a recovery code starts with a check of the vault. */
-async function checkVault(device: SealedDevice): Promise<void> {
+async function checkVault(device: E2eeDevice): Promise<void> {
   await device.e2ee.newRecoveryCode();
 }
 
@@ -14,8 +14,8 @@ describe('the signed vault entry of a device', () => {
   afterEach(() => mock.restoreAll());
 
   it('is kept on a platform where a second signature would differ, as in Safari', async () => {
-    const world = new Two();
-    const ana = await world.ready(ANA, 'a1');
+    const world = new E2eeFixture();
+    const ana = await world.startReadyDevice(ANA, 'a1');
     const before = structuredClone(world.server.vaults.get(ANA)?.get('device/a1'));
     assert.ok(before !== undefined);
     mock.method(
@@ -29,9 +29,9 @@ describe('the signed vault entry of a device', () => {
   });
 
   it('is replaced if it belongs to another device', async () => {
-    const world = new Two();
-    const ana = await world.ready(ANA, 'a1');
-    await world.letIn(ANA, 'a2', ana);
+    const world = new E2eeFixture();
+    const ana = await world.startReadyDevice(ANA, 'a1');
+    await world.linkDevice(ANA, 'a2', ana);
     const vault = world.server.vaults.get(ANA);
     const [own, other] = [vault?.get('device/a1'), vault?.get('device/a2')];
     assert.ok(vault !== undefined && own !== undefined && other !== undefined);

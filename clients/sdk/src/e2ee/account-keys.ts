@@ -4,35 +4,41 @@
  */
 import { toBase64 } from '../media/bytes.ts';
 import type { UserId } from '../protocol/contract.ts';
-import { ClientError, isForLater, reasonOf } from '../protocol/errors.ts';
+import { ClientError, shouldRetryLater, getReason } from '../protocol/errors.ts';
 import type { Cell } from '../store.ts';
-import { badCode, newLink, newRecovery, readLink, recoveryKeyOf } from './codes.ts';
 import {
-  accountOf,
-  decodedSecrets,
+  badCodeError,
+  createLinkCode,
+  createRecoveryCode,
+  parseLinkCode,
+  deriveRecoveryKey,
+} from './codes.ts';
+import {
+  toAccount,
+  decodeHandover,
   type DeviceKey,
-  type DeviceName,
-  deviceKeyIn,
-  encoded,
+  type DeviceIdentity,
+  readDeviceKey,
+  encodeJson,
   type Handover,
-  isDeviceOf,
-  isShownDevice,
-  joinedKeys,
-  newDeviceKey,
-  openSealed,
-  sealFor,
+  verifySignedEntry,
+  verifyPendingEntry,
+  mergeKeys,
+  createDeviceKey,
+  decryptHandover,
+  encryptHandover,
   type Secrets,
-  shownDevice,
-  signedDevice,
+  buildPendingEntry,
+  buildSignedEntry,
 } from './device-keys.ts';
-import type { DeviceShelf } from './device-shelf.ts';
+import type { DeviceStore } from './device-shelf.ts';
 import type { E2eeClient, EncryptionState } from './e2ee-interface.ts';
 import type { EncryptedSet } from './encrypted-set.ts';
 import type { Account, Groups } from './group.ts';
 import { type OwnPackage, OwnPackages, PACKAGES, RENEW_MS } from './own-packages.ts';
 import { type Bytes, randomBytes, type Suite } from './suite.ts';
-import { Turn } from './turn.ts';
-import { keyNumberOf, openEntry, sealEntry, Vault, type VaultEntry } from './vault.ts';
+import { SerialQueue } from './turn.ts';
+import { readKeyNumber, decryptEntry, encryptEntry, Vault, type VaultEntry } from './vault.ts';
 
 interface DeviceRecord {
   readonly deviceKey: DeviceKey;
@@ -51,16 +57,16 @@ interface DeviceRecord {
   readonly recipients?: readonly string[];
 }
 
-interface AccountKeysParts {
+interface AccountKeysOptions {
   readonly client: E2eeClient;
   readonly groups: Groups;
-  readonly shelf: DeviceShelf;
+  readonly shelf: DeviceStore;
   readonly state: Cell<EncryptionState>;
   readonly packagesMax: number;
   readonly encrypted: EncryptedSet;
 }
 
-interface Published {
+interface PublishedKey {
   readonly userId: UserId;
   /** Base64. */
   readonly accountKey: string;
@@ -77,19 +83,19 @@ const KEY_BYTES = 32;
 const TRIES_MAX = 5;
 
 export class AccountKeys {
-  readonly #parts: AccountKeysParts;
+  readonly #options: AccountKeysOptions;
   readonly #vault: Vault;
   readonly #packages: OwnPackages;
-  readonly #turn = new Turn();
-  readonly #saves = new Turn();
+  readonly #queue = new SerialQueue();
+  readonly #saves = new SerialQueue();
   #record: DeviceRecord | undefined;
   #isLocked = false;
   #isChecked = false;
   #isRotationDue = false;
 
-  constructor(parts: AccountKeysParts) {
-    this.#parts = parts;
-    const { client, groups, packagesMax } = parts;
+  constructor(options: AccountKeysOptions) {
+    this.#options = options;
+    const { client, groups, packagesMax } = options;
     const call = <T>(method: string, request: unknown): Promise<T> => client.call(method, request);
     this.#vault = new Vault(call);
     this.#packages = new OwnPackages({
@@ -104,7 +110,7 @@ export class AccountKeys {
   /** Undefined while this device is locked. */
   get account(): Account | undefined {
     const secrets = this.#isLocked ? undefined : this.#record?.secrets;
-    return secrets === undefined ? undefined : accountOf(this.#parts.client.me(), secrets);
+    return secrets === undefined ? undefined : toAccount(this.#options.client.me(), secrets);
   }
 
   get packages(): readonly OwnPackage[] {
@@ -112,7 +118,7 @@ export class AccountKeys {
   }
 
   /** Whether a package was created before the account rotated its keys. */
-  isFormer({ keyNumber }: OwnPackage): boolean {
+  isOutdated({ keyNumber }: OwnPackage): boolean {
     return keyNumber < this.keyNumber;
   }
 
@@ -140,34 +146,34 @@ export class AccountKeys {
   }
 
   decrypt(entry: VaultEntry): Promise<Bytes | undefined> {
-    return openEntry(entry, this.#record?.secrets?.vaultKeys ?? []);
+    return decryptEntry(entry, this.#record?.secrets?.vaultKeys ?? []);
   }
 
   /** Loads the state stored on this device. Works offline. */
   async load(): Promise<void> {
-    const { shelf, groups } = this.#parts;
-    this.#record ??= await shelf.read<DeviceRecord>(...RECORD);
+    const { shelf: store, groups } = this.#options;
+    this.#record ??= await store.read<DeviceRecord>(...RECORD);
     if (this.#record === undefined)
-      await this.#save({ deviceKey: await newDeviceKey(groups.suite) });
-    if (this.account !== undefined) this.#tell({ phase: 'ready' });
+      await this.#save({ deviceKey: await createDeviceKey(groups.suite) });
+    if (this.account !== undefined) this.#setState({ phase: 'ready' });
   }
 
   /** Reconciles with the server and completes any work that a crash interrupted. */
   check(): Promise<void> {
-    return this.#turn.run(() => this.#check());
+    return this.#queue.run(() => this.#check());
   }
 
   /** Resolves once the local view of the account's keys is up to date. */
-  settle(): Promise<void> {
-    return this.#turn.run(async () => {
+  ensureChecked(): Promise<void> {
+    return this.#queue.run(async () => {
       if (!this.#isChecked) await this.#check();
     });
   }
 
   /** Returns the users' published keys, and whether each user is ready for encryption. */
-  async published(users: readonly UserId[]): Promise<ReadonlyMap<UserId, Published>> {
+  async fetchPublished(users: readonly UserId[]): Promise<ReadonlyMap<UserId, PublishedKey>> {
     const request = users.length === 0 ? {} : { userIds: users };
-    const answer = await this.#parts.client.call<{ readonly accounts?: readonly Published[] }>(
+    const answer = await this.#options.client.call<{ readonly accounts?: readonly PublishedKey[] }>(
       'Keys.Get',
       request,
     );
@@ -182,7 +188,7 @@ export class AccountKeys {
     name: string,
     withPackages: boolean,
   ): Promise<{ readonly version: number; readonly bytes?: Bytes }> {
-    const own = this.#name('keys');
+    const own = this.#entryName('keys');
     const found = await this.#vault.read(name, own, ...(withPackages ? [PACKAGES] : []));
     // Notify the server that this device has the keys.
     if (await this.#adopt(found.get(own))) this.check().catch(() => undefined);
@@ -190,76 +196,79 @@ export class AccountKeys {
     await this.#packages.take(found.get(PACKAGES), keys);
     const entry = found.get(name);
     if (entry === undefined) return { version: 0 };
-    const bytes = await openEntry(entry, keys);
+    const bytes = await decryptEntry(entry, keys);
     if (bytes !== undefined) return { version: entry.version, bytes };
-    if (keyNumberOf(entry.sealed) > (keys[0]?.number ?? 0))
+    if (readKeyNumber(entry.sealed) > (keys[0]?.number ?? 0))
       throw new ClientError('VERSION_CONFLICT', 'another device is changing the keys');
     // The account's keys have been reset since this entry was written.
     return { version: entry.version };
   }
 
   async write(name: string, bytes: Bytes, version: number): Promise<number> {
-    const [newest] = this.#secrets().vaultKeys;
-    if (newest === undefined) throw locked();
-    return this.#vault.put(name, await sealEntry(name, bytes, newest), version);
+    const [newest] = this.#getSecrets().vaultKeys;
+    if (newest === undefined) throw lockedError();
+    return this.#vault.put(name, await encryptEntry(name, bytes, newest), version);
   }
 
   async newRecoveryCode(): Promise<string> {
     await this.check();
-    const secrets = this.#present();
-    const code = newRecovery();
-    const key = toBase64(recoveryKeyOf(code, this.#parts.client.me()));
-    const sealed = await sealEntry(RECOVERY, encoded(this.#handover(secrets)), { number: 0, key });
+    const secrets = this.#requireUnlocked();
+    const code = createRecoveryCode();
+    const key = toBase64(deriveRecoveryKey(code, this.#options.client.me()));
+    const sealed = await encryptEntry(RECOVERY, encodeJson(this.#buildHandover(secrets)), {
+      number: 0,
+      key,
+    });
     const former = (await this.#vault.read(RECOVERY)).get(RECOVERY);
     await this.#vault.put(RECOVERY, sealed, former?.version ?? 0);
-    this.#tell({ hasRecovery: true });
+    this.#setState({ hasRecovery: true });
     return code;
   }
 
   async recover(code: string): Promise<void> {
-    const key = toBase64(recoveryKeyOf(code, this.#parts.client.me()));
+    const key = toBase64(deriveRecoveryKey(code, this.#options.client.me()));
     const entry = (await this.#vault.read(RECOVERY)).get(RECOVERY);
-    const open = entry === undefined ? undefined : await openEntry(entry, [{ number: 0, key }]);
-    if (open === undefined) throw badCode('is incorrect');
-    await this.#save({ secrets: await this.#receive(decodedSecrets(open)), code: undefined });
+    const open = entry === undefined ? undefined : await decryptEntry(entry, [{ number: 0, key }]);
+    if (open === undefined) throw badCodeError('is incorrect');
+    await this.#save({ secrets: await this.#receive(decodeHandover(open)), code: undefined });
     await this.check();
   }
 
   /** Returns the code that another device uses to link this one. */
   async show(scanned?: string): Promise<string> {
-    const { deviceKey, code: kept = newLink() } = this.#own();
-    const code = scanned === undefined ? kept : readLink(scanned);
+    const { deviceKey, code: kept = createLinkCode() } = this.#getRecord();
+    const code = scanned === undefined ? kept : parseLinkCode(scanned);
     await this.#save({ code });
-    const name = this.#name('device');
+    const name = this.#entryName('device');
     const entry = (await this.#vault.read(name)).get(name);
-    const shown = await shownDevice({ ...this.#device(), code }, deviceKey, this.#suite);
+    const shown = await buildPendingEntry({ ...this.#getDevice(), code }, deviceKey, this.#suite);
     if (entry === undefined || toBase64(entry.sealed) !== toBase64(shown))
       await this.#vault.put(name, shown, entry?.version ?? 0);
     return code;
   }
 
   async approve(typed: string): Promise<void> {
-    const code = readLink(typed);
+    const code = parseLinkCode(typed);
     // Also pass on any keys that another device has rotated in the meantime.
     await this.check();
-    const secrets = this.#present();
+    const secrets = this.#requireUnlocked();
     for (const entry of await this.#vault.list('device/')) {
-      const device = { ...this.#device(), deviceId: deviceIdOf(entry), code };
-      if (await isShownDevice(device, entry.sealed, this.#suite))
-        return this.#give(device, entry.sealed, secrets);
+      const device = { ...this.#getDevice(), deviceId: parseDeviceId(entry), code };
+      if (await verifyPendingEntry(device, entry.sealed, this.#suite))
+        return this.#sendKeys(device, entry.sealed, secrets);
     }
-    throw badCode('matches none of your devices');
+    throw badCodeError('matches none of your devices');
   }
 
   /** Creates a new account key and vault. The new keys cannot decrypt anything that was encrypted for the old ones. */
   beginAnew(): Promise<void> {
-    return this.#turn.run(async () => {
+    return this.#queue.run(async () => {
       const former = (await this.#vault.read(PACKAGES, RECOVERY)).values();
-      const numbers = [...former].map(({ sealed }) => keyNumberOf(sealed));
-      const secrets = await this.#newSecrets(Math.max(0, ...numbers) + 1);
-      const account = accountOf(this.#parts.client.me(), secrets);
+      const numbers = [...former].map(({ sealed }) => readKeyNumber(sealed));
+      const secrets = await this.#createSecrets(Math.max(0, ...numbers) + 1);
+      const account = toAccount(this.#options.client.me(), secrets);
       await this.#save({ secrets, code: undefined, recipients: [] });
-      await this.#packages.make(account, secrets.vaultKeys, 'anew');
+      await this.#packages.generate(account, secrets.vaultKeys, 'anew');
       await this.#finishRotation();
       await this.#check();
     });
@@ -267,40 +276,40 @@ export class AccountKeys {
 
   /** Creates a new vault key for the remaining devices, and new packages. `alone` means that no other devices remain. */
   changeKeys(when: 'always' | 'if-due' | 'alone'): Promise<void> {
-    return this.#turn.run(async () => {
+    return this.#queue.run(async () => {
       await this.#check();
       if (when === 'if-due' && !this.isRotationDue) return;
-      const secrets = this.#present();
+      const secrets = this.#requireUnlocked();
       const number = (secrets.vaultKeys[0]?.number ?? 0) + 1;
       const vaultKeys = [{ number, key: toBase64(randomBytes(KEY_BYTES)) }, ...secrets.vaultKeys];
       const change = { isChanging: true, isAlone: when === 'alone', recipients: [] };
       await this.#save({ secrets: { ...secrets, vaultKeys }, ...change });
-      await this.#spread();
+      await this.#distribute();
     });
   }
 
   async #check(): Promise<void> {
     await this.load();
-    const { client } = this.#parts;
-    const isOffered = client.isOffered();
-    if (isOffered === false) this.#tell({ phase: 'off' });
+    const { client } = this.#options;
+    const isOffered = client.isSupported();
+    if (isOffered === false) this.#setState({ phase: 'off' });
     if (isOffered !== true) return;
-    const own = (await this.published([])).get(client.me()) ?? (await this.#begin());
-    const [keys, device] = [this.#name('keys'), this.#name('device')];
+    const own = (await this.fetchPublished([])).get(client.me()) ?? (await this.#setUp());
+    const [keys, device] = [this.#entryName('keys'), this.#entryName('device')];
     const found = await this.#vault.read(keys, device, RECOVERY, PACKAGES, ROTATE);
     this.#isRotationDue = found.has(ROTATE);
     await this.#adopt(found.get(keys));
     const secrets = this.#record?.secrets;
     const packages = found.get(PACKAGES);
     // Another device rotated the keys and did not share them with this device.
-    const isLeftOut = packages !== undefined && keyNumberOf(packages.sealed) > this.keyNumber;
+    const isLeftOut = packages !== undefined && readKeyNumber(packages.sealed) > this.keyNumber;
     this.#isLocked = secrets?.publicKey !== own.accountKey || isLeftOut;
     if (!this.#isLocked) {
-      if (this.#record?.isChanging === true) await this.#spread();
+      if (this.#record?.isChanging === true) await this.#distribute();
       await this.#signDevice(found.get(device));
       await this.#publish(own.packages ?? 0);
     }
-    this.#tell({
+    this.#setState({
       phase: this.#isLocked ? 'locked' : 'ready',
       hasRecovery: found.has(RECOVERY),
     });
@@ -308,16 +317,16 @@ export class AccountKeys {
   }
 
   /** Sets up the account's first device. If two devices do this at the same time, the server accepts only one device's keys. */
-  async #begin(): Promise<Published> {
-    const { client } = this.#parts;
+  async #setUp(): Promise<PublishedKey> {
+    const { client } = this.#options;
     if (this.#record?.secrets === undefined)
-      await this.#save({ secrets: await this.#newSecrets(1) });
+      await this.#save({ secrets: await this.#createSecrets(1) });
     try {
-      await client.call('Keys.Put', { accountKey: this.#secrets().publicKey });
+      await client.call('Keys.Put', { accountKey: this.#getSecrets().publicKey });
     } catch (error) {
-      if (reasonOf(error) !== 'VERSION_CONFLICT') throw error;
+      if (getReason(error) !== 'VERSION_CONFLICT') throw error;
     }
-    const own = (await this.published([])).get(client.me());
+    const own = (await this.fetchPublished([])).get(client.me());
     if (own === undefined)
       throw new ClientError('BACKEND_UNAVAILABLE', 'the keys are not published yet');
     return own;
@@ -330,52 +339,57 @@ export class AccountKeys {
    */
   async #adopt(entry: VaultEntry | undefined): Promise<boolean> {
     if (entry === undefined) return false;
-    const { deviceKey, secrets, code } = this.#own();
-    const open = (device: DeviceName): Promise<Handover | undefined> =>
-      openSealed(device, deviceKey, entry.sealed, this.#suite);
-    const more = await open(this.#device());
+    const { deviceKey, secrets, code } = this.#getRecord();
+    const open = (device: DeviceIdentity): Promise<Handover | undefined> =>
+      decryptHandover(device, deviceKey, entry.sealed, this.#suite);
+    const more = await open(this.#getDevice());
     if (more !== undefined && more.privateKey === secrets?.privateKey) {
-      const vaultKeys = joinedKeys((await this.#receive(more)).vaultKeys, secrets.vaultKeys);
+      const vaultKeys = mergeKeys((await this.#receive(more)).vaultKeys, secrets.vaultKeys);
       if (vaultKeys.length === secrets.vaultKeys.length) return false;
       await this.#save({ secrets: { ...secrets, vaultKeys }, recipients: [] });
       return true;
     }
-    const given = code === undefined ? undefined : await open({ ...this.#device(), code });
+    const given = code === undefined ? undefined : await open({ ...this.#getDevice(), code });
     if (given === undefined) return false;
     await this.#save({ secrets: await this.#receive(given), code: undefined });
     return true;
   }
 
-  #handover(secrets: Secrets): Handover {
-    return { ...secrets, revoked: this.revoked, encrypted: this.#parts.encrypted.recent };
+  #buildHandover(secrets: Secrets): Handover {
+    return { ...secrets, revoked: this.revoked, encrypted: this.#options.encrypted.recent };
   }
 
   async #receive({ revoked = [], encrypted = [], ...secrets }: Handover): Promise<Secrets> {
-    for (const id of encrypted) this.#parts.encrypted.add(id);
+    for (const id of encrypted) this.#options.encrypted.add(id);
     await this.revoke(revoked);
     return secrets;
   }
 
   /** Distributes the new keys to the other devices before anything is encrypted with them. Runs again after a crash. */
-  async #spread(): Promise<void> {
-    const { userId } = this.#device();
-    const account = accountOf(userId, this.#secrets());
+  async #distribute(): Promise<void> {
+    const { userId } = this.#getDevice();
+    const account = toAccount(userId, this.#getSecrets());
     for (const entry of await this.#vault.list('device/')) {
-      const device = { userId, deviceId: deviceIdOf(entry) };
-      const isOther = device.deviceId !== this.#device().deviceId;
-      if (isOther && this.#own().isAlone === true) await this.revoke([device.deviceId]);
+      const device = { userId, deviceId: parseDeviceId(entry) };
+      const isOther = device.deviceId !== this.#getDevice().deviceId;
+      if (isOther && this.#getRecord().isAlone === true) await this.revoke([device.deviceId]);
       if (this.revoked.includes(device.deviceId)) continue;
-      if (await isDeviceOf(device, entry.sealed, account, this.#suite))
-        await this.#give(device, entry.sealed, this.#secrets());
+      if (await verifySignedEntry(device, entry.sealed, account, this.#suite))
+        await this.#sendKeys(device, entry.sealed, this.#getSecrets());
     }
-    await this.#packages.make(account, this.#secrets().vaultKeys, 'all');
+    await this.#packages.generate(account, this.#getSecrets().vaultKeys, 'all');
     await this.#finishRotation();
     await this.#save({ isChanging: false });
   }
 
-  async #give(device: DeviceName, entry: Bytes, secrets: Secrets): Promise<void> {
+  async #sendKeys(device: DeviceIdentity, entry: Bytes, secrets: Secrets): Promise<void> {
     await this.#save({ recipients: [...new Set([...this.recipients, device.deviceId])] });
-    const sealed = await sealFor(device, deviceKeyIn(entry), this.#handover(secrets), this.#suite);
+    const sealed = await encryptHandover(
+      device,
+      readDeviceKey(entry),
+      this.#buildHandover(secrets),
+      this.#suite,
+    );
     await this.#replace(`keys/${device.deviceId}`, sealed);
   }
 
@@ -391,7 +405,8 @@ export class AccountKeys {
           await this.#vault.put(name, sealed, former?.version ?? 0);
         return;
       } catch (error) {
-        const mayPass = reasonOf(error) === 'VERSION_CONFLICT' || isForLater(reasonOf(error));
+        const mayPass =
+          getReason(error) === 'VERSION_CONFLICT' || shouldRetryLater(getReason(error));
         if (!mayPass || tries === TRIES_MAX) throw error;
       }
     }
@@ -400,40 +415,41 @@ export class AccountKeys {
   /** The recovery code only unlocks the previous keys, so it is removed along with those keys. */
   async #finishRotation(): Promise<void> {
     await this.#replace(RECOVERY, undefined);
-    this.#tell({ hasRecovery: false });
+    this.#setState({ hasRecovery: false });
     await this.#replace(ROTATE, undefined);
     this.#isRotationDue = false;
   }
 
   async #signDevice(entry: VaultEntry | undefined): Promise<void> {
-    const account = accountOf(this.#parts.client.me(), this.#secrets());
-    const { deviceKey } = this.#own();
+    const account = toAccount(this.#options.client.me(), this.#getSecrets());
+    const { deviceKey } = this.#getRecord();
     // Safari's Ed25519 signatures are randomized, so verify the stored signature instead of comparing it.
     const isOwn =
-      entry !== undefined && toBase64(deviceKeyIn(entry.sealed)) === deviceKey.publicKey;
-    if (isOwn && (await isDeviceOf(this.#device(), entry.sealed, account, this.#suite))) return;
-    const signed = await signedDevice(this.#device(), deviceKey, account, this.#suite);
-    await this.#vault.put(this.#name('device'), signed, entry?.version ?? 0);
+      entry !== undefined && toBase64(readDeviceKey(entry.sealed)) === deviceKey.publicKey;
+    if (isOwn && (await verifySignedEntry(this.#getDevice(), entry.sealed, account, this.#suite)))
+      return;
+    const signed = await buildSignedEntry(this.#getDevice(), deviceKey, account, this.#suite);
+    await this.#vault.put(this.#entryName('device'), signed, entry?.version ?? 0);
   }
 
   /** Publishes the keys, so that other users can find this device's packages and know that it can decrypt their messages. */
   async #publish(left: number): Promise<void> {
-    const { publicKey, vaultKeys } = this.#secrets();
-    const nowMs = this.#parts.client.host.nowMs();
+    const { publicKey, vaultKeys } = this.#getSecrets();
+    const nowMs = this.#options.client.host.nowMs();
     const name = `${publicKey} ${vaultKeys[0]?.number}`;
-    const told = this.#record?.told;
-    const isTold = told?.name === name && Math.abs(nowMs - told.timeMs) < RENEW_MS;
-    if (isTold && !this.#packages.isLow(left)) return;
-    const account = accountOf(this.#parts.client.me(), this.#secrets());
-    if (this.#packages.isLow(left) || told?.name === name)
-      await this.#packages.make(account, vaultKeys, 'more');
-    else await this.#parts.client.call('Keys.Put', { accountKey: publicKey });
+    const published = this.#record?.told;
+    const isPublished = published?.name === name && Math.abs(nowMs - published.timeMs) < RENEW_MS;
+    if (isPublished && !this.#packages.isLow(left)) return;
+    const account = toAccount(this.#options.client.me(), this.#getSecrets());
+    if (this.#packages.isLow(left) || published?.name === name)
+      await this.#packages.generate(account, vaultKeys, 'more');
+    else await this.#options.client.call('Keys.Put', { accountKey: publicKey });
     await this.#save({ told: { name, timeMs: nowMs } });
   }
 
-  async #newSecrets(number: number): Promise<Secrets> {
-    const { client, groups } = this.#parts;
-    const { publicKey, privateKey } = await groups.newAccount(client.me());
+  async #createSecrets(number: number): Promise<Secrets> {
+    const { client, groups } = this.#options;
+    const { publicKey, privateKey } = await groups.createAccount(client.me());
     return {
       publicKey: toBase64(publicKey),
       privateKey: toBase64(privateKey),
@@ -445,53 +461,53 @@ export class AccountKeys {
     // Concurrent saves must not overwrite each other's fields.
     await this.#saves.run(async () => {
       const record = { ...this.#record, ...change } as DeviceRecord;
-      await this.#parts.shelf.write([RECORD, record]);
+      await this.#options.shelf.write([RECORD, record]);
       this.#record = record;
     });
   }
 
-  #own(): DeviceRecord {
-    if (this.#record === undefined) throw locked();
+  #getRecord(): DeviceRecord {
+    if (this.#record === undefined) throw lockedError();
     return this.#record;
   }
 
-  #secrets(): Secrets {
-    const { secrets } = this.#own();
-    if (secrets === undefined) throw locked();
+  #getSecrets(): Secrets {
+    const { secrets } = this.#getRecord();
+    if (secrets === undefined) throw lockedError();
     return secrets;
   }
 
   /** Call this after a check, because this device's keys are out of date if another device has rotated or reset the account's keys. */
-  #present(): Secrets {
-    if (this.#isLocked) throw locked();
-    return this.#secrets();
+  #requireUnlocked(): Secrets {
+    if (this.#isLocked) throw lockedError();
+    return this.#getSecrets();
   }
 
   get #suite(): Suite {
-    return this.#parts.groups.suite;
+    return this.#options.groups.suite;
   }
 
-  #device(): DeviceName {
-    const { client } = this.#parts;
+  #getDevice(): DeviceIdentity {
+    const { client } = this.#options;
     return { userId: client.me(), deviceId: client.deviceId() };
   }
 
-  #name(kind: 'device' | 'keys'): string {
-    return `${kind}/${this.#parts.client.deviceId()}`;
+  #entryName(kind: 'device' | 'keys'): string {
+    return `${kind}/${this.#options.client.deviceId()}`;
   }
 
-  #tell(change: Partial<EncryptionState>): void {
-    const { state } = this.#parts;
+  #setState(change: Partial<EncryptionState>): void {
+    const { state } = this.#options;
     const before = state.get();
     const next = { ...before, ...change };
     if (next.phase !== before.phase || next.hasRecovery !== before.hasRecovery) state.set(next);
   }
 }
 
-function deviceIdOf({ name }: VaultEntry): string {
+function parseDeviceId({ name }: VaultEntry): string {
   return name.slice('device/'.length);
 }
 
-export function locked(): ClientError {
+export function lockedError(): ClientError {
   return new ClientError('FEATURE_DISABLED', 'this device has no account keys yet');
 }

@@ -1,9 +1,9 @@
 /** Human-readable codes: link codes for linking a device, and safety numbers for verifying who owns the keys in use. */
 import { sha256, sha512 } from '@noble/hashes/sha2.js';
-import { joined } from '../media/bytes.ts';
+import { concatBytes } from '../media/bytes.ts';
 import type { UserId } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
-import { type Bytes, ownBytes, randomBytes } from './suite.ts';
+import { type Bytes, toUnshared, randomBytes } from './suite.ts';
 
 /** Excludes I, L, O and U, which are easily misread. */
 const LETTERS = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
@@ -17,58 +17,59 @@ const SAFETY_CHUNK_BYTES = 5;
 const SAFETY_MODULUS = 100_000;
 
 /** Returns a 16-character alphanumeric code that is shared only between two of an account's devices. */
-export function newLink(): string {
-  return spelled(randomBytes(LINK_BYTES));
+export function createLinkCode(): string {
+  return encodeCode(randomBytes(LINK_BYTES));
 }
 
-export function newRecovery(): string {
-  return spelled(randomBytes(RECOVERY_BYTES));
+export function createRecoveryCode(): string {
+  return encodeCode(randomBytes(RECOVERY_BYTES));
 }
 
 /** With 120 bits of entropy, a slow hash is not needed. */
-export function recoveryKeyOf(code: string, userId: UserId): Bytes {
-  const text = `parley recovery 1|${userId}|${readCode(code)}`;
-  return ownBytes(sha256(new TextEncoder().encode(text)));
+export function deriveRecoveryKey(code: string, userId: UserId): Bytes {
+  const text = `parley recovery 1|${userId}|${parseCode(code)}`;
+  return toUnshared(sha256(new TextEncoder().encode(text)));
 }
 
 /** Normalizes a typed code to its canonical form. Throws BAD_FIELD if it is not a valid code. */
-export function readCode(typed: string): string {
+export function parseCode(typed: string): string {
   // Untyped callers may pass undefined.
-  if (typeof typed !== 'string' || typed.trim() === '') throw badCode('is missing');
+  if (typeof typed !== 'string' || typed.trim() === '') throw badCodeError('is missing');
   const code = typed
     .toUpperCase()
     .replaceAll(/[\s-]/g, '')
     .replaceAll('O', '0')
     .replaceAll(/[IL]/g, '1');
-  if (!/^[0-9A-HJKMNP-TV-Z]+$/.test(code)) throw badCode('must contain only letters and digits');
-  return grouped(code);
+  if (!/^[0-9A-HJKMNP-TV-Z]+$/.test(code))
+    throw badCodeError('must contain only letters and digits');
+  return formatCode(code);
 }
 
-/** Like `readCode`, but also rejects a code that is the wrong length for a link code, because the server could guess a short code. */
-export function readLink(typed: string): string {
-  const code = readCode(typed);
+/** Like `parseCode`, but also rejects a code that is the wrong length for a link code, because the server could guess a short code. */
+export function parseLinkCode(typed: string): string {
+  const code = parseCode(typed);
   if (code.replaceAll('-', '').length !== (LINK_BYTES * 8) / LETTER_BITS)
-    throw badCode('must have 16 letters and digits');
+    throw badCodeError('must have 16 letters and digits');
   return code;
 }
 
-export function badCode(what: string): ClientError {
+export function badCodeError(what: string): ClientError {
   return new ClientError('BAD_FIELD', `the code ${what}`, { metadata: { field: 'code' } });
 }
 
-export interface KeyOfPerson {
+export interface UserKey {
   readonly userId: UserId;
   readonly accountKey: Bytes;
 }
 
 /** Returns 60 digits, which are the same for both users. */
-export function safetyDigits(a: KeyOfPerson, b: KeyOfPerson): string {
-  return (a.userId <= b.userId ? [a, b] : [b, a]).map(digitsOf).join('');
+export function computeSafetyDigits(a: UserKey, b: UserKey): string {
+  return (a.userId <= b.userId ? [a, b] : [b, a]).map(computeFingerprint).join('');
 }
 
-function digitsOf({ userId, accountKey }: KeyOfPerson): string {
-  let hash = joined([new TextEncoder().encode(`parley safety 1|${userId}`), accountKey]);
-  for (let round = 0; round < SAFETY_ROUNDS; round++) hash = ownBytes(sha512(hash));
+function computeFingerprint({ userId, accountKey }: UserKey): string {
+  let hash = concatBytes([new TextEncoder().encode(`parley safety 1|${userId}`), accountKey]);
+  for (let round = 0; round < SAFETY_ROUNDS; round++) hash = toUnshared(sha512(hash));
   let digits = '';
   for (let chunk = 0; chunk < SAFETY_CHUNKS; chunk++) {
     let value = 0;
@@ -79,7 +80,7 @@ function digitsOf({ userId, accountKey }: KeyOfPerson): string {
   return digits;
 }
 
-function spelled(bytes: Uint8Array): string {
+function encodeCode(bytes: Uint8Array): string {
   let code = '';
   let buffer = 0;
   let bits = 0;
@@ -91,10 +92,10 @@ function spelled(bytes: Uint8Array): string {
       code += LETTERS[(buffer >>> bits) & 31] ?? '';
     }
   }
-  return grouped(code);
+  return formatCode(code);
 }
 
-function grouped(code: string): string {
+function formatCode(code: string): string {
   const groups: string[] = [];
   for (let at = 0; at < code.length; at += GROUP) groups.push(code.slice(at, at + GROUP));
   return groups.join('-');

@@ -4,38 +4,42 @@
  */
 import { fromBase64, toBase64 } from '../media/bytes.ts';
 import type { ConversationId, Message, Sequence, UserId } from '../protocol/contract.ts';
-import { reasonOf } from '../protocol/errors.ts';
+import { getReason } from '../protocol/errors.ts';
 import type { AccountKeys } from './account-keys.ts';
-import { encoded } from './device-keys.ts';
-import type { DeviceShelf } from './device-shelf.ts';
-import { verifiedPeer } from './direct-peer.ts';
+import { encodeJson } from './device-keys.ts';
+import type { DeviceStore } from './device-shelf.ts';
+import { getVerifiedPeer } from './direct-peer.ts';
 import type { E2eeClient, Readers, SealedRow } from './e2ee-interface.ts';
 import type { Group, Groups } from './group.ts';
-import type { OwnPart } from './group-commit.ts';
-import { KeyRing, type MadeCommit, type RingForm } from './key-ring.ts';
+import type { OwnCommitSecrets } from './group-commit.ts';
+import { KeyRing, type OwnCommit, type SerializedRing } from './key-ring.ts';
 import type { OwnPackage } from './own-packages.ts';
 import type { Bytes } from './suite.ts';
-import { Turn } from './turn.ts';
+import { SerialQueue } from './turn.ts';
 
-export interface ChainParts {
+export interface ChainOptions {
   readonly id: ConversationId;
   readonly client: E2eeClient;
   readonly groups: Groups;
   readonly account: AccountKeys;
-  readonly shelf: DeviceShelf;
+  readonly shelf: DeviceStore;
   /** Called with each member's key at the time of a commit. */
-  readonly seen: (people: ReadonlyMap<UserId, Bytes>, sequence: Sequence, timeMs: number) => void;
+  readonly onMembers: (
+    people: ReadonlyMap<UserId, Bytes>,
+    sequence: Sequence,
+    timeMs: number,
+  ) => void;
   /** Called when this account was added using keys that a removed device also has. */
   readonly renew: (id: ConversationId) => void;
 }
 
 /** A commit's position in the log. */
-interface Place {
+interface CommitPosition {
   readonly sequence: Sequence;
   readonly timeMs: number;
 }
 
-interface CommitRow extends Place {
+interface CommitRow extends CommitPosition {
   readonly clientMessageId: string;
   readonly isOwn: boolean;
   /** The commit's `mlsEpoch`. The log accepts one commit per value. */
@@ -47,14 +51,14 @@ interface CommitRow extends Place {
 }
 
 /** The group state after a commit. */
-interface Reached {
+interface CommitResult {
   readonly group: Group;
   /** See `Step.keyNumber`. */
   readonly keyNumber?: number | undefined;
 }
 
-interface Kept {
-  readonly ring: RingForm;
+interface StoredRing {
+  readonly ring: SerializedRing;
   /** True if the vault is missing data that only this device can provide. */
   readonly isOwed: boolean;
 }
@@ -71,33 +75,33 @@ const BEHIND_MAX = 16;
 const TRIES_MAX = 8;
 
 export class CommitChain {
-  readonly #parts: ChainParts;
-  readonly #turn = new Turn();
+  readonly #options: ChainOptions;
+  readonly #queue = new SerialQueue();
   #ring: KeyRing | undefined;
-  #isOwed = false;
+  #needsShare = false;
   #vaultVersion = 0;
   #vaultSize = 0;
   /** Unreachable commits, such as those from before this account joined. */
-  readonly #closed = new Set<Sequence>();
+  readonly #unreachable = new Set<Sequence>();
 
   /** Recently read rows, cached so that they are not fetched again. */
-  #shown = new Map<Sequence, SealedRow>();
+  #rowCache = new Map<Sequence, SealedRow>();
 
-  constructor(parts: ChainParts) {
-    this.#parts = parts;
+  constructor(options: ChainOptions) {
+    this.#options = options;
   }
 
   get isFree(): boolean {
-    return this.#turn.isFree;
+    return this.#queue.isFree;
   }
 
   show(rows: readonly SealedRow[]): void {
-    this.#shown = new Map(rows.map((row) => [row.sequence, row]));
+    this.#rowCache = new Map(rows.map((row) => [row.sequence, row]));
   }
 
   /** Returns the newest commit known to this device. A conversation resource may be older. */
-  newest(): Promise<Place | undefined> {
-    return this.#turn.run(async () => {
+  getLatest(): Promise<CommitPosition | undefined> {
+    return this.#queue.run(async () => {
       const newest = (await this.#open()).newest;
       return newest === undefined ? undefined : { sequence: newest.commit, timeMs: newest.timeMs };
     });
@@ -105,10 +109,10 @@ export class CommitChain {
 
   /** Returns undefined if this device cannot derive the secret. Rejects if the server is unreachable. */
   secret(commit: Sequence): Promise<Bytes | undefined> {
-    return this.#turn.run(async () => {
+    return this.#queue.run(async () => {
       const ring = await this.#open();
-      if (!ring.has(commit) && !this.#closed.has(commit)) await this.#search(ring, commit);
-      return ring.secretOf(commit);
+      if (!ring.has(commit) && !this.#unreachable.has(commit)) await this.#search(ring, commit);
+      return ring.getSecret(commit);
     });
   }
 
@@ -117,62 +121,62 @@ export class CommitChain {
    * Otherwise, a removed member or someone with a key that has since been rotated could send messages with the server's
    * help.
    */
-  isOfNow(commit: Sequence, sequence: Sequence): boolean {
-    return this.#ring?.newestBelow(sequence) === commit;
+  isCurrentAt(commit: Sequence, sequence: Sequence): boolean {
+    return this.#ring?.latestBefore(sequence) === commit;
   }
 
   /** Returns the account key that a member had at a commit whose secret is known. */
-  accountKeyOf(user: UserId, commit: Sequence): Bytes | undefined {
-    return this.#ring?.accountKeyOf(user, commit);
+  getAccountKey(user: UserId, commit: Sequence): Bytes | undefined {
+    return this.#ring?.getAccountKey(user, commit);
   }
 
   /** Returns the user's current key in this conversation, as far as this device knows. Does not wait for any server request. */
-  async presentKeyOf(user: UserId): Promise<Bytes | undefined> {
+  async getCurrentKey(user: UserId): Promise<Bytes | undefined> {
     const ring = await this.#peek();
-    return ring.newest && ring.accountKeyOf(user, ring.newest.commit);
+    return ring.newest && ring.getAccountKey(user, ring.newest.commit);
   }
 
   /** Returns the members according to the tree, or undefined if this device does not know of any commit. Does not make a request. */
-  async readers(): Promise<Readers | undefined> {
+  async getReaders(): Promise<Readers | undefined> {
     const ring = await this.#peek();
     const commit = ring.newest?.commit;
     if (commit === undefined) return undefined;
-    const current = this.#membersAt(ring, commit);
+    const current = this.#getMembers(ring, commit);
     return { commit, current, former: ring.people.filter((user) => !current.includes(user)) };
   }
 
   /** Whether this is a direct conversation and its tree at the given commit includes a third account. */
   hasThirdParty(commit: Sequence): boolean {
-    const { client, id } = this.#parts;
-    const peer = verifiedPeer(client, id);
+    const { client, id } = this.#options;
+    const peer = getVerifiedPeer(client, id);
     if (peer === undefined || this.#ring === undefined) return false;
     const isThird = (user: UserId): boolean => user !== peer && user !== client.me();
     // The first check avoids decoding the tree for every message.
-    return this.#ring.people.some(isThird) && this.#membersAt(this.#ring, commit).some(isThird);
+    return this.#ring.people.some(isThird) && this.#getMembers(this.#ring, commit).some(isThird);
   }
 
-  addedAt(commit: Sequence): UserId[] {
-    return this.#ring?.addedAt(commit) ?? [];
+  getAdded(commit: Sequence): UserId[] {
+    return this.#ring?.getAdded(commit) ?? [];
   }
 
   /** Whether the account rotated its keys after its leaf was set, in which case a removed device can derive the secret. */
   get isLeafStale(): boolean {
-    return (this.#ring?.leafKeyNumber ?? 1) < this.#parts.account.keyNumber;
+    return (this.#ring?.leafKeyNumber ?? 1) < this.#options.account.keyNumber;
   }
 
   /**
    * Returns the users whose key changed at a commit. For users who are new to this conversation, `isOther` checks
    * whether their key differs from the one known from other conversations.
    */
-  changedAt(commit: Sequence, isOther: (user: UserId, accountKey: Bytes) => boolean): UserId[] {
+  getChanged(commit: Sequence, isOther: (user: UserId, accountKey: Bytes) => boolean): UserId[] {
     const ring = this.#ring;
     if (ring === undefined) return [];
-    const met = ring.metAt(commit).filter((user) => {
+    const met = ring.getFirstSeen(commit).filter((user) => {
       // If a later commit replaced the key, the notice appears at that commit.
-      const key = ring.onlyKeyOf(user);
+      const key = ring.getOnlyKey(user);
       return key !== undefined && isOther(user, key);
     });
-    return [...ring.changedAt(commit), ...met];
+    return [...ring.getChanged(commit), ...met];
   }
 
   /**
@@ -180,34 +184,34 @@ export class CommitChain {
    * been restored from a backup since the commit. After a restore, other members may know of commits that no longer
    * exist.
    */
-  async leadsOn(commit: Sequence): Promise<boolean> {
+  async canContinue(commit: Sequence): Promise<boolean> {
     if ((await this.secret(commit)) === undefined) return false;
-    return this.#ring?.endAt(commit)?.epoch === this.#ring?.epoch;
+    return this.#ring?.findHead(commit)?.epoch === this.#ring?.epoch;
   }
 
   /** Returns the group state after a commit, if other members can continue from that commit. */
-  async groupAt(commit: Sequence): Promise<Group | undefined> {
-    const end = (await this.leadsOn(commit)) ? this.#ring?.endAt(commit) : undefined;
-    return end && this.#parts.groups.decode(fromBase64(end.group));
+  async getGroup(commit: Sequence): Promise<Group | undefined> {
+    const end = (await this.canContinue(commit)) ? this.#ring?.findHead(commit) : undefined;
+    return end && this.#options.groups.decode(fromBase64(end.group));
   }
 
   /** Saves a commit before it is sent, for this device and the account's other devices. */
   propose(
     clientMessageId: string,
     base: Sequence,
-    { group, own }: { readonly group: Group; readonly own?: OwnPart },
+    { group, own }: { readonly group: Group; readonly own?: OwnCommitSecrets },
   ): Promise<void> {
-    const { groups, account } = this.#parts;
-    const made: MadeCommit = {
+    const { groups, account } = this.#options;
+    const made: OwnCommit = {
       clientMessageId,
       keyNumber: account.keyNumber,
-      chain: chainOf(group),
+      chain: getChainId(group),
       base,
       ...(own === undefined
         ? { group: toBase64(groups.encode(group)) }
         : { own: { seed: toBase64(own.seed), joinerSecret: toBase64(own.joinerSecret) } }),
     };
-    return this.#turn.run(async () => {
+    return this.#queue.run(async () => {
       const ring = await this.#open();
       await this.#readVault(ring, false);
       ring.propose(made);
@@ -217,41 +221,41 @@ export class CommitChain {
   }
 
   /** Called when this device's commit has been accepted at the given position. */
-  accept(place: Place, reached: Reached): Promise<void> {
-    return this.#turn.run(async () => {
+  accept(position: CommitPosition, reached: CommitResult): Promise<void> {
+    return this.#queue.run(async () => {
       const ring = await this.#open();
-      await this.#pass(ring, place, reached);
+      await this.#recordCommit(ring, position, reached);
       await this.#save(ring);
     });
   }
 
   /** Allows unreachable commits to be retried, after the device has been linked or the server has become reachable. */
-  reopen(): void {
-    this.#closed.clear();
+  allowRetry(): void {
+    this.#unreachable.clear();
   }
 
   async #peek(): Promise<KeyRing> {
-    const { shelf, id } = this.#parts;
-    return this.#ring ?? new KeyRing((await shelf.read<Kept>('ring', id))?.ring);
+    const { shelf: store, id } = this.#options;
+    return this.#ring ?? new KeyRing((await store.read<StoredRing>('ring', id))?.ring);
   }
 
   /** Returns an empty list if that commit's tree is not stored. */
-  #membersAt(ring: KeyRing, commit: Sequence): UserId[] {
-    const { groups } = this.#parts;
-    const end = ring.endAt(commit);
-    return end ? [...groups.membersOf(groups.decode(fromBase64(end.group))).keys()] : [];
+  #getMembers(ring: KeyRing, commit: Sequence): UserId[] {
+    const { groups } = this.#options;
+    const end = ring.findHead(commit);
+    return end ? [...groups.getMembers(groups.decode(fromBase64(end.group))).keys()] : [];
   }
 
   async #open(): Promise<KeyRing> {
     const ring = this.#ring ?? (await this.#load());
-    await this.#settle(ring, this.#parts.client.conversation(this.#parts.id)?.epoch ?? 0);
+    await this.#syncEpoch(ring, this.#options.client.conversation(this.#options.id)?.epoch ?? 0);
     return ring;
   }
 
   async #load(): Promise<KeyRing> {
-    const kept = await this.#parts.shelf.read<Kept>('ring', this.#parts.id);
+    const kept = await this.#options.shelf.read<StoredRing>('ring', this.#options.id);
     const ring = new KeyRing(kept?.ring);
-    this.#isOwed = kept?.isOwed ?? false;
+    this.#needsShare = kept?.isOwed ?? false;
     this.#vaultSize = ring.size;
     this.#ring = ring;
     return ring;
@@ -261,21 +265,21 @@ export class CommitChain {
    * Discards the commits that the server lost when it was restored from a backup, because the server reuses their
    * sequences for other rows.
    */
-  async #settle(ring: KeyRing, epoch: number): Promise<void> {
+  async #syncEpoch(ring: KeyRing, epoch: number): Promise<void> {
     if (epoch <= ring.epoch) return;
-    const { client, id } = this.#parts;
+    const { client, id } = this.#options;
     if (ring.epoch > 0)
       for (const commit of ring.commits) {
         const row = await client.row(id, commit);
-        if (row !== undefined && row.timeMs === ring.timeMsOf(commit)) break;
-        ring.forget(commit);
+        if (row !== undefined && row.timeMs === ring.getTimeMs(commit)) break;
+        ring.remove(commit);
       }
-    ring.settle(epoch);
-    this.#closed.clear();
+    ring.setEpoch(epoch);
+    this.#unreachable.clear();
   }
 
   async #search(ring: KeyRing, commit: Sequence): Promise<void> {
-    const isLetIn = this.#parts.account.account !== undefined;
+    const isLetIn = this.#options.account.account !== undefined;
     // A new device has no commit to start from. A device that was offline checks the vault for secrets from the
     // account's other devices.
     if (ring.newest !== undefined) await this.#follow(ring, commit, isLetIn ? NEAR : ROWS_MAX);
@@ -284,47 +288,47 @@ export class CommitChain {
       if (!ring.has(commit)) await this.#follow(ring, commit, ROWS_MAX);
     }
     if (!ring.has(commit)) {
-      if (isLetIn) this.#closed.add(commit);
+      if (isLetIn) this.#unreachable.add(commit);
       return;
     }
-    if (isLetIn && (this.#isOwed || ring.size - this.#vaultSize >= BEHIND_MAX)) {
+    if (isLetIn && (this.#needsShare || ring.size - this.#vaultSize >= BEHIND_MAX)) {
       try {
         await this.#readVault(ring, false);
         await this.#share(ring);
       } catch {
         // The requested secret is available locally. The vault will be updated with the next commit.
-        this.#isOwed = true;
+        this.#needsShare = true;
       }
     }
     await this.#save(ring);
   }
 
   async #follow(ring: KeyRing, commit: Sequence, rowsMax: number): Promise<void> {
-    const { groups, account } = this.#parts;
+    const { groups, account } = this.#options;
     const rows: CommitRow[] = [];
     let group: Group | undefined;
-    for (let at = commit; at > 0 && rows.length < rowsMax && !this.#closed.has(at); ) {
-      const end = ring.endAt(at);
+    for (let at = commit; at > 0 && rows.length < rowsMax && !this.#unreachable.has(at); ) {
+      const end = ring.findHead(at);
       if (end !== undefined) group = groups.decode(fromBase64(end.group));
       // If this commit is known but its group state is not, then its successor is also known, and the requested commit
       // is not on that chain.
       if (ring.has(at)) break;
-      const row = await this.#row(at);
+      const row = await this.#getRow(at);
       if (row === undefined) break;
       rows.push(row);
-      if (invitationIn(row, groups, account) !== undefined || row.previous >= at) break;
+      if (findInvitation(row, groups, account) !== undefined || row.previous >= at) break;
       at = row.previous;
     }
     for (const row of rows.reverse()) {
-      const reached = await this.#next(ring, group, row);
+      const reached = await this.#applyCommit(ring, group, row);
       group = reached?.group;
-      if (reached !== undefined) await this.#pass(ring, row, reached);
+      if (reached !== undefined) await this.#recordCommit(ring, row, reached);
     }
   }
 
-  async #row(sequence: Sequence): Promise<CommitRow | undefined> {
-    const { client, id } = this.#parts;
-    const shown = this.#shown.get(sequence);
+  async #getRow(sequence: Sequence): Promise<CommitRow | undefined> {
+    const { client, id } = this.#options;
+    const shown = this.#rowCache.get(sequence);
     const row = shown ?? (await client.row(id, sequence));
     const sealed = shown?.sealed ?? (row as Message | undefined)?.content?.sealed;
     if (row === undefined || sealed?.kind !== 'commit') return undefined;
@@ -344,47 +348,47 @@ export class CommitChain {
   }
 
   /** Returns the group state after applying one more commit, or undefined if this account was removed or the commit is invalid. */
-  async #next(
+  async #applyCommit(
     ring: KeyRing,
     group: Group | undefined,
     row: CommitRow,
-  ): Promise<Reached | undefined> {
-    const { groups, account, id } = this.#parts;
+  ): Promise<CommitResult | undefined> {
+    const { groups, account, id } = this.#options;
     // Each commit must build on the previous one. The server could supply an older base.
-    if (row.base < (ring.newestBelow(row.sequence) ?? 0)) return undefined;
-    const place = placeOf(id, row.base);
+    if (row.base < (ring.latestBefore(row.sequence) ?? 0)) return undefined;
+    const place = formatPosition(id, row.base);
     try {
       // This account's own commit can only be applied with the data that its author stored in the vault.
       if (row.isOwn) {
-        const made = ring.madeBy(row.clientMessageId);
-        const repeated = await this.#repeated(made, group, row);
+        const made = ring.findOwnCommit(row.clientMessageId);
+        const repeated = await this.#replayOwn(made, group, row);
         return repeated && { group: repeated, keyNumber: made?.keyNumber };
       }
       const next =
         group === undefined || row.previous === 0
           ? undefined
           : await groups.follow(group, row.commit, place);
-      if (next !== undefined) return this.#isForHere(next) ? { group: next } : undefined;
-      const invitation = invitationIn(row, groups, account);
+      if (next !== undefined) return this.#isValidGroup(next) ? { group: next } : undefined;
+      const invitation = findInvitation(row, groups, account);
       const own = account.account;
       if (invitation === undefined || own === undefined || row.welcome === undefined)
         return undefined;
       const joined = await groups.join(own, row.welcome, invitation, place);
-      if (!this.#isForHere(joined)) return undefined;
-      this.#isOwed = true;
-      if (account.isFormer(invitation)) this.#parts.renew(id);
+      if (!this.#isValidGroup(joined)) return undefined;
+      this.#needsShare = true;
+      if (account.isOutdated(invitation)) this.#options.renew(id);
       return { group: joined, keyNumber: invitation.keyNumber };
     } catch {
       return undefined;
     }
   }
 
-  async #repeated(
-    made: MadeCommit | undefined,
+  async #replayOwn(
+    made: OwnCommit | undefined,
     group: Group | undefined,
     { base, previous, commit }: CommitRow,
   ): Promise<Group | undefined> {
-    const { groups, account, id } = this.#parts;
+    const { groups, account, id } = this.#options;
     // The server could replay the commit after the account has rotated its keys.
     if (made?.base !== base) return undefined;
     if (made?.group !== undefined) return groups.decode(fromBase64(made.group));
@@ -393,64 +397,70 @@ export class CommitChain {
       seed: fromBase64(made.own.seed),
       joinerSecret: fromBase64(made.own.joinerSecret),
     };
-    if (previous > 0) return group && groups.repeat(group, commit, own);
-    return account.account && groups.enter(account.account, commit, own, placeOf(id, base));
+    if (previous > 0) return group && groups.replay(group, commit, own);
+    return (
+      account.account && groups.joinOwn(account.account, commit, own, formatPosition(id, base))
+    );
   }
 
   /** Prevents the server from substituting another conversation's group or adding a third user to a direct conversation. */
-  #isForHere(group: Group): boolean {
-    const { client, groups, id } = this.#parts;
-    const peer = verifiedPeer(client, id);
-    const people = [...groups.membersOf(group).keys()];
+  #isValidGroup(group: Group): boolean {
+    const { client, groups, id } = this.#options;
+    const peer = getVerifiedPeer(client, id);
+    const people = [...groups.getMembers(group).keys()];
     const isAmongUs =
       peer === undefined || people.every((user) => [peer, client.me()].includes(user));
-    return isAmongUs && chainOf(group).startsWith(`${id}/`);
+    return isAmongUs && getChainId(group).startsWith(`${id}/`);
   }
 
-  async #pass(ring: KeyRing, { sequence, timeMs }: Place, reached: Reached): Promise<void> {
-    const { groups, seen } = this.#parts;
+  async #recordCommit(
+    ring: KeyRing,
+    { sequence, timeMs }: CommitPosition,
+    reached: CommitResult,
+  ): Promise<void> {
+    const { groups, onMembers } = this.#options;
     const { group, keyNumber } = reached;
-    const people = groups.membersOf(group);
-    const secret = await groups.secretOf(group);
-    const step = { chain: chainOf(group), commit: sequence, timeMs, secret, people };
+    const people = groups.getMembers(group);
+    const secret = await groups.exportSecret(group);
+    const step = { chain: getChainId(group), commit: sequence, timeMs, secret, people };
     // Without the previous tree, every member is reported as added. Processing a commit a second time does not add any
     // members.
-    const previous = ring.has(sequence) ? undefined : (ring.newestBelow(sequence) ?? 0);
+    const previous = ring.has(sequence) ? undefined : (ring.latestBefore(sequence) ?? 0);
     const before = new Set(
-      previous === undefined ? people.keys() : this.#membersAt(ring, previous),
+      previous === undefined ? people.keys() : this.#getMembers(ring, previous),
     );
     const added = [...people.keys()].filter((user) => !before.has(user));
-    ring.pass({ ...step, added, keyNumber, group: groups.encode(group) });
-    seen(people, sequence, timeMs);
+    ring.addCommit({ ...step, added, keyNumber, group: groups.encode(group) });
+    onMembers(people, sequence, timeMs);
   }
 
   async #readVault(ring: KeyRing, withPackages: boolean): Promise<void> {
-    const { account, id } = this.#parts;
+    const { account, id } = this.#options;
     const { version, bytes } = await account.read(`c/${id}`, withPackages);
     this.#vaultVersion = version;
     if (bytes === undefined) {
       this.#vaultSize = 0;
       return;
     }
-    const kept = new KeyRing(JSON.parse(new TextDecoder().decode(bytes)) as RingForm);
+    const kept = new KeyRing(JSON.parse(new TextDecoder().decode(bytes)) as SerializedRing);
     const epoch = Math.max(ring.epoch, kept.epoch);
-    for (const each of [ring, kept]) await this.#settle(each, epoch);
-    ring.join(kept.toForm());
+    for (const each of [ring, kept]) await this.#syncEpoch(each, epoch);
+    ring.join(kept.serialize());
     this.#vaultSize = kept.size;
   }
 
   /** Ensures that `made` ends up in the entry, regardless of concurrent writes by other devices. */
-  async #share(ring: KeyRing, made?: MadeCommit): Promise<void> {
-    const { account, id } = this.#parts;
+  async #share(ring: KeyRing, made?: OwnCommit): Promise<void> {
+    const { account, id } = this.#options;
     for (let tries = 1; ; tries++) {
       try {
-        const bytes = encoded(ring.toForm());
+        const bytes = encodeJson(ring.serialize());
         this.#vaultVersion = await account.write(`c/${id}`, bytes, this.#vaultVersion);
         this.#vaultSize = ring.size;
-        this.#isOwed = false;
+        this.#needsShare = false;
         return;
       } catch (error) {
-        if (reasonOf(error) !== 'VERSION_CONFLICT' || tries === TRIES_MAX) throw error;
+        if (getReason(error) !== 'VERSION_CONFLICT' || tries === TRIES_MAX) throw error;
       }
       await this.#readVault(ring, false);
       if (made !== undefined) ring.propose(made);
@@ -458,17 +468,17 @@ export class CommitChain {
   }
 
   async #save(ring: KeyRing): Promise<void> {
-    const { shelf, client, id } = this.#parts;
-    const kept: Kept = { ring: ring.toForm(), isOwed: this.#isOwed };
+    const { shelf: store, client, id } = this.#options;
+    const storedRing: StoredRing = { ring: ring.serialize(), isOwed: this.#needsShare };
     // A first commit that has only been proposed may still lose the race against a plaintext message.
     const encrypted = ring.size > 0 ? [[['sealed', id], true] as const] : [];
-    await shelf.write([['ring', id], kept], ...encrypted);
-    client.encryptionChanged(id);
+    await store.write([['ring', id], storedRing], ...encrypted);
+    client.onEncryptionChange(id);
   }
 }
 
 /** Returns the key package that a commit uses to add this account. */
-function invitationIn(
+function findInvitation(
   { welcome }: CommitRow,
   groups: Groups,
   { packages }: AccountKeys,
@@ -485,10 +495,10 @@ function invitationIn(
  * Identifies the position that a commit is bound to. Without this binding, the server or a member could replay the
  * commit and restore a secret that removed members know.
  */
-export function placeOf(id: ConversationId, base: Sequence): string {
+export function formatPosition(id: ConversationId, base: Sequence): string {
   return `${id}|${base}`;
 }
 
-export function chainOf({ groupContext }: Group): string {
+export function getChainId({ groupContext }: Group): string {
   return new TextDecoder().decode(groupContext.groupId);
 }

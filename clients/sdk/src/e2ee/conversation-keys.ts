@@ -11,36 +11,36 @@ import type {
   Sequence,
   UserId,
 } from '../protocol/contract.ts';
-import { ClientError, isForLater, reasonOf, retryAfterMsOf } from '../protocol/errors.ts';
+import { ClientError, shouldRetryLater, getReason, getRetryAfterMs } from '../protocol/errors.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import type { Reason } from '../protocol/reasons.ts';
-import { locked } from './account-keys.ts';
-import { type ChainParts, CommitChain, placeOf } from './commit-chain.ts';
-import { verifiedPeer } from './direct-peer.ts';
+import { lockedError } from './account-keys.ts';
+import { type ChainOptions, CommitChain, formatPosition } from './commit-chain.ts';
+import { getVerifiedPeer } from './direct-peer.ts';
 import type { Account, Group } from './group.ts';
-import type { OwnPart } from './group-commit.ts';
+import type { OwnCommitSecrets } from './group-commit.ts';
 import { type Bytes, randomBytes } from './suite.ts';
 
-export interface Sealer {
+export interface CommitSecret {
   readonly commit: Sequence;
   readonly secret: Bytes;
 }
 
-interface ClaimAnswer {
+interface ClaimResponse {
   readonly packages?: readonly { readonly userId: UserId; readonly package: string }[];
 }
 
 /** A commit waiting to be sent. */
-interface Change {
+interface PendingCommit {
   readonly group: Group;
-  readonly own?: OwnPart;
+  readonly own?: OwnCommitSecrets;
   readonly commit: Bytes;
   readonly welcome?: Bytes;
   readonly isAnew: boolean;
 }
 
 /** The target state of a commit. */
-interface Wanted {
+interface CommitTarget {
   /** Maps each member to the row that added them. */
   readonly people: ReadonlyMap<UserId, Sequence>;
   /** The latest commit. */
@@ -58,7 +58,7 @@ const PAUSE_MS_MAX = 5_000;
 const COMMIT_BYTES_MAX: number = 126 * 1024;
 const PAGE_SIZE = 200;
 /** The maximum number of users to request keys for in one call. */
-const ASKED_AT_ONCE = 200;
+const CLAIM_BATCH_SIZE = 200;
 const PAGES_MAX = 100;
 const ID_BYTES = 16;
 
@@ -71,26 +71,26 @@ const RACES: ReadonlySet<Reason> = new Set<Reason>([
 
 export class ConversationKeys {
   readonly chain: CommitChain;
-  readonly #parts: ChainParts;
+  readonly #options: ChainOptions;
   /** Key packages claimed for the commit currently being attempted. */
   readonly #claimed = new Map<UserId, Bytes>();
 
-  constructor(parts: ChainParts) {
-    this.#parts = parts;
-    this.chain = new CommitChain(parts);
+  constructor(options: ChainOptions) {
+    this.#options = options;
+    this.chain = new CommitChain(options);
   }
 
   /** Returns undefined if the conversation is not encrypted. `isRefused` means that the cached conversation is stale. */
-  async sealer(isRefused: boolean): Promise<Sealer | undefined> {
-    const { client, id } = this.#parts;
+  async getSecret(isRefused: boolean): Promise<CommitSecret | undefined> {
+    const { client, id } = this.#options;
     let held = isRefused ? undefined : client.conversation(id);
-    const sealer = await this.#tried(async () => {
+    const sealer = await this.#attempt(async () => {
       const isHeld = held !== undefined;
       const known = held ?? (await client.refresh(id));
       held = undefined;
-      const isPlain = known === undefined ? !(await this.#mayBegin()) : known.encryption !== 'mls';
+      const isPlain = known === undefined ? !(await this.#canBegin()) : known.encryption !== 'mls';
       if (isPlain) return 'plain';
-      const present = known && (await this.#present(known));
+      const present = known && (await this.#currentSecret(known));
       if (present !== undefined) return present;
       // The cached conversation may be stale, and a commit based on it would fail.
       return this.#commit(isHeld ? await client.refresh(id) : known);
@@ -101,9 +101,9 @@ export class ConversationKeys {
 
   /** A DM does not show a member list, so only its ID can prove who is able to read it. */
   #rejectForgedDirect(): void {
-    const { client, id } = this.#parts;
+    const { client, id } = this.#options;
     const known = client.conversation(id);
-    if (known?.kind !== 'group' && verifiedPeer(client, id, known?.peerUserId) === undefined)
+    if (known?.kind !== 'group' && getVerifiedPeer(client, id, known?.peerUserId) === undefined)
       throw new ClientError(
         'ENCRYPTION_MISMATCH',
         'the id of this direct conversation does not match its users, so others might read it',
@@ -112,18 +112,18 @@ export class ConversationKeys {
 
   /** Creates the first commit if there is none. Returns false if the conversation exists and is not encrypted. */
   async begin(): Promise<boolean> {
-    const { client, id } = this.#parts;
-    const sealer = await this.#tried(async () => {
+    const { client, id } = this.#options;
+    const sealer = await this.#attempt(async () => {
       const known = await client.refresh(id);
       if (known !== undefined && known.encryption !== 'mls') return 'plain';
-      return (known && (await this.#present(known))) ?? this.#commit(known);
+      return (known && (await this.#currentSecret(known))) ?? this.#commit(known);
     });
     return sealer !== undefined;
   }
 
   /** Asks the server to turn on encryption in an existing conversation. */
   async requestEncryption(): Promise<void> {
-    const { client, id } = this.#parts;
+    const { client, id } = this.#options;
     await client.call('Conversations.Update', {
       conversationId: id,
       conversation: { encryption: 'mls' },
@@ -133,8 +133,8 @@ export class ConversationKeys {
 
   /** Creates a new secret that is known only to the members' current devices. */
   async renew(): Promise<void> {
-    const { client, id } = this.#parts;
-    await this.#tried(async () => {
+    const { client, id } = this.#options;
+    await this.#attempt(async () => {
       const now = await client.refresh(id);
       const isMine = now?.encryption === 'mls' && (now.me?.role ?? '') !== '';
       return isMine ? this.#commit(now) : 'plain';
@@ -143,7 +143,7 @@ export class ConversationKeys {
 
   /** Whether other members are sending messages that this account cannot decrypt, in which case the group must be restarted. */
   async isLost(): Promise<boolean> {
-    const { client, id, account } = this.#parts;
+    const { client, id, account } = this.#options;
     const known = client.conversation(id);
     if (known?.encryption !== 'mls' || (known.me?.role ?? '') === '') return false;
     const { mlsEpoch = 0, mlsCommit = 0 } = known;
@@ -152,9 +152,9 @@ export class ConversationKeys {
     return (await this.chain.secret(mlsCommit)) === undefined;
   }
 
-  async #tried(what: () => Promise<Sealer | 'plain'>): Promise<Sealer | undefined> {
+  async #attempt(what: () => Promise<CommitSecret | 'plain'>): Promise<CommitSecret | undefined> {
     try {
-      return await this.#repeated(what);
+      return await this.#retry(what);
     } finally {
       // Discard unused key packages, because they could outlive the device that created them.
       this.#claimed.clear();
@@ -162,35 +162,36 @@ export class ConversationKeys {
   }
 
   /** Retries `what` after conflicts and transient failures until it succeeds. */
-  async #repeated(what: () => Promise<Sealer | 'plain'>): Promise<Sealer | undefined> {
-    const { host } = this.#parts.client;
+  async #retry(what: () => Promise<CommitSecret | 'plain'>): Promise<CommitSecret | undefined> {
+    const { host } = this.#options.client;
     for (let tries = 1; ; tries++) {
       try {
         const found = await what();
         return found === 'plain' ? undefined : found;
       } catch (error) {
-        const reason = reasonOf(error);
-        const mayPass = error instanceof ClientError && (RACES.has(reason) || isForLater(reason));
+        const reason = getReason(error);
+        const mayPass =
+          error instanceof ClientError && (RACES.has(reason) || shouldRetryLater(reason));
         if (!mayPass || tries === TRIES_MAX) throw error;
         const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** tries) * host.random();
         await new Promise<void>((resolve) => {
-          host.after(Math.max(retryAfterMsOf(error), pauseMs), resolve);
+          host.after(Math.max(getRetryAfterMs(error), pauseMs), resolve);
         });
       }
     }
   }
 
   /** Returns the secret of the latest commit, unless a new commit is needed. */
-  async #present(known: ConversationResource): Promise<Sealer | undefined> {
+  async #currentSecret(known: ConversationResource): Promise<CommitSecret | undefined> {
     const { mlsEpoch = 0, mlsCommit = 0, head = 0, lastMessage } = known;
-    const newest = await this.chain.newest();
+    const newest = await this.chain.getLatest();
     // If this device knows of a newer commit than the server reports, use it, because the members that it removed still
     // have the older secret.
     const isOld = newest !== undefined && newest.sequence > mlsEpoch;
     const commit = isOld ? newest.sequence : mlsCommit;
     if (commit === 0 || (!isOld && mlsCommit < mlsEpoch)) return undefined;
     const secret = await this.chain.secret(commit);
-    if (secret === undefined || !(await this.chain.leadsOn(commit))) return undefined;
+    if (secret === undefined || !(await this.chain.canContinue(commit))) return undefined;
     // The server may have rejected or withheld the commit that should have followed a key rotation.
     if (this.chain.isLeafStale) return undefined;
     // The server may have reported this DM as a group to another of the account's devices.
@@ -203,26 +204,26 @@ export class ConversationKeys {
     return this.#commit(known).catch(() => present);
   }
 
-  async #mayBegin(): Promise<boolean> {
-    const { client, account, id } = this.#parts;
-    const peer = client.peerOf(id);
-    if (client.isOffered() !== true || client.isOptional() || peer === undefined) return false;
-    await account.settle();
+  async #canBegin(): Promise<boolean> {
+    const { client, account, id } = this.#options;
+    const peer = client.getPeer(id);
+    if (client.isSupported() !== true || client.isOptional() || peer === undefined) return false;
+    await account.ensureChecked();
     if (account.account === undefined) return false;
     const both = [...new Set([client.me(), peer])];
-    const published = await account.published(both);
+    const published = await account.fetchPublished(both);
     return both.every((user) => published.get(user)?.ready === true);
   }
 
-  async #commit(known: ConversationResource | undefined): Promise<Sealer> {
-    const { client, groups, account, id } = this.#parts;
+  async #commit(known: ConversationResource | undefined): Promise<CommitSecret> {
+    const { client, groups, account, id } = this.#options;
     const { mlsEpoch = 0, mlsCommit = 0 } = known ?? {};
     const { keyNumber } = account;
-    const newest = (await this.chain.newest())?.sequence ?? 0;
-    const change = await this.#change({
-      people: await this.#people(known),
+    const newest = (await this.chain.getLatest())?.sequence ?? 0;
+    const change = await this.#buildCommit({
+      people: await this.#getMembers(known),
       commit: mlsCommit,
-      place: placeOf(id, mlsEpoch),
+      place: formatPosition(id, mlsEpoch),
     });
     const clientMessageId = newUuid(client.host);
     await this.chain.propose(clientMessageId, mlsEpoch, change);
@@ -235,14 +236,14 @@ export class ConversationKeys {
       ciphertext: toBase64(change.commit),
       ...(change.welcome === undefined ? {} : { welcome: toBase64(change.welcome) }),
     };
-    const to = known === undefined ? `direct:${client.peerOf(id)}` : id;
+    const to = known === undefined ? `direct:${client.getPeer(id)}` : id;
     const request = { to, clientMessageId, body: { sealed } };
     const { sequence, timeMs = 0 } = await client
       .call<Commit>('Messages.Send', request)
       .catch(async (error: unknown) => {
         // The server was restored from a backup taken before encryption was enabled. The retry succeeds if this user is
         // allowed to enable it.
-        if (known !== undefined && reasonOf(error) === 'ENCRYPTION_MISMATCH')
+        if (known !== undefined && getReason(error) === 'ENCRYPTION_MISMATCH')
           await this.requestEncryption().catch(() => undefined);
         throw error;
       });
@@ -256,50 +257,59 @@ export class ConversationKeys {
     // For a new conversation, the epoch that this commit belongs to is not known yet.
     if (known === undefined) await client.refresh(id).catch(() => undefined);
     await this.chain.accept({ sequence, timeMs }, { group: change.group, keyNumber });
-    return { commit: sequence, secret: await groups.secretOf(change.group) };
+    return { commit: sequence, secret: await groups.exportSecret(change.group) };
   }
 
   /** Builds the commit on top of the current group if the target state is reachable from it. Otherwise restarts the group. */
-  async #change(wanted: Wanted): Promise<Change> {
-    const { client, groups, account, id } = this.#parts;
+  async #buildCommit(wanted: CommitTarget): Promise<PendingCommit> {
+    const { client, groups, account, id } = this.#options;
     const own = account.account;
-    if (own === undefined) throw locked();
-    const next = await this.#next(own, wanted);
+    if (own === undefined) throw lockedError();
+    const next = await this.#extendGroup(own, wanted);
     if (next !== undefined) return next;
     const groupId = new TextEncoder().encode(`${id}/${toBase64(randomBytes(ID_BYTES))}`);
     const { people, place } = wanted;
-    const add = await this.#packages([...people.keys()].filter((user) => user !== client.me()));
-    const { welcome: commit, ...founded } = await usable(groups.found(own, groupId, add, place));
+    const add = await this.#claimPackages(
+      [...people.keys()].filter((user) => user !== client.me()),
+    );
+    const { welcome: commit, ...founded } = await mapKeyErrors(
+      groups.create(own, groupId, add, place),
+    );
     if (commit.length > COMMIT_BYTES_MAX)
       throw new ClientError('GROUP_FULL', 'too many members for an encrypted group');
     return { ...founded, commit, isAnew: true };
   }
 
   /** Returns undefined if the target state cannot be reached from the latest commit. */
-  async #next(own: Account, { people, commit, place }: Wanted): Promise<Change | undefined> {
-    const { groups } = this.#parts;
-    const before = commit === 0 ? undefined : await this.chain.groupAt(commit);
+  async #extendGroup(
+    own: Account,
+    { people, commit, place }: CommitTarget,
+  ): Promise<PendingCommit | undefined> {
+    const { groups } = this.#options;
+    const before = commit === 0 ? undefined : await this.chain.getGroup(commit);
     if (before === undefined) return undefined;
-    const present = groups.membersOf(before);
+    const present = groups.getMembers(before);
     // Re-add members who have left and rejoined since the commit, because a device that their account removed in the
     // meantime also knows the group state.
     const stays = (user: UserId): boolean =>
       present.has(user) && (people.get(user) ?? Infinity) <= commit;
     const ownKey = present.get(own.userId) ?? own.publicKey;
     if (!stays(own.userId) || toBase64(ownKey) !== toBase64(own.publicKey)) return undefined;
-    const add = await this.#packages([...people.keys()].filter((user) => !stays(user)));
+    const add = await this.#claimPackages([...people.keys()].filter((user) => !stays(user)));
     // An update path without recipients does not produce a secret.
     if ([...people.keys()].filter(stays).length + add.length < 2) return undefined;
     const remove = [...present.keys()].filter((user) => !stays(user));
-    const change = await usable(groups.change(before, { add, remove, place }));
+    const change = await mapKeyErrors(groups.change(before, { add, remove, place }));
     const size = change.commit.length + (change.welcome?.length ?? 0);
     return size <= COMMIT_BYTES_MAX ? { ...change, isAnew: false } : undefined;
   }
 
   /** Maps each member to the row at which they joined. */
-  async #people(known: ConversationResource | undefined): Promise<ReadonlyMap<UserId, Sequence>> {
-    const { client, id } = this.#parts;
-    const peer = verifiedPeer(client, id, known?.peerUserId);
+  async #getMembers(
+    known: ConversationResource | undefined,
+  ): Promise<ReadonlyMap<UserId, Sequence>> {
+    const { client, id } = this.#options;
+    const peer = getVerifiedPeer(client, id, known?.peerUserId);
     if (peer !== undefined) return new Map([client.me(), peer].map((user) => [user, 0]));
     const people = new Map<UserId, Sequence>();
     let pageToken = '';
@@ -322,32 +332,32 @@ export class ConversationKeys {
   }
 
   /** Returns one key package per user. The server issues only a few per minute, so they are cached until used. */
-  async #packages(users: readonly UserId[]): Promise<Bytes[]> {
-    const { client, groups } = this.#parts;
+  async #claimPackages(users: readonly UserId[]): Promise<Bytes[]> {
+    const { client, groups } = this.#options;
     const missing = users.filter((user) => !this.#claimed.has(user));
     // Request the smaller batch first, because the server allows any request that starts before its limit is reached.
     while (missing.length > 0) {
-      const userIds = missing.splice(0, missing.length % ASKED_AT_ONCE || ASKED_AT_ONCE);
-      const answer = await client.call<ClaimAnswer>('Keys.Claim', { userIds });
+      const userIds = missing.splice(0, missing.length % CLAIM_BATCH_SIZE || CLAIM_BATCH_SIZE);
+      const answer = await client.call<ClaimResponse>('Keys.Claim', { userIds });
       for (const { userId, package: taken } of answer.packages ?? [])
         this.#claimed.set(userId, fromBase64(taken));
     }
     return users.map((user) => {
       const taken = this.#claimed.get(user);
-      if (taken !== undefined && groups.isPackageOf(taken, user)) return taken;
+      if (taken !== undefined && groups.isOwnedBy(taken, user)) return taken;
       this.#claimed.delete(user);
-      throw noKeys();
+      throw noKeysError();
     });
   }
 }
 
-function noKeys(cause?: unknown): ClientError {
+function noKeysError(cause?: unknown): ClientError {
   return new ClientError('KEYS_EXHAUSTED', 'a member has no usable keys', { cause });
 }
 
 /** If the library rejects a change, the error is attributed to the keys of the users being added. */
-function usable<T>(change: Promise<T>): Promise<T> {
+function mapKeyErrors<T>(change: Promise<T>): Promise<T> {
   return change.catch((error: unknown) => {
-    throw noKeys(error);
+    throw noKeysError(error);
   });
 }

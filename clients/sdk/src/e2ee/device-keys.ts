@@ -3,10 +3,10 @@
  * encrypted to the receiving device's key, which is authenticated either by a code shown on that device or by the
  * account's signature.
  */
-import { fromBase64, joined, toBase64 } from '../media/bytes.ts';
+import { fromBase64, concatBytes, toBase64 } from '../media/bytes.ts';
 import type { UserId } from '../protocol/contract.ts';
 import type { Account } from './group.ts';
-import { type Bytes, ownBytes, type Suite } from './suite.ts';
+import { type Bytes, toUnshared, type Suite } from './suite.ts';
 import type { VaultKey } from './vault.ts';
 
 export interface Secrets {
@@ -31,18 +31,18 @@ export interface DeviceKey {
   readonly privateKey: string;
 }
 
-export interface DeviceName {
+export interface DeviceIdentity {
   readonly userId: UserId;
   readonly deviceId: string;
   /** The code that the device displays while it waits for approval. The code is not known to the server. */
   readonly code?: string;
 }
 
-type CodedName = DeviceName & { readonly code: string };
+type LinkIdentity = DeviceIdentity & { readonly code: string };
 
 const KEY_BYTES = 32;
 
-export async function newDeviceKey({ hpke }: Suite): Promise<DeviceKey> {
+export async function createDeviceKey({ hpke }: Suite): Promise<DeviceKey> {
   const { publicKey, privateKey } = await hpke.generateKeyPair();
   return {
     publicKey: toBase64(await hpke.exportPublicKey(publicKey)),
@@ -50,69 +50,73 @@ export async function newDeviceKey({ hpke }: Suite): Promise<DeviceKey> {
   };
 }
 
-export function accountOf(userId: UserId, secrets: Secrets): Account {
+export function toAccount(userId: UserId, secrets: Secrets): Account {
   const { publicKey, privateKey } = secrets;
   return { userId, publicKey: fromBase64(publicKey), privateKey: fromBase64(privateKey) };
 }
 
-export async function sealFor(
-  name: DeviceName,
+export async function encryptHandover(
+  name: DeviceIdentity,
   deviceKey: Bytes,
   secrets: Handover,
   { hpke }: Suite,
 ): Promise<Bytes> {
   const key = await hpke.importPublicKey(deviceKey);
-  const { enc, ct } = await hpke.seal(key, encoded(secrets), labelOf('keys', name));
-  return joined([enc, ct]);
+  const { enc, ct } = await hpke.seal(key, encodeJson(secrets), buildLabel('keys', name));
+  return concatBytes([enc, ct]);
 }
 
 /** Returns undefined if the data was encrypted for another key, or by a sender who did not have the code. */
-export async function openSealed(
-  name: DeviceName,
+export async function decryptHandover(
+  name: DeviceIdentity,
   { privateKey }: DeviceKey,
   sealed: Bytes,
   { hpke }: Suite,
 ): Promise<Handover | undefined> {
   const key = await hpke.importPrivateKey(fromBase64(privateKey));
   const kem = sealed.subarray(0, KEY_BYTES);
-  const open = hpke.open(key, kem, sealed.subarray(KEY_BYTES), labelOf('keys', name));
-  return open.then(decodedSecrets).catch(() => undefined);
+  const open = hpke.open(key, kem, sealed.subarray(KEY_BYTES), buildLabel('keys', name));
+  return open.then(decodeHandover).catch(() => undefined);
 }
 
 /**
  * Builds the entry of a device that is waiting for approval. Anyone who has its code can verify that the key in the
  * entry belongs to the device.
  */
-export async function shownDevice(
-  name: CodedName,
+export async function buildPendingEntry(
+  name: LinkIdentity,
   { publicKey }: DeviceKey,
   { hash }: Suite,
 ): Promise<Bytes> {
   const key = fromBase64(publicKey);
-  return joined([
+  return concatBytes([
     key,
-    ownBytes(await hash.mac(codeOf(name), joined([labelOf('link', name), key]))),
+    toUnshared(await hash.mac(encodeLinkCode(name), concatBytes([buildLabel('link', name), key]))),
   ]);
 }
 
-export function isShownDevice(name: CodedName, entry: Bytes, { hash }: Suite): Promise<boolean> {
-  const shown = joined([labelOf('link', name), deviceKeyIn(entry)]);
-  return hash.verifyMac(codeOf(name), entry.subarray(KEY_BYTES), shown);
+export function verifyPendingEntry(
+  name: LinkIdentity,
+  entry: Bytes,
+  { hash }: Suite,
+): Promise<boolean> {
+  const shown = concatBytes([buildLabel('link', name), readDeviceKey(entry)]);
+  return hash.verifyMac(encodeLinkCode(name), entry.subarray(KEY_BYTES), shown);
 }
 
 /** Builds a device's entry: its key and, once the device is approved, the account's signature. */
-export async function signedDevice(
-  name: DeviceName,
+export async function buildSignedEntry(
+  name: DeviceIdentity,
   { publicKey }: DeviceKey,
   { privateKey }: Account,
   { signature }: Suite,
 ): Promise<Bytes> {
   const key = fromBase64(publicKey);
-  const signed = await signature.sign(privateKey, joined([labelOf('device', name), key]));
-  return joined([key, signed]);
+  const signed = await signature.sign(privateKey, concatBytes([buildLabel('device', name), key]));
+  return concatBytes([key, signed]);
 }
 
-export function deviceKeyIn(entry: Bytes): Bytes {
+export function readDeviceKey(entry: Bytes): Bytes {
   return entry.slice(0, KEY_BYTES);
 }
 
@@ -120,34 +124,34 @@ export function deviceKeyIn(entry: Bytes): Bytes {
  * Whether the entry was written by a device that holds the account's keys. This prevents the server from adding its own
  * device.
  */
-export function isDeviceOf(
-  name: DeviceName,
+export function verifySignedEntry(
+  name: DeviceIdentity,
   entry: Bytes,
   { publicKey }: Account,
   { signature }: Suite,
 ): Promise<boolean> {
-  const signed = joined([labelOf('device', name), deviceKeyIn(entry)]);
+  const signed = concatBytes([buildLabel('device', name), readDeviceKey(entry)]);
   return signature.verify(publicKey, signed, entry.subarray(KEY_BYTES));
 }
 
-export function encoded(value: unknown): Bytes {
+export function encodeJson(value: unknown): Bytes {
   return new TextEncoder().encode(JSON.stringify(value));
 }
 
-export function decodedSecrets(open: Uint8Array): Handover {
-  return JSON.parse(new TextDecoder().decode(ownBytes(open))) as Handover;
+export function decodeHandover(open: Uint8Array): Handover {
+  return JSON.parse(new TextDecoder().decode(toUnshared(open))) as Handover;
 }
 
 /** Returns the union of both key lists, newest first. */
-export function joinedKeys(a: readonly VaultKey[], b: readonly VaultKey[]): VaultKey[] {
+export function mergeKeys(a: readonly VaultKey[], b: readonly VaultKey[]): VaultKey[] {
   const more = b.filter(({ key }) => a.every((each) => each.key !== key));
   return [...a, ...more].sort((x, y) => y.number - x.number || (x.key < y.key ? -1 : 1));
 }
 
-function labelOf(kind: string, { userId, deviceId, code = '' }: DeviceName): Bytes {
+function buildLabel(kind: string, { userId, deviceId, code = '' }: DeviceIdentity): Bytes {
   return new TextEncoder().encode(`parley ${kind} 1|${userId}|${deviceId}|${code}`);
 }
 
-function codeOf({ code }: CodedName): Bytes {
+function encodeLinkCode({ code }: LinkIdentity): Bytes {
   return new TextEncoder().encode(code);
 }

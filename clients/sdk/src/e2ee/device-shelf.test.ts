@@ -2,7 +2,7 @@ import 'fake-indexeddb/auto';
 /** Tests the on-device storage for encryption state on platforms with IndexedDB. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { DeviceShelf } from './device-shelf.ts';
+import { DeviceStore } from './device-shelf.ts';
 
 function deviceOf(user: string) {
   const kept = new Map<string, { key: readonly (string | number)[]; value: unknown }>();
@@ -22,12 +22,12 @@ function deviceOf(user: string) {
 describe('encryption state on a device', () => {
   it('is encrypted in the database, readable after a restart, and appears empty elsewhere', async () => {
     const device = deviceOf('usr_shelf1');
-    await new DeviceShelf(device).write([['ring', 'cnv_talk'], { secret: 'plain to see' }]);
+    await new DeviceStore(device).write([['ring', 'cnv_talk'], { secret: 'plain to see' }]);
     assert.doesNotMatch(JSON.stringify([...device.kept.values()]), /plain/);
-    const again = new DeviceShelf(device);
+    const again = new DeviceStore(device);
     assert.deepEqual(await again.read('ring', 'cnv_talk'), { secret: 'plain to see' });
     assert.deepEqual([...(await again.all('ring')).keys()], ['cnv_talk']);
-    const copy = new DeviceShelf({ ...device, me: () => 'usr_shelf2' });
+    const copy = new DeviceStore({ ...device, me: () => 'usr_shelf2' });
     assert.equal(await copy.read('ring', 'cnv_talk'), undefined);
     assert.equal((await copy.all('ring')).size, 0);
   });

@@ -3,22 +3,22 @@
  * stored in a separate database. Otherwise it is stored unencrypted.
  */
 import { openDB } from 'idb';
-import { fromBase64, joined, toBase64 } from '../media/bytes.ts';
+import { fromBase64, concatBytes, toBase64 } from '../media/bytes.ts';
 import type { E2eeClient } from './e2ee-interface.ts';
 import { type Bytes, randomBytes } from './suite.ts';
 
-export type ShelfKey = readonly [kind: string, ...of: string[]];
+export type DeviceStoreKey = readonly [kind: string, ...of: string[]];
 
 const TABLE = 'keys';
 const KEY = 'device';
 const NONCE_BYTES = 12;
 const ALGORITHM = 'AES-GCM';
 
-interface Sealed {
+interface EncryptedValue {
   readonly sealed: string;
 }
 
-export class DeviceShelf {
+export class DeviceStore {
   readonly #client: Pick<E2eeClient, 'me' | 'read' | 'write'>;
   #key: Promise<CryptoKey | undefined> | undefined;
 
@@ -27,47 +27,47 @@ export class DeviceShelf {
   }
 
   /** Returns undefined if the value does not exist or the platform has lost the key that encrypted it. */
-  async read<T>(...key: ShelfKey): Promise<T | undefined> {
-    const name = nameOf(key);
+  async read<T>(...key: DeviceStoreKey): Promise<T | undefined> {
+    const name = formatKey(key);
     const found = await this.#client.read(['e2ee', ...key]);
-    const kept = found.find((each) => nameOf(each.key.slice(1)) === name)?.value;
-    return kept === undefined ? undefined : ((await this.#opened(name, kept)) as T | undefined);
+    const kept = found.find((each) => formatKey(each.key.slice(1)) === name)?.value;
+    return kept === undefined ? undefined : ((await this.#decrypt(name, kept)) as T | undefined);
   }
 
   /** Returns all stored values of a kind, keyed by the rest of their key. */
   async all<T>(kind: string): Promise<Map<string, T>> {
     const found = await this.#client.read(['e2ee', kind]);
     const opened = found.map(async ({ key, value }): Promise<[string, unknown]> => {
-      return [String(key[2]), await this.#opened(nameOf(key.slice(1)), value)];
+      return [String(key[2]), await this.#decrypt(formatKey(key.slice(1)), value)];
     });
     const all = await Promise.all(opened);
     return new Map(all.filter(([, value]) => value !== undefined) as [string, T][]);
   }
 
   /** Writes all entries in one transaction. An undefined value deletes the entry. */
-  async write(...entries: (readonly [key: ShelfKey, value: unknown])[]): Promise<void> {
+  async write(...entries: (readonly [key: DeviceStoreKey, value: unknown])[]): Promise<void> {
     const puts = entries.map(async ([key, value]) => ({
       table: 'meta' as const,
       key: ['e2ee', ...key],
-      ...(value === undefined ? {} : { value: await this.#sealed(nameOf(key), value) }),
+      ...(value === undefined ? {} : { value: await this.#encrypt(formatKey(key), value) }),
     }));
     await this.#client.write(await Promise.all(puts));
   }
 
-  async #sealed(name: string, value: unknown): Promise<unknown> {
-    const key = await this.#ownKey();
+  async #encrypt(name: string, value: unknown): Promise<unknown> {
+    const key = await this.#getKey();
     if (key === undefined) return value;
     const iv = randomBytes(NONCE_BYTES);
     const additionalData = new TextEncoder().encode(name);
     const open = new TextEncoder().encode(JSON.stringify(value));
     const sealed = await crypto.subtle.encrypt({ name: ALGORITHM, iv, additionalData }, key, open);
-    return { sealed: toBase64(joined([iv, new Uint8Array(sealed)])) } satisfies Sealed;
+    return { sealed: toBase64(concatBytes([iv, new Uint8Array(sealed)])) } satisfies EncryptedValue;
   }
 
-  async #opened(name: string, kept: unknown): Promise<unknown> {
-    const key = await this.#ownKey();
+  async #decrypt(name: string, kept: unknown): Promise<unknown> {
+    const key = await this.#getKey();
     if (key === undefined) return kept;
-    const bytes: Bytes = fromBase64((kept as Sealed).sealed);
+    const bytes: Bytes = fromBase64((kept as EncryptedValue).sealed);
     const iv = bytes.subarray(0, NONCE_BYTES);
     const additionalData = new TextEncoder().encode(name);
     const open = crypto.subtle
@@ -76,13 +76,13 @@ export class DeviceShelf {
     return open.catch(() => undefined);
   }
 
-  #ownKey(): Promise<CryptoKey | undefined> {
-    this.#key ??= keyOf(`parley-e2ee-${this.#client.me()}`);
+  #getKey(): Promise<CryptoKey | undefined> {
+    this.#key ??= loadKey(`parley-e2ee-${this.#client.me()}`);
     return this.#key;
   }
 }
 
-async function keyOf(database: string): Promise<CryptoKey | undefined> {
+async function loadKey(database: string): Promise<CryptoKey | undefined> {
   if ((globalThis as { indexedDB?: unknown }).indexedDB === undefined) return undefined;
   const opened = await openDB(database, 1, {
     upgrade: (fresh) => void fresh.createObjectStore(TABLE),
@@ -100,6 +100,6 @@ async function keyOf(database: string): Promise<CryptoKey | undefined> {
   return held ?? made;
 }
 
-function nameOf(key: readonly (string | number)[]): string {
+function formatKey(key: readonly (string | number)[]): string {
   return key.join('/');
 }

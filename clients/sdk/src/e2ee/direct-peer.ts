@@ -4,12 +4,12 @@ import { directConversationId, isId } from '../protocol/ids.ts';
 import type { E2eeClient } from './e2ee-interface.ts';
 
 /** Returns undefined unless the conversation's ID is derived from this user and the claimed peer. */
-export function verifiedPeer(
-  client: Pick<E2eeClient, 'me' | 'peerOf'>,
+export function getVerifiedPeer(
+  client: Pick<E2eeClient, 'me' | 'getPeer'>,
   id: ConversationId,
   claimed?: UserId,
 ): UserId | undefined {
-  return [client.peerOf(id), claimed].find(
+  return [client.getPeer(id), claimed].find(
     (peer) =>
       peer !== undefined && isId('usr', peer) && directConversationId(client.me(), peer) === id,
   );

@@ -14,7 +14,7 @@ import type {
 } from '../protocol/contract.ts';
 import type { ContentPort } from '../protocol/content-port.ts';
 import type { StorePut, OwnTable } from '../storage/store-port.ts';
-import type { SealedContext, SealedConversations } from '../sealed/sealed-interface.ts';
+import type { EncryptionContext, EncryptedConversations } from '../sealed/sealed-interface.ts';
 import type { Store } from '../store.ts';
 
 export type EncryptionPhase =
@@ -107,12 +107,12 @@ export interface Readers {
 /** The interface that the client requires from the encryption layer. */
 export interface E2eePort {
   /** Called each time the client starts. */
-  connect(client: E2eeClient): SealingPort;
+  connect(client: E2eeClient): EncryptionPort;
   /**
-   * `sealedConversations` from sealed/sealed-conversations.ts, the client's own logic for encrypted conversations. It
+   * `createEncryptedConversations` from sealed/sealed-conversations.ts, the client's own logic for encrypted conversations. It
    * is supplied here so that applications without encryption do not load it.
    */
-  conversations(port: E2eePort, context: SealedContext): SealedConversations;
+  conversations(port: E2eePort, context: EncryptionContext): EncryptedConversations;
 }
 
 /** A row with end-to-end encrypted content. */
@@ -124,22 +124,22 @@ export interface SealedRow {
   readonly sealed: NonNullable<Body['sealed']>;
 }
 
-export interface SealingPort extends ContentPort {
+export interface EncryptionPort extends ContentPort {
   /**
-   * Decrypts these rows. An element is undefined if its key is not available yet (`client.keysCame` signals when it
+   * Decrypts these rows. An element is undefined if its key is not available yet (`client.onKeysReady` signals when it
    * is). For a commit, the element is the notice to show to users, or `{}`.
    */
   open(id: ConversationId, rows: readonly SealedRow[]): Promise<readonly (Body | undefined)[]>;
   /** Whether this device's own records show that the conversation was ever encrypted. */
-  wasSealed(id: ConversationId): boolean;
+  wasEncrypted(id: ConversationId): boolean;
   /** Records permanently, for all devices of the account, that the conversation is encrypted. */
   markEncrypted(id: ConversationId): void;
-  /** Like `wasSealed`, but also checks the vault for records written by other devices. */
+  /** Like `wasEncrypted`, but also checks the vault for records written by other devices. */
   isEncrypted(id: ConversationId): Promise<boolean>;
   /** Returns undefined if this device has not seen any commits in the conversation. */
-  readers(id: ConversationId): Promise<Readers | undefined>;
+  getReaders(id: ConversationId): Promise<Readers | undefined>;
   /** Called when the client is connected. */
-  online(): void;
+  onOnline(): void;
   stop(): Promise<void>;
 }
 
@@ -151,7 +151,7 @@ export interface E2eeClient {
   deviceId(): string;
   isReady(): boolean;
   /** Whether the server supports encryption, or undefined if not known yet. */
-  isOffered(): boolean | undefined;
+  isSupported(): boolean | undefined;
   /** Whether encryption is opt-in per conversation. */
   isOptional(): boolean;
   /** Waits for a connection if the client is disconnected. */
@@ -161,13 +161,13 @@ export interface E2eeClient {
   /** Fetches the current conversation from the server and caches it. */
   refresh(id: ConversationId): Promise<ConversationResource | undefined>;
   /** Also works for a direct conversation that has no messages yet. */
-  peerOf(id: ConversationId): UserId | undefined;
+  getPeer(id: ConversationId): UserId | undefined;
   /** Returns one row from the device or the server, with its content still encrypted. */
   row(id: ConversationId, sequence: Sequence): Promise<Message | undefined>;
   /** Signals that the conversation's rows that were waiting for keys can now be decrypted. */
-  keysCame(id: ConversationId): void;
+  onKeysReady(id: ConversationId): void;
   /** Signals that the conversation was found to be encrypted, or that its readers may have changed. */
-  encryptionChanged(id: ConversationId): void;
+  onEncryptionChange(id: ConversationId): void;
   /** Reads the encryption layer's data from device storage, under keys that start with `e2ee`. */
   read(
     key: readonly (string | number)[],

@@ -3,13 +3,13 @@
  * conversation to plaintext. It is stored on the device and shared with the account's other devices through the vault.
  */
 import type { ConversationId } from '../protocol/contract.ts';
-import { isRefusedForGood, reasonOf } from '../protocol/errors.ts';
+import { isPermanentError, getReason } from '../protocol/errors.ts';
 import { isId } from '../protocol/ids.ts';
-import { DeviceShelf } from './device-shelf.ts';
+import { DeviceStore } from './device-shelf.ts';
 import type { E2eeClient } from './e2ee-interface.ts';
-import type { RingForm } from './key-ring.ts';
+import type { SerializedRing } from './key-ring.ts';
 import type { Bytes } from './suite.ts';
-import { Turn } from './turn.ts';
+import { SerialQueue } from './turn.ts';
 import { Vault, type VaultEntry } from './vault.ts';
 
 interface EncryptedSetDependencies {
@@ -17,7 +17,7 @@ interface EncryptedSetDependencies {
   /** Decrypts a vault entry. Returns undefined if this device lacks the key. */
   decrypt(entry: VaultEntry): Promise<Bytes | undefined>;
   /** Called when an id could not be written to the vault. */
-  shareFailed(): void;
+  onShareError(): void;
 }
 
 /** The entry is not encrypted, because the server knows these IDs anyway and devices without keys also need them. */
@@ -36,9 +36,9 @@ export class EncryptedSet {
   readonly #ids = new Set<ConversationId>();
   /** For each conversation, the last time that a vault check did not find it. */
   readonly #checkedAtMs = new Map<ConversationId, number>();
-  readonly #checks = new Turn();
-  readonly #shares = new Turn();
-  #shelf: DeviceShelf | undefined;
+  readonly #checks = new SerialQueue();
+  readonly #shares = new SerialQueue();
+  #store: DeviceStore | undefined;
   #isShareQueued = false;
 
   constructor(dependencies: EncryptedSetDependencies) {
@@ -52,7 +52,7 @@ export class EncryptedSet {
   }
 
   async load(): Promise<void> {
-    for (const id of (await this.#openShelf().all(KIND)).keys()) this.#ids.add(id);
+    for (const id of (await this.#openStore().all(KIND)).keys()) this.#ids.add(id);
   }
 
   has(id: ConversationId): boolean {
@@ -62,7 +62,7 @@ export class EncryptedSet {
   /** Takes effect immediately. The device and the vault are updated in the background. */
   add(id: ConversationId): void {
     if (!this.#remember(id) || this.#isShareQueued) return;
-    this.share().catch(() => this.#dependencies.shareFailed());
+    this.share().catch(() => this.#dependencies.onShareError());
   }
 
   /** Whether a recent vault check did not find the conversation. */
@@ -84,7 +84,7 @@ export class EncryptedSet {
         if (await this.#hasSecrets(found.get(`c/${id}`))) this.add(id);
       } catch (error) {
         // Guests do not have a vault, and an outage should not interrupt a conversation that has already been checked.
-        if (!isRefusedForGood(error) && !this.#checkedAtMs.has(id)) throw error;
+        if (!isPermanentError(error) && !this.#checkedAtMs.has(id)) throw error;
       }
       if (this.#checkedAtMs.size >= CHECKED_MAX) this.#checkedAtMs.clear();
       this.#checkedAtMs.set(id, this.#dependencies.client().host.monotonicMs());
@@ -107,7 +107,7 @@ export class EncryptedSet {
           await this.#vault.put(ENTRY, bytes, entry?.version ?? 0);
           return;
         } catch (error) {
-          if (reasonOf(error) !== 'VERSION_CONFLICT' || tries === TRIES_MAX) throw error;
+          if (getReason(error) !== 'VERSION_CONFLICT' || tries === TRIES_MAX) throw error;
         }
       }
     });
@@ -124,22 +124,22 @@ export class EncryptedSet {
   async #hasSecrets(entry: VaultEntry | undefined): Promise<boolean> {
     const bytes = entry && (await this.#dependencies.decrypt(entry));
     if (bytes === undefined) return false;
-    return (JSON.parse(new TextDecoder().decode(bytes)) as RingForm).secrets.length > 0;
+    return (JSON.parse(new TextDecoder().decode(bytes)) as SerializedRing).secrets.length > 0;
   }
 
   #remember(id: ConversationId): boolean {
     if (this.#ids.has(id)) return false;
     this.#ids.add(id);
     // If this write fails, the vault and the cached conversation still record that the conversation is encrypted.
-    this.#openShelf()
+    this.#openStore()
       .write([[KIND, id], true])
       .catch(() => undefined);
-    this.#dependencies.client().encryptionChanged(id);
+    this.#dependencies.client().onEncryptionChange(id);
     return true;
   }
 
-  #openShelf(): DeviceShelf {
-    this.#shelf ??= new DeviceShelf(this.#dependencies.client());
-    return this.#shelf;
+  #openStore(): DeviceStore {
+    this.#store ??= new DeviceStore(this.#dependencies.client());
+    return this.#store;
   }
 }

@@ -1,49 +1,55 @@
 /** Tests encryption from the user's perspective: two users, their devices, and a server that enforces the log's rules. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { NOTES, TALK, textsOf, Two } from '../../test/two.ts';
+import { NOTES, DM, readTexts, E2eeFixture } from '../../test/two.ts';
 import { ANA, BO, CY } from '../../test/world.ts';
 import { ClientError } from '../protocol/errors.ts';
 
 describe('end-to-end encryption', () => {
   it('encrypts a direct conversation if all devices of both users support it, and otherwise sends plaintext', async () => {
-    const world = new Two();
-    const ana = await world.ready(ANA, 'a1');
-    await ana.write(TALK, 'Bo has no keys');
-    assert.deepEqual(world.kinds(), [undefined]);
-    const other = new Two();
-    const [ana2, bo] = [await other.ready(ANA, 'a1'), await other.ready(BO, 'b1')];
-    await ana2.write(TALK, 'Hello');
-    assert.deepEqual(other.kinds(), ['commit', 'app']);
+    const world = new E2eeFixture();
+    const ana = await world.startReadyDevice(ANA, 'a1');
+    await ana.write(DM, 'Bo has no keys');
+    assert.deepEqual(world.getKinds(), [undefined]);
+    const other = new E2eeFixture();
+    const [ana2, bo] = [
+      await other.startReadyDevice(ANA, 'a1'),
+      await other.startReadyDevice(BO, 'b1'),
+    ];
+    await ana2.write(DM, 'Hello');
+    assert.deepEqual(other.getKinds(), ['commit', 'app']);
     assert.deepEqual(
-      [...(await bo.read(TALK)).values()],
+      [...(await bo.read(DM)).values()],
       [{ secured: { began: true } }, { message: { text: { body: 'Hello' } } }],
     );
   });
 
   it('never falls back to plaintext, regardless of what the server reports', async () => {
-    const world = new Two();
-    const [ana] = [await world.ready(ANA, 'a1'), await world.ready(BO, 'b1')];
-    await ana.write(TALK, 'Hello');
-    const log = world.server.logs.get(TALK);
+    const world = new E2eeFixture();
+    const [ana] = [await world.startReadyDevice(ANA, 'a1'), await world.startReadyDevice(BO, 'b1')];
+    await ana.write(DM, 'Hello');
+    const log = world.server.logs.get(DM);
     assert.ok(log !== undefined);
     log.encryption = 'none';
-    await ana.read(TALK);
-    await assert.rejects(ana.write(TALK, 'a secret'), { reason: 'ENCRYPTION_MISMATCH' });
+    await ana.read(DM);
+    await assert.rejects(ana.write(DM, 'a secret'), { reason: 'ENCRYPTION_MISMATCH' });
     ana.restart();
-    await assert.rejects(ana.write(TALK, 'a secret'), { reason: 'ENCRYPTION_MISMATCH' });
-    assert.deepEqual(world.kinds(), ['commit', 'app']);
+    await assert.rejects(ana.write(DM, 'a secret'), { reason: 'ENCRYPTION_MISMATCH' });
+    assert.deepEqual(world.getKinds(), ['commit', 'app']);
   });
 
   it('lets a new device read everything once another device approves its code, and rejects a wrong code', async () => {
-    const world = new Two();
-    const [ana, bo] = [await world.ready(ANA, 'a1'), await world.ready(BO, 'b1')];
-    await ana.write(TALK, 'Hello');
-    await bo.write(TALK, 'Hi');
-    const phone = await world.device(ANA, 'a2');
+    const world = new E2eeFixture();
+    const [ana, bo] = [
+      await world.startReadyDevice(ANA, 'a1'),
+      await world.startReadyDevice(BO, 'b1'),
+    ];
+    await ana.write(DM, 'Hello');
+    await bo.write(DM, 'Hi');
+    const phone = await world.startDevice(ANA, 'a2');
     await phone.until(() => phone.e2ee.state.get().phase === 'locked');
-    assert.deepEqual(await textsOf(phone), [undefined, undefined, undefined], 'with the commit');
-    const waiting = phone.write(TALK, 'written before');
+    assert.deepEqual(await readTexts(phone), [undefined, undefined, undefined], 'with the commit');
+    const waiting = phone.write(DM, 'written before');
     const { code, linked } = await phone.e2ee.link();
     await assert.rejects(ana.e2ee.approve('0000-0000-0000-0000'), { reason: 'BAD_FIELD' });
     await assert.rejects(bo.e2ee.approve(code), { reason: 'BAD_FIELD' });
@@ -51,41 +57,42 @@ describe('end-to-end encryption', () => {
     await linked;
     await waiting;
     for (const device of [phone, ana, bo])
-      assert.deepEqual(await textsOf(device), ['Hello', 'Hi', 'written before']);
+      assert.deepEqual(await readTexts(device), ['Hello', 'Hi', 'written before']);
   });
 
   it('restores everything with the recovery code until the keys are rotated', async () => {
-    const world = new Two();
-    const [ana] = [await world.ready(ANA, 'a1'), await world.ready(BO, 'b1')];
-    await ana.write(TALK, 'Hello');
+    const world = new E2eeFixture();
+    const [ana] = [await world.startReadyDevice(ANA, 'a1'), await world.startReadyDevice(BO, 'b1')];
+    await ana.write(DM, 'Hello');
     const code = await ana.e2ee.newRecoveryCode();
     assert.equal(ana.e2ee.state.get().hasRecovery, true);
-    const phone = await world.device(ANA, 'a2');
+    const phone = await world.startDevice(ANA, 'a2');
     await assert.rejects(phone.e2ee.recover('0000'), { reason: 'BAD_FIELD' });
     await phone.e2ee.recover(code);
-    assert.deepEqual(await textsOf(phone), ['Hello']);
+    assert.deepEqual(await readTexts(phone), ['Hello']);
     await phone.e2ee.changeKeys();
     assert.equal(phone.e2ee.state.get().hasRecovery, false);
-    const late = await world.device(ANA, 'a3');
+    const late = await world.startDevice(ANA, 'a3');
     await assert.rejects(late.e2ee.recover(code), { reason: 'BAD_FIELD' });
   });
 
   it('continues with new keys after a reset, and notifies other users so that they verify again', async () => {
-    const world = new Two();
-    const [ana, bo] = [await world.ready(ANA, 'a1'), await world.ready(BO, 'b1')];
-    await ana.write(TALK, 'before');
-    await bo.read(TALK);
+    const world = new E2eeFixture();
+    const [ana, bo] = [
+      await world.startReadyDevice(ANA, 'a1'),
+      await world.startReadyDevice(BO, 'b1'),
+    ];
+    await ana.write(DM, 'before');
+    await bo.read(DM);
     await bo.e2ee.setVerified(ANA, true);
     const first = await bo.e2ee.safetyNumber(ANA);
     assert.deepEqual(first, { ...(await ana.e2ee.safetyNumber(BO)), isVerified: true });
     world.server.removeDevice(ANA, 'a1');
-    const phone = await world.device(ANA, 'a2');
+    const phone = await world.startDevice(ANA, 'a2');
     await phone.e2ee.beginAnew();
-    await bo.write(TALK, 'after');
-    assert.deepEqual(await textsOf(phone), [undefined, 'after']);
-    const told = [...(await bo.read(TALK)).values()].flatMap(
-      (body) => body?.secured?.changed ?? [],
-    );
+    await bo.write(DM, 'after');
+    assert.deepEqual(await readTexts(phone), [undefined, 'after']);
+    const told = [...(await bo.read(DM)).values()].flatMap((body) => body?.secured?.changed ?? []);
     assert.deepEqual(told, [ANA]);
     const second = await bo.e2ee.safetyNumber(ANA);
     assert.equal(second?.isVerified, false);
@@ -93,10 +100,10 @@ describe('end-to-end encryption', () => {
   });
 
   it('requires approval before a device changes or shares keys if its account was reset elsewhere', async () => {
-    const world = new Two();
-    const ana = await world.ready(ANA, 'a1');
-    const phone = await world.letIn(ANA, 'a2', ana);
-    const tablet = await world.letIn(ANA, 'a3', phone);
+    const world = new E2eeFixture();
+    const ana = await world.startReadyDevice(ANA, 'a1');
+    const phone = await world.linkDevice(ANA, 'a2', ana);
+    const tablet = await world.linkDevice(ANA, 'a3', phone);
     await phone.e2ee.beginAnew();
     const code = await phone.e2ee.newRecoveryCode();
     const kept = structuredClone(world.server.vaults.get(ANA)?.get('packages'));
@@ -111,9 +118,9 @@ describe('end-to-end encryption', () => {
   });
 
   it('defers a key change in a blocked conversation until the block is lifted', async () => {
-    const world = new Two();
-    const [ana] = [await world.ready(ANA, 'a1'), await world.ready(BO, 'b1')];
-    await ana.write(TALK, 'Hello');
+    const world = new E2eeFixture();
+    const [ana] = [await world.startReadyDevice(ANA, 'a1'), await world.startReadyDevice(BO, 'b1')];
+    await ana.write(DM, 'Hello');
     const call = world.server.call.bind(world.server);
     world.server.call = (user, device, method, request) => {
       if (method === 'Messages.Send')
@@ -121,78 +128,84 @@ describe('end-to-end encryption', () => {
       return call(user, device, method, request);
     };
     await ana.e2ee.changeKeys();
-    assert.deepEqual(world.kinds(), ['commit', 'app']);
+    assert.deepEqual(world.getKinds(), ['commit', 'app']);
     world.server.call = call;
-    ana.port.online();
-    await ana.until(() => world.kinds().length === 3);
+    ana.port.onOnline();
+    await ana.until(() => world.getKinds().length === 3);
   });
 
   it('rotates keys in other conversations even if one group has a member without keys', async () => {
-    const world = new Two();
-    const [ana] = [await world.ready(ANA, 'a1'), await world.ready(BO, 'b1')];
+    const world = new E2eeFixture();
+    const [ana] = [await world.startReadyDevice(ANA, 'a1'), await world.startReadyDevice(BO, 'b1')];
     world.server.createGroup(1, [ANA, CY]);
-    await ana.write(TALK, 'Hello');
+    await ana.write(DM, 'Hello');
     await assert.rejects(ana.e2ee.changeKeys(), { reason: 'KEYS_EXHAUSTED' });
-    assert.deepEqual(world.kinds(), ['commit', 'app', 'commit']);
+    assert.deepEqual(world.getKinds(), ['commit', 'app', 'commit']);
   });
 
   it('renews a secret after a week of use, even if the sender is the only member', async () => {
-    const world = new Two();
-    const ana = await world.ready(ANA, 'a1');
+    const world = new E2eeFixture();
+    const ana = await world.startReadyDevice(ANA, 'a1');
     // The server's clock advances by an hour with each row.
     for (let hour = 0; hour < 200; hour++) await ana.write(NOTES, `${hour}`);
-    assert.equal(world.kinds(NOTES).filter((kind) => kind === 'commit').length, 2);
-    assert.equal((await textsOf(ana, NOTES)).filter((text) => text !== undefined).length, 200);
+    assert.equal(world.getKinds(NOTES).filter((kind) => kind === 'commit').length, 2);
+    assert.equal((await readTexts(ana, NOTES)).filter((text) => text !== undefined).length, 200);
   });
 
   it('continues after the server is restored from a backup and resends the missing messages', async () => {
-    const world = new Two();
-    const [ana, bo] = [await world.ready(ANA, 'a1'), await world.ready(BO, 'b1')];
-    await ana.write(TALK, 'before');
-    await bo.read(TALK);
+    const world = new E2eeFixture();
+    const [ana, bo] = [
+      await world.startReadyDevice(ANA, 'a1'),
+      await world.startReadyDevice(BO, 'b1'),
+    ];
+    await ana.write(DM, 'before');
+    await bo.read(DM);
     const restore = world.server.backup();
     await bo.e2ee.changeKeys();
-    await ana.write(TALK, 'lost');
+    await ana.write(DM, 'lost');
     await ana.e2ee.changeKeys();
-    await bo.read(TALK);
+    await bo.read(DM);
     restore();
     for (const [device, text] of [
       [ana, 'lost'],
       [bo, 'after'],
       [ana, 'and more'],
     ] as const)
-      await device.write(TALK, text);
+      await device.write(DM, text);
     bo.restart();
     for (const device of [ana, bo])
-      assert.deepEqual(await textsOf(device), ['before', 'lost', 'after', 'and more']);
+      assert.deepEqual(await readTexts(device), ['before', 'lost', 'after', 'and more']);
   });
 
   it('does not let a device that lacks the server’s lost data continue from a state that others cannot follow', async () => {
-    const world = new Two();
-    const [ana, bo] = [await world.ready(ANA, 'a1'), await world.ready(BO, 'b1')];
-    await ana.write(TALK, 'before');
+    const world = new E2eeFixture();
+    const [ana, bo] = [
+      await world.startReadyDevice(ANA, 'a1'),
+      await world.startReadyDevice(BO, 'b1'),
+    ];
+    await ana.write(DM, 'before');
     const restore = world.server.backup();
-    await bo.read(TALK);
+    await bo.read(DM);
     await bo.e2ee.changeKeys();
     restore();
     await ana.e2ee.changeKeys();
-    await ana.write(TALK, 'after');
-    assert.deepEqual(await textsOf(bo), ['before', 'after']);
+    await ana.write(DM, 'after');
+    assert.deepEqual(await readTexts(bo), ['before', 'after']);
   });
 
   it('lets a device approve another even if it has not yet learned of a key change', async () => {
-    const world = new Two();
-    const ana = await world.ready(ANA, 'a1');
-    const tablet = await world.letIn(ANA, 'a2', ana);
+    const world = new E2eeFixture();
+    const ana = await world.startReadyDevice(ANA, 'a1');
+    const tablet = await world.linkDevice(ANA, 'a2', ana);
     await ana.e2ee.changeKeys();
-    const phone = await world.letIn(ANA, 'a3', tablet);
+    const phone = await world.linkDevice(ANA, 'a3', tablet);
     assert.ok(phone.isReady);
   });
 
   it('approves a device by its code even if the response was lost', async () => {
-    const world = new Two();
-    const ana = await world.ready(ANA, 'a1');
-    const phone = await world.device(ANA, 'a2');
+    const world = new E2eeFixture();
+    const ana = await world.startReadyDevice(ANA, 'a1');
+    const phone = await world.startDevice(ANA, 'a2');
     const { code, linked } = await phone.e2ee.link();
     const call = world.server.call.bind(world.server);
     world.server.call = (user, device, method, request) => {
@@ -206,22 +219,25 @@ describe('end-to-end encryption', () => {
   });
 
   it('lets a device that was offline for 90 days read everything sent in the meantime', async () => {
-    const world = new Two();
-    const [ana, bo] = [await world.ready(ANA, 'a1'), await world.ready(BO, 'b1')];
-    const phone = await world.letIn(ANA, 'a2', ana);
-    await bo.write(TALK, '0');
-    await phone.read(TALK);
+    const world = new E2eeFixture();
+    const [ana, bo] = [
+      await world.startReadyDevice(ANA, 'a1'),
+      await world.startReadyDevice(BO, 'b1'),
+    ];
+    const phone = await world.linkDevice(ANA, 'a2', ana);
+    await bo.write(DM, '0');
+    await phone.read(DM);
     await phone.port.stop();
     const weeks = Array.from({ length: 13 }, (_, week) => `${week + 1}`);
     for (const week of weeks) {
       world.server.nowMs += 7 * 86_400_000;
-      await bo.write(TALK, week);
+      await bo.write(DM, week);
       if (week === '5') await ana.e2ee.changeKeys();
       if (week === '9') await bo.e2ee.changeKeys();
     }
-    phone.port.online();
-    assert.deepEqual(await textsOf(phone), ['0', ...weeks]);
-    await phone.write(TALK, 'back');
-    assert.deepEqual((await textsOf(bo)).at(-1), 'back');
+    phone.port.onOnline();
+    assert.deepEqual(await readTexts(phone), ['0', ...weeks]);
+    await phone.write(DM, 'back');
+    assert.deepEqual((await readTexts(bo)).at(-1), 'back');
   });
 });

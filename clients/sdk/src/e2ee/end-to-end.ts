@@ -1,15 +1,15 @@
 /** End-to-end encryption for a client: `createClient({ e2ee: endToEnd() })`. Only applications that use it load this module. */
 import { toBase64 } from '../media/bytes.ts';
-import type { Sealing } from '../protocol/content-port.ts';
+import type { EncryptOptions } from '../protocol/content-port.ts';
 import type { Body, ConversationId, DeviceId, UserId } from '../protocol/contract.ts';
-import { ClientError, isRefusedForGood, reasonOf } from '../protocol/errors.ts';
+import { ClientError, isPermanentError, getReason } from '../protocol/errors.ts';
 import { directConversationId } from '../protocol/ids.ts';
-import { sealedConversations } from '../sealed/sealed-conversations.ts';
+import { createEncryptedConversations } from '../sealed/sealed-conversations.ts';
 import { Cell, type Store } from '../store.ts';
-import { AccountKeys, locked } from './account-keys.ts';
-import { newLink } from './codes.ts';
+import { AccountKeys, lockedError } from './account-keys.ts';
+import { createLinkCode } from './codes.ts';
 import { ConversationKeys } from './conversation-keys.ts';
-import { DeviceShelf } from './device-shelf.ts';
+import { DeviceStore } from './device-shelf.ts';
 import type {
   E2eeClient,
   EncryptionState,
@@ -17,32 +17,32 @@ import type {
   Readers,
   SafetyNumber,
   SealedRow,
-  SealingPort,
+  EncryptionPort,
 } from './e2ee-interface.ts';
 import { EncryptedSet } from './encrypted-set.ts';
-import { OUTSIDE, outsideOf } from './envelope.ts';
+import { ENVELOPE, getEnvelopeFields } from './envelope.ts';
 import { Groups } from './group.ts';
 import { listKeyHolders, removeOtherKeyHolders, rotateKeys } from './key-holders.ts';
 import { KnownKeys } from './known-keys.ts';
-import { MessageSeal } from './message-seal.ts';
+import { MessageCipher } from './message-seal.ts';
 import { areKeysAbandoned, enableEncryption, listWaitingDevices } from './on-request.ts';
-import { openRow } from './open-row.ts';
+import { decryptRow } from './open-row.ts';
 import { PACKAGES_MAX } from './own-packages.ts';
-import { Places } from './places.ts';
-import { encryptedOf, Renewals } from './renewals.ts';
-import { markVerified, safetyNumberOf, type SafetySources } from './safety-numbers.ts';
+import { ReplayDetector } from './places.ts';
+import { listEncrypted, Renewals } from './renewals.ts';
+import { markVerified, getSafetyNumber, type SafetySources } from './safety-numbers.ts';
 import type { Bytes } from './suite.ts';
-import { unlessStopped } from './unless-stopped.ts';
+import { waitOrAbort } from './unless-stopped.ts';
 import type { Call } from './vault.ts';
 
 /** The components that require the platform's cryptography and the device's storage. */
-interface Opened {
+interface CryptoContext {
   readonly groups: Groups;
-  readonly shelf: DeviceShelf;
+  readonly shelf: DeviceStore;
   readonly account: AccountKeys;
   readonly known: KnownKeys;
-  readonly seal: MessageSeal;
-  readonly places: Places;
+  readonly seal: MessageCipher;
+  readonly places: ReplayDetector;
   readonly renewals: Renewals;
   /** Conversations that have ever been encrypted, regardless of what the server reports. */
   readonly sealed: EncryptedSet;
@@ -60,31 +60,31 @@ const RETRY_MS = 15_000;
 /** The maximum random delay, per member, before restarting a group whose commits can no longer be processed. */
 const HEAL_MS = 100;
 /** The polling interval of a device that is waiting for approval. */
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 
 export function endToEnd(options: EndToEndOptions = {}): EndToEnd {
   return new Encryption(options);
 }
 
-class Encryption implements EndToEnd, SealingPort {
-  readonly conversations: EndToEnd['conversations'] = sealedConversations;
-  readonly newLinkCode = newLink;
+class Encryption implements EndToEnd, EncryptionPort {
+  readonly conversations: EndToEnd['conversations'] = createEncryptedConversations;
+  readonly newLinkCode = createLinkCode;
   readonly #options: EndToEndOptions;
   readonly #state = new Cell<EncryptionState>({ phase: 'starting', hasRecovery: false });
-  readonly #held = new Map<ConversationId, ConversationKeys>();
+  readonly #keys = new Map<ConversationId, ConversationKeys>();
   /** Conversations with rows that could not be decrypted because keys or a connection were missing. */
   readonly #waiting = new Set<ConversationId>();
-  readonly #healing = new Set<ConversationId>();
-  readonly #sealed = new EncryptedSet({
-    client: () => this.#own(),
+  readonly #repairing = new Set<ConversationId>();
+  readonly #encrypted = new EncryptedSet({
+    client: () => this.#getClient(),
     decrypt: async (entry) => this.#opened?.account.decrypt(entry),
-    shareFailed: () => this.#checkIn(RETRY_MS),
+    onShareError: () => this.#scheduleCheck(RETRY_MS),
   });
   #client: E2eeClient | undefined;
-  #opening: Promise<Opened | undefined> | undefined;
-  #opened: Opened | undefined;
+  #opening: Promise<CryptoContext | undefined> | undefined;
+  #opened: CryptoContext | undefined;
   /** True if this device has been approved since it last tried to decrypt its rows. */
-  #isLetIn = false;
+  #isApproved = false;
   #checkAtMs = Infinity;
   #cancelCheck: () => void = () => undefined;
   #stopped = new AbortController();
@@ -97,19 +97,19 @@ class Encryption implements EndToEnd, SealingPort {
     return this.#state;
   }
 
-  connect(client: E2eeClient): SealingPort {
+  connect(client: E2eeClient): EncryptionPort {
     this.#client = client;
     return this;
   }
 
-  seal(id: ConversationId, body: Body, sealing: Sealing): Body | Promise<Body> {
+  seal(id: ConversationId, body: Body, sealing: EncryptOptions): Body | Promise<Body> {
     // Deletes are not encrypted, because the server must know which message to erase.
     if (body.delete !== undefined) return body;
-    const known = this.#own().conversation(id);
-    if (known?.encryption === 'mls') this.#sealed.add(id);
-    const isPlain = known !== undefined && this.#isSurelyPlain(id);
+    const known = this.#getClient().conversation(id);
+    if (known?.encryption === 'mls') this.#encrypted.add(id);
+    const isPlain = known !== undefined && this.#isKnownPlain(id);
     if (isPlain && sealing.refusal === undefined) return body;
-    return this.#seal(id, body, sealing);
+    return this.#encrypt(id, body, sealing);
   }
 
   async open(
@@ -117,9 +117,9 @@ class Encryption implements EndToEnd, SealingPort {
     rows: readonly SealedRow[],
   ): Promise<readonly (Body | undefined)[]> {
     const opened = await this.#open();
-    if (rows.length > 0) this.#sealed.add(id);
+    if (rows.length > 0) this.#encrypted.add(id);
     if (opened === undefined) return rows.map(() => undefined);
-    const keys = this.#keysOf(id, opened);
+    const keys = this.#getKeys(id, opened);
     const commits = rows.map(({ sequence, sealed }) =>
       sealed.kind === 'commit' ? sequence : (sealed.mlsEpoch ?? 0),
     );
@@ -127,36 +127,38 @@ class Encryption implements EndToEnd, SealingPort {
     const secrets = new Map<number, Bytes | undefined>();
     // Process the oldest commit first, because newer commits are derived from it.
     for (const commit of [...new Set(commits)].sort((a, b) => a - b))
-      secrets.set(commit, await this.#secret(id, keys, commit));
+      secrets.set(commit, await this.#findSecret(id, keys, commit));
     if (opened.account.account === undefined) this.#waiting.add(id);
-    else this.#heal(id, keys);
-    const sources = { ...opened, id, client: this.#own(), chain: keys.chain };
-    return Promise.all(rows.map((row, i) => openRow(row, secrets.get(commits[i] ?? 0), sources)));
+    else this.#repair(id, keys);
+    const sources = { ...opened, id, client: this.#getClient(), chain: keys.chain };
+    return Promise.all(
+      rows.map((row, i) => decryptRow(row, secrets.get(commits[i] ?? 0), sources)),
+    );
   }
 
-  wasSealed(id: ConversationId): boolean {
-    return this.#sealed.has(id);
+  wasEncrypted(id: ConversationId): boolean {
+    return this.#encrypted.has(id);
   }
 
   markEncrypted(id: ConversationId): void {
     // Loading first avoids a vault request for a conversation that is already recorded.
-    if (this.#opened !== undefined) this.#sealed.add(id);
-    else this.#do(() => this.#open().then(() => this.#sealed.add(id)));
+    if (this.#opened !== undefined) this.#encrypted.add(id);
+    else this.#runDetached(() => this.#open().then(() => this.#encrypted.add(id)));
   }
 
   async isEncrypted(id: ConversationId): Promise<boolean> {
     await this.#open();
-    return !this.#isSurelyPlain(id) && this.#sealed.check(id);
+    return !this.#isKnownPlain(id) && this.#encrypted.check(id);
   }
 
-  async readers(id: ConversationId): Promise<Readers | undefined> {
+  async getReaders(id: ConversationId): Promise<Readers | undefined> {
     const opened = await this.#open();
-    return opened && this.#keysOf(id, opened).chain.readers();
+    return opened && this.#getKeys(id, opened).chain.getReaders();
   }
 
-  online(): void {
+  onOnline(): void {
     this.#stopped = this.#stopped.signal.aborted ? new AbortController() : this.#stopped;
-    this.#do(() => this.#check());
+    this.#runDetached(() => this.#check());
   }
 
   /** Does not wait for in-flight work, which is safe to interrupt at any step, just as in a crash. */
@@ -166,18 +168,18 @@ class Encryption implements EndToEnd, SealingPort {
   }
 
   async enable(id: ConversationId): Promise<void> {
-    const opened = await this.#needed();
-    const keys = this.#keysOf(id, opened);
-    await enableEncryption({ client: this.#own(), account: opened.account, keys });
+    const opened = await this.#requireOpen();
+    const keys = this.#getKeys(id, opened);
+    await enableEncryption({ client: this.#getClient(), account: opened.account, keys });
     opened.sealed.add(id);
   }
 
   async waitingDevices(code?: string): Promise<readonly string[]> {
-    return listWaitingDevices(this.#own(), (await this.#needed()).groups.suite, code);
+    return listWaitingDevices(this.#getClient(), (await this.#requireOpen()).groups.suite, code);
   }
 
   async safetyNumber(user: UserId, id?: ConversationId): Promise<SafetyNumber | undefined> {
-    return safetyNumberOf(user, await this.#safetySources(user, id));
+    return getSafetyNumber(user, await this.#safetySources(user, id));
   }
 
   async setVerified(user: UserId, isVerified: boolean, id?: ConversationId): Promise<void> {
@@ -185,73 +187,74 @@ class Encryption implements EndToEnd, SealingPort {
   }
 
   async newRecoveryCode(): Promise<string> {
-    return (await this.#needed()).account.newRecoveryCode();
+    return (await this.#requireOpen()).account.newRecoveryCode();
   }
 
   async recover(code: string): Promise<void> {
-    await (await this.#needed()).account.recover(code);
+    await (await this.#requireOpen()).account.recover(code);
     this.#unlock();
   }
 
   async link(scanned?: string): ReturnType<EndToEnd['link']> {
-    const { account } = await this.#needed();
+    const { account } = await this.#requireOpen();
     const code = await account.show(scanned);
-    const linked = this.#letIn(account);
+    const linked = this.#waitForApproval(account);
     // Avoid an unhandled rejection if the caller does not await the promise.
     linked.catch(() => undefined);
     return { code, linked };
   }
 
   async approve(code: string): Promise<void> {
-    await (await this.#needed()).account.approve(code);
+    await (await this.#requireOpen()).account.approve(code);
   }
 
   async beginAnew(): Promise<void> {
-    const opened = await this.#needed();
-    await opened.renewals.oweAll();
+    const opened = await this.#requireOpen();
+    await opened.renewals.scheduleAll();
     await opened.account.beginAnew();
     await opened.renewals.run();
     this.#unlock();
   }
 
   async changeKeys(removed: readonly DeviceId[] = []): Promise<void> {
-    const opened = await this.#needed();
+    const opened = await this.#requireOpen();
     await opened.account.revoke(removed);
     await rotateKeys(opened, 'always');
   }
 
   async keyHolders(): Promise<readonly DeviceId[]> {
-    return listKeyHolders(this.#own(), (await this.#needed()).account);
+    return listKeyHolders(this.#getClient(), (await this.#requireOpen()).account);
   }
 
   async removeOtherDevices(): Promise<void> {
-    const opened = await this.#needed();
-    await removeOtherKeyHolders(this.#own(), opened.account);
+    const opened = await this.#requireOpen();
+    await removeOtherKeyHolders(this.#getClient(), opened.account);
     await rotateKeys(opened, 'alone');
   }
 
-  #isSurelyPlain(id: ConversationId): boolean {
-    if (this.#opened === undefined || this.#sealed.has(id)) return false;
-    const hasNoVault = this.#own().isOffered() === false && this.#opened.account.keyNumber === 0;
-    return hasNoVault || this.#sealed.isCheckedPlain(id);
+  #isKnownPlain(id: ConversationId): boolean {
+    if (this.#opened === undefined || this.#encrypted.has(id)) return false;
+    const hasNoVault =
+      this.#getClient().isSupported() === false && this.#opened.account.keyNumber === 0;
+    return hasNoVault || this.#encrypted.isCheckedPlain(id);
   }
 
-  async #seal(id: ConversationId, body: Body, sealing: Sealing): Promise<Body> {
-    const client = this.#own();
+  async #encrypt(id: ConversationId, body: Body, sealing: EncryptOptions): Promise<Body> {
+    const client = this.#getClient();
     const opened = await this.#open();
     // A device that cannot create a group needs to check whether one already exists.
     if (opened?.account.account === undefined && client.conversation(id) === undefined)
       await client.refresh(id);
-    if (client.conversation(id)?.encryption === 'mls') this.#sealed.add(id);
+    if (client.conversation(id)?.encryption === 'mls') this.#encrypted.add(id);
     const isSealed = await this.isEncrypted(id);
     if (opened === undefined) {
       if (isSealed) throw new ClientError('FEATURE_DISABLED', 'this platform cannot encrypt');
       return body;
     }
-    if (isSealed) await this.#hasKeys(opened.account);
-    const keys = this.#keysOf(id, opened);
+    if (isSealed) await this.#waitForKeys(opened.account);
+    const keys = this.#getKeys(id, opened);
     const isOutdated = isSealed && client.conversation(id)?.encryption !== 'mls';
-    const sealer = await keys.sealer(isOutdated || sealing.refusal !== undefined);
+    const sealer = await keys.getSecret(isOutdated || sealing.refusal !== undefined);
     const own = opened.account.account;
     if (sealer === undefined || own === undefined) {
       // Never fall back to plaintext, regardless of what the server reports.
@@ -269,11 +272,11 @@ class Encryption implements EndToEnd, SealingPort {
     };
     const { privateKey } = own;
     const ciphertext = toBase64(await opened.seal.seal(body, envelope, { secret, privateKey }));
-    return { sealed: { ...OUTSIDE, mlsEpoch: commit, ciphertext, ...outsideOf(body) } };
+    return { sealed: { ...ENVELOPE, mlsEpoch: commit, ciphertext, ...getEnvelopeFields(body) } };
   }
 
   /** Returns undefined if the secret cannot be obtained or the server is currently unreachable. */
-  async #secret(
+  async #findSecret(
     id: ConversationId,
     keys: ConversationKeys,
     commit: number,
@@ -282,25 +285,26 @@ class Encryption implements EndToEnd, SealingPort {
       return await keys.chain.secret(commit);
     } catch {
       this.#waiting.add(id);
-      this.#checkIn(RETRY_MS);
+      this.#scheduleCheck(RETRY_MS);
       return undefined;
     }
   }
 
   /** Restarts the group if this account cannot decrypt the messages that other members send. */
-  #heal(id: ConversationId, keys: ConversationKeys): void {
-    if (this.#healing.has(id)) return;
-    this.#healing.add(id);
-    this.#do(async () => {
+  #repair(id: ConversationId, keys: ConversationKeys): void {
+    if (this.#repairing.has(id)) return;
+    this.#repairing.add(id);
+    this.#runDetached(async () => {
       try {
         if (!(await keys.isLost())) return;
         // Wait for a random time, because only one member needs to restart the group and each attempt consumes a key
         // package from every member.
-        const { memberCount = 0 } = this.#own().conversation(id) ?? {};
-        if (memberCount > 2) await this.#pause(this.#own().host.random() * memberCount * HEAL_MS);
-        if (await keys.isLost()) await keys.sealer(true);
+        const { memberCount = 0 } = this.#getClient().conversation(id) ?? {};
+        if (memberCount > 2)
+          await this.#sleep(this.#getClient().host.random() * memberCount * HEAL_MS);
+        if (await keys.isLost()) await keys.getSecret(true);
       } finally {
-        this.#healing.delete(id);
+        this.#repairing.delete(id);
       }
     });
   }
@@ -315,38 +319,38 @@ class Encryption implements EndToEnd, SealingPort {
     try {
       const wasLocked = this.#state.get().phase === 'locked';
       await opened.account.check();
-      if (await areKeysAbandoned(this.#own(), this.#state.get(), this.#sealed))
+      if (await areKeysAbandoned(this.#getClient(), this.#state.get(), this.#encrypted))
         await opened.account.beginAnew();
       if (opened.account.isRotationDue) {
-        await opened.renewals.oweAll();
+        await opened.renewals.scheduleAll();
         await opened.account.changeKeys('if-due');
       }
-      this.#isLetIn ||= wasLocked && opened.account.account !== undefined;
-      if (this.#isLetIn) for (const id of await encryptedOf(this.#call)) this.#waiting.add(id);
-      this.#isLetIn = false;
+      this.#isApproved ||= wasLocked && opened.account.account !== undefined;
+      if (this.#isApproved) for (const id of await listEncrypted(this.#call)) this.#waiting.add(id);
+      this.#isApproved = false;
       if (opened.account.account !== undefined) await opened.renewals.run();
-      if (this.#own().isOffered() === true) await this.#sealed.share();
+      if (this.#getClient().isSupported() === true) await this.#encrypted.share();
     } catch (error) {
       // A user without usable keys is unlikely to have them soon, and each attempt may consume other users' key
       // packages.
-      const isLong = isRefusedForGood(error) || reasonOf(error) === 'KEYS_EXHAUSTED';
+      const isLong = isPermanentError(error) || getReason(error) === 'KEYS_EXHAUSTED';
       if (!isLong) nextMs = RETRY_MS;
     }
     this.#cancelCheck();
-    this.#checkIn(nextMs);
-    this.#tellWaiting();
+    this.#scheduleCheck(nextMs);
+    this.#notifyWaiting();
   }
 
   /** Schedules a check, unless one is already due earlier. */
-  #checkIn(ms: number): void {
-    const { host } = this.#own();
+  #scheduleCheck(ms: number): void {
+    const { host } = this.#getClient();
     const atMs = host.monotonicMs() + ms;
     if (this.#stopped.signal.aborted || atMs >= this.#checkAtMs) return;
     this.#cancelCheck();
     this.#checkAtMs = atMs;
     const cancel = host.after(ms, () => {
       this.#cancelCheck();
-      this.online();
+      this.onOnline();
     });
     this.#cancelCheck = () => {
       this.#checkAtMs = Infinity;
@@ -356,83 +360,91 @@ class Encryption implements EndToEnd, SealingPort {
 
   /** Retries decryption of the messages that this device displayed as undecryptable. */
   #unlock(): void {
-    this.#isLetIn = true;
-    this.online();
+    this.#isApproved = true;
+    this.onOnline();
   }
 
-  #tellWaiting(): void {
+  #notifyWaiting(): void {
     const ids = [...this.#waiting];
     this.#waiting.clear();
     for (const id of ids) {
-      this.#held.get(id)?.chain.reopen();
-      this.#own().keysCame(id);
+      this.#keys.get(id)?.chain.allowRetry();
+      this.#getClient().onKeysReady(id);
     }
   }
 
   /** Polls until another device has approved this one. */
-  async #letIn(account: AccountKeys): Promise<void> {
+  async #waitForApproval(account: AccountKeys): Promise<void> {
     for (let isIn = false; !isIn; ) {
-      await this.#pause(LOOK_MS);
+      await this.#sleep(POLL_MS);
       try {
         await account.check();
         isIn = account.account !== undefined;
       } catch (error) {
-        if (isRefusedForGood(error)) throw error;
+        if (isPermanentError(error)) throw error;
       }
     }
     this.#unlock();
   }
 
   async #safetySources(user: UserId, id: ConversationId | undefined): Promise<SafetySources> {
-    const opened = await this.#needed();
-    const { chain } = this.#keysOf(id ?? directConversationId(this.#own().me(), user), opened);
+    const opened = await this.#requireOpen();
+    const { chain } = this.#getKeys(
+      id ?? directConversationId(this.#getClient().me(), user),
+      opened,
+    );
     return { ...opened, chain };
   }
 
   /** An unapproved device holds back its messages until it is approved. */
-  async #hasKeys(account: AccountKeys): Promise<void> {
+  async #waitForKeys(account: AccountKeys): Promise<void> {
     while (account.account === undefined) {
-      if (this.#state.get().phase === 'off') throw locked();
+      if (this.#state.get().phase === 'off') throw lockedError();
       let end: () => void = () => undefined;
-      await unlessStopped(this.#stopped.signal, (resolve) => {
+      await waitOrAbort(this.#stopped.signal, (resolve) => {
         end = this.#state.subscribe(resolve);
       }).finally(() => end());
     }
   }
 
-  #pause(ms: number): Promise<void> {
-    return unlessStopped(
+  #sleep(ms: number): Promise<void> {
+    return waitOrAbort(
       this.#stopped.signal,
-      (resolve) => void this.#own().host.after(ms, resolve),
+      (resolve) => void this.#getClient().host.after(ms, resolve),
     );
   }
 
-  #keysOf(id: ConversationId, opened: Opened): ConversationKeys {
-    const held = this.#held.get(id);
-    const keys = held ?? this.#newKeys(id, opened);
-    this.#held.delete(id);
-    this.#held.set(id, keys);
-    for (const [oldId, old] of this.#held) {
-      if (this.#held.size <= HELD_MAX) break;
-      if (old.chain.isFree && old !== keys) this.#held.delete(oldId);
+  #getKeys(id: ConversationId, opened: CryptoContext): ConversationKeys {
+    const held = this.#keys.get(id);
+    const keys = held ?? this.#createKeys(id, opened);
+    this.#keys.delete(id);
+    this.#keys.set(id, keys);
+    for (const [oldId, old] of this.#keys) {
+      if (this.#keys.size <= HELD_MAX) break;
+      if (old.chain.isFree && old !== keys) this.#keys.delete(oldId);
     }
     return keys;
   }
 
-  #newKeys(id: ConversationId, { groups, account, shelf, known }: Opened): ConversationKeys {
+  #createKeys(
+    id: ConversationId,
+    { groups, account, shelf: store, known }: CryptoContext,
+  ): ConversationKeys {
     return new ConversationKeys({
       id,
-      client: this.#own(),
+      client: this.#getClient(),
       groups,
       account,
-      shelf,
-      seen: (keys, sequence, timeMs) => this.#do(() => known.see(keys, { id, sequence }, timeMs)),
-      renew: () => this.#do(() => this.#keysOf(id, this.#opened as Opened).renew()),
+      shelf: store,
+      onMembers: (keys, sequence, timeMs) =>
+        this.#runDetached(() => known.observe(keys, { id, sequence }, timeMs)),
+      renew: () =>
+        this.#runDetached(() => this.#getKeys(id, this.#opened as CryptoContext).renew()),
     });
   }
 
   /** Returns undefined if the platform lacks the required cryptography, as on pages served without TLS. */
-  #open(): Promise<Opened | undefined> {
+  #open(): Promise<CryptoContext | undefined> {
     this.#opening ??= this.#load().catch((error: unknown) => {
       this.#opening = undefined;
       throw error;
@@ -440,61 +452,61 @@ class Encryption implements EndToEnd, SealingPort {
     return this.#opening;
   }
 
-  async #load(): Promise<Opened | undefined> {
-    const client = this.#own();
-    const sealed = this.#sealed;
+  async #load(): Promise<CryptoContext | undefined> {
+    const client = this.#getClient();
+    const sealed = this.#encrypted;
     await sealed.load();
     const groups = await Groups.open();
     // Probe for features that older browsers lack.
-    const isAble = await groups.newAccount(client.me()).then(
+    const isAble = await groups.createAccount(client.me()).then(
       () => true,
       () => false,
     );
     if (!isAble) return undefined;
-    const shelf = new DeviceShelf(client);
+    const store = new DeviceStore(client);
     const { packagesMax = PACKAGES_MAX } = this.#options;
     const state = this.#state;
     const account = new AccountKeys({
       client,
       groups,
-      shelf,
+      shelf: store,
       state,
       packagesMax,
       encrypted: sealed,
     });
-    const known = new KnownKeys(shelf);
+    const known = new KnownKeys(store);
     await account.load();
     await known.load();
-    const seal = new MessageSeal(groups.suite.signature);
+    const seal = new MessageCipher(groups.suite.signature);
     const renewals = new Renewals({
       call: this.#call,
-      shelf,
-      known: () => sealed.recent,
-      renew: (id) => this.#keysOf(id, opened).renew(),
+      shelf: store,
+      listKnown: () => sealed.recent,
+      renew: (id) => this.#getKeys(id, opened).renew(),
     });
-    const places = new Places();
-    const opened = { groups, shelf, account, known, seal, places, sealed, renewals };
+    const places = new ReplayDetector();
+    const opened = { groups, shelf: store, account, known, seal, places, sealed, renewals };
     this.#opened = opened;
     return opened;
   }
 
-  async #needed(): Promise<Opened> {
+  async #requireOpen(): Promise<CryptoContext> {
     const opened = await this.#open();
     if (opened === undefined)
       throw new ClientError('FEATURE_DISABLED', 'this platform cannot encrypt');
     return opened;
   }
 
-  readonly #call: Call = (method, request) => this.#own().call(method, request);
+  readonly #call: Call = (method, request) => this.#getClient().call(method, request);
 
-  #own(): E2eeClient {
+  #getClient(): E2eeClient {
     if (this.#client === undefined)
       throw new ClientError('FEATURE_DISABLED', 'pass this to createClient first');
     return this.#client;
   }
 
   /** Runs work in the background. Failed work is retried on the next connection. */
-  #do(what: () => Promise<void>): void {
+  #runDetached(what: () => Promise<void>): void {
     what().catch(() => undefined);
   }
 }

@@ -1,10 +1,10 @@
 /** The fields of an encrypted row that the server can read. */
 import type { Body } from '../protocol/contract.ts';
 
-export const OUTSIDE = { scheme: 'parley.mls', version: 1, kind: 'app' } as const;
+export const ENVELOPE = { scheme: 'parley.mls', version: 1, kind: 'app' } as const;
 
 /** Returns the fields that the server needs to act on. */
-export function outsideOf(body: Body): Partial<NonNullable<Body['sealed']>> {
+export function getEnvelopeFields(body: Body): Partial<NonNullable<Body['sealed']>> {
   const message = body.message ?? body.edit?.message;
   const files = [...(message?.attachments ?? []), message?.card?.picture];
   const mediaIds = files.flatMap((file) => (file === undefined ? [] : [file.mediaId]));

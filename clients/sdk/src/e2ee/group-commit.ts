@@ -37,8 +37,8 @@ import {
   encryptGroupInfo,
   encryptGroupSecrets,
 } from 'ts-mls/welcome.js';
-import { type Bytes, ownBytes, randomBytes, type Suite, SUITE_NAME } from './suite.ts';
-import { demand } from './tree-check.ts';
+import { type Bytes, toUnshared, randomBytes, type Suite, SUITE_NAME } from './suite.ts';
+import { assertValid } from './tree-check.ts';
 
 export interface GroupChange {
   readonly group: ClientState;
@@ -46,11 +46,11 @@ export interface GroupChange {
   readonly commit: Bytes;
   /** The Welcome for added members, including the tree. */
   readonly welcome?: Bytes;
-  readonly own: OwnPart;
+  readonly own: OwnCommitSecrets;
 }
 
 /** The data that the account's other devices need to process a commit made by this account. Everything else is in the commit. */
-export interface OwnPart {
+export interface OwnCommitSecrets {
   /** All path secrets are derived from this seed. */
   readonly seed: Bytes;
   /** Lets those devices join if this commit starts the group. */
@@ -74,7 +74,7 @@ export async function commitOf(
     proposal,
   }));
   const applied = await applyProposals(group, inside, own, emptyPskIndex, true, suite);
-  demand(applied.additionalResult.kind === 'memberCommit', 'unsupported proposal');
+  assertValid(applied.additionalResult.kind === 'memberCommit', 'unsupported proposal');
   const added = applied.additionalResult.addedLeafNodes;
   const seed = randomBytes(SECRET_BYTES);
   const [tree, path, pathSecrets] = await createUpdatePath(
@@ -86,9 +86,9 @@ export async function commitOf(
     { ...suite, rng: { randomBytes: () => seed } },
     added.map(([leaf]) => leafToNodeIndex(leaf)),
   );
-  demand(pathSecrets.length > 0, 'no other members');
-  const { secret, privatePath } = await grown(tree, own, seed, suite);
-  const { commit, secrets, ...state } = await signed(
+  assertValid(pathSecrets.length > 0, 'no other members');
+  const { secret, privatePath } = await derivePath(tree, own, seed, suite);
+  const { commit, secrets, ...state } = await signCommit(
     group,
     { tree, secret, content: { proposals: inside, path }, place },
     suite,
@@ -104,13 +104,13 @@ export async function commitOf(
   return {
     group: next,
     commit,
-    own: { seed, joinerSecret: ownBytes(secrets.joinerSecret) },
-    ...(added.length === 0 ? {} : { welcome: await welcomeTo(next, guests, suite) }),
+    own: { seed, joinerSecret: toUnshared(secrets.joinerSecret) },
+    ...(added.length === 0 ? {} : { welcome: await createWelcome(next, guests, suite) }),
   };
 }
 
 /** Derives the commit secret and the private keys of a leaf and its path from that leaf's seed. */
-export async function grown(
+export async function derivePath(
   tree: RatchetTree,
   leaf: LeafIndex,
   seed: Bytes,
@@ -124,7 +124,7 @@ export async function grown(
 }
 
 /** Returns the group after a commit made by another device of this account. */
-export async function repeated(
+export async function replayCommit(
   group: ClientState,
   message: PublicMessage,
   seed: Bytes,
@@ -140,12 +140,12 @@ export async function repeated(
     message,
     suite,
   );
-  demand(content.contentType === 'commit' && auth.contentType === 'commit', 'not a commit');
+  assertValid(content.contentType === 'commit' && auth.contentType === 'commit', 'not a commit');
   const { proposals, path } = content.commit;
-  demand(path !== undefined, 'commit has no update path');
+  assertValid(path !== undefined, 'commit has no update path');
   const applied = await applyProposals(group, proposals, own, emptyPskIndex, false, suite);
   const tree = await applyUpdatePath(applied.tree, own, path, suite.hash);
-  const { secret, privatePath: ownPath } = await grown(tree, own, seed, suite);
+  const { secret, privatePath: ownPath } = await derivePath(tree, own, seed, suite);
   const groupContext = await nextEpochContext(
     before,
     WIRE,
@@ -165,7 +165,7 @@ export async function repeated(
     hash,
     suite.hash,
   );
-  demand(isConfirmed, 'seed does not match the commit');
+  assertValid(isConfirmed, 'seed does not match the commit');
   return {
     ...group,
     groupContext,
@@ -176,7 +176,7 @@ export async function repeated(
   };
 }
 
-interface Step {
+interface CommitInput {
   /** The tree after the commit. */
   readonly tree: RatchetTree;
   /** The secret produced by the update path. */
@@ -186,9 +186,9 @@ interface Step {
 }
 
 /** Returns the commit in the form that other members receive, along with its contribution to the group state. */
-async function signed(
+async function signCommit(
   group: ClientState,
-  { tree, secret, content: inside, place }: Step,
+  { tree, secret, content: inside, place }: CommitInput,
   suite: Suite,
 ): Promise<
   Pick<ClientState, 'groupContext' | 'confirmationTag'> & {
@@ -227,10 +227,10 @@ async function signed(
   const whole = { wireformat: WIRE, content, auth } as const;
   const publicMessage = await protectPublicMessage(membershipKey, before, whole, suite);
   const commit = encodeMlsMessage({ version: 'mls10', wireformat: WIRE, publicMessage });
-  return { groupContext, confirmationTag, secrets, commit: ownBytes(commit) };
+  return { groupContext, confirmationTag, secrets, commit: toUnshared(commit) };
 }
 
-interface Guests {
+interface WelcomeInput {
   readonly added: readonly (readonly [LeafIndex, KeyPackage])[];
   readonly secrets: Pick<EpochSecrets, 'welcomeSecret' | 'joinerSecret'>;
   readonly pathSecrets: readonly PathSecret[];
@@ -238,12 +238,16 @@ interface Guests {
 }
 
 /** Returns the log position that a Welcome is bound to, or '' if it does not specify one. */
-export function placeIn({ extensions }: GroupInfo): string {
+export function readPosition({ extensions }: GroupInfo): string {
   const found = extensions.find(({ extensionType }) => extensionType === PLACE);
   return new TextDecoder().decode(found?.extensionData);
 }
 
-async function welcomeTo(group: ClientState, guests: Guests, suite: Suite): Promise<Bytes> {
+async function createWelcome(
+  group: ClientState,
+  guests: WelcomeInput,
+  suite: Suite,
+): Promise<Bytes> {
   const { groupContext, ratchetTree: tree, confirmationTag, signaturePrivateKey } = group;
   const own = toLeafIndex(group.privatePath.leafIndex);
   const { joinerSecret, welcomeSecret } = guests.secrets;
@@ -279,11 +283,11 @@ async function welcomeTo(group: ClientState, guests: Guests, suite: Suite): Prom
   };
   const secrets = await Promise.all(guests.added.map(invite));
   const welcome = { cipherSuite: SUITE_NAME, secrets, encryptedGroupInfo };
-  return ownBytes(encodeMlsMessage({ version: 'mls10', wireformat: 'mls_welcome', welcome }));
+  return toUnshared(encodeMlsMessage({ version: 'mls10', wireformat: 'mls_welcome', welcome }));
 }
 
 /** Builds a well-formed Welcome that no one can decrypt, for a single-member group. */
-export function welcomeToNobody(group: ClientState, suite: Suite): Promise<Bytes> {
+export function createEmptyWelcome(group: ClientState, suite: Suite): Promise<Bytes> {
   const secrets = { joinerSecret: new Uint8Array(), welcomeSecret: randomBytes(SECRET_BYTES) };
-  return welcomeTo(group, { added: [], secrets, pathSecrets: [], place: '' }, suite);
+  return createWelcome(group, { added: [], secrets, pathSecrets: [], place: '' }, suite);
 }

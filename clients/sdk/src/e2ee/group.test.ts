@@ -5,11 +5,11 @@ import { defaultClientConfig } from 'ts-mls/clientConfig.js';
 import { createCommit } from 'ts-mls/createCommit.js';
 import { initializeEpoch } from 'ts-mls/keySchedule.js';
 import { decodeMlsMessage, encodeMlsMessage } from 'ts-mls/message.js';
-import { chanceOf } from '../../test/chance.ts';
+import { createRandom } from '../../test/chance.ts';
 import { toBase64 } from '../media/bytes.ts';
 import { type Account, type Group, Groups, type PackageKeys } from './group.ts';
 import { commitOf } from './group-commit.ts';
-import { ownBytes, randomBytes, type Suite } from './suite.ts';
+import { toUnshared, randomBytes, type Suite } from './suite.ts';
 
 const RUNS = Number(process.env['E2EE_RUNS'] ?? 1);
 const STEPS = 12;
@@ -22,11 +22,11 @@ interface Person {
 
 async function people(groups: Groups, count: number): Promise<Person[]> {
   const names = Array.from({ length: count }, (_, i) => `usr_${i}`);
-  return Promise.all(names.map(async (name) => ({ account: await groups.newAccount(name) })));
+  return Promise.all(names.map(async (name) => ({ account: await groups.createAccount(name) })));
 }
 
 async function secretOf(groups: Groups, { group }: Person): Promise<string | undefined> {
-  return group === undefined ? undefined : toBase64(await groups.secretOf(group));
+  return group === undefined ? undefined : toBase64(await groups.exportSecret(group));
 }
 
 describe('groups of accounts', () => {
@@ -38,10 +38,10 @@ describe('groups of accounts', () => {
   it('prevents a removed member from deriving later secrets, even if the same commit reuses its leaf', async () => {
     const groups = await Groups.open();
     const [ana, bo, cy] = (await people(groups, 3)) as [Person, Person, Person];
-    const forBo = await groups.newPackage(bo.account, END_MS);
-    const { group, welcome } = await groups.found(ana.account, randomBytes(16), [forBo.open]);
+    const forBo = await groups.createPackage(bo.account, END_MS);
+    const { group, welcome } = await groups.create(ana.account, randomBytes(16), [forBo.open]);
     const old = await groups.join(bo.account, welcome, forBo.keys);
-    const forCy = await groups.newPackage(cy.account, END_MS);
+    const forCy = await groups.createPackage(cy.account, END_MS);
     const change = { add: [forCy.open], remove: [bo.account.userId] };
     const next = await groups.change(group, change);
     assert.equal(await groups.follow(old, next.commit), undefined);
@@ -56,15 +56,15 @@ describe('groups of accounts', () => {
   it('rejects a second leaf for an account, a commit from another group, and modified bytes', async () => {
     const groups = await Groups.open();
     const [ana, bo] = (await people(groups, 2)) as [Person, Person];
-    const first = await groups.newPackage(bo.account, END_MS);
-    const second = await groups.newPackage(bo.account, END_MS);
+    const first = await groups.createPackage(bo.account, END_MS);
+    const second = await groups.createPackage(bo.account, END_MS);
     const both = [first.open, second.open];
-    await assert.rejects(groups.found(ana.account, randomBytes(16), both));
-    const { group, welcome } = await groups.found(ana.account, randomBytes(16), [first.open]);
+    await assert.rejects(groups.create(ana.account, randomBytes(16), both));
+    const { group, welcome } = await groups.create(ana.account, randomBytes(16), [first.open]);
     await assert.rejects(groups.change(group, { add: [second.open], remove: [] }));
     const joined = await groups.join(bo.account, welcome, first.keys);
     const { commit } = await groups.change(group, { add: [], remove: [] });
-    const other = await groups.found(ana.account, randomBytes(16), [second.open]);
+    const other = await groups.create(ana.account, randomBytes(16), [second.open]);
     await assert.rejects(groups.follow(other.group, commit));
     commit[commit.length - 1] = (commit.at(-1) ?? 0) ^ 1;
     await assert.rejects(groups.follow(joined, commit));
@@ -74,10 +74,10 @@ describe('groups of accounts', () => {
     const groups = await Groups.open();
     const { suite } = groups;
     const [ana, bo, cy] = (await people(groups, 3)) as [Person, Person, Person];
-    const forBo = await groups.newPackage(bo.account, END_MS);
-    const { group, welcome } = await groups.found(ana.account, randomBytes(16), [forBo.open]);
+    const forBo = await groups.createPackage(bo.account, END_MS);
+    const { group, welcome } = await groups.create(ana.account, randomBytes(16), [forBo.open]);
     const joined = await groups.join(bo.account, welcome, forBo.keys);
-    const message = decodeMlsMessage((await groups.newPackage(cy.account, END_MS)).open, 0)?.[0];
+    const message = decodeMlsMessage((await groups.createPackage(cy.account, END_MS)).open, 0)?.[0];
     assert.ok(message?.wireformat === 'mls_key_package');
     const { keyPackage } = message;
     const made = await createCommit(
@@ -87,7 +87,7 @@ describe('groups of accounts', () => {
         extraProposals: [{ proposalType: 'add', add: { keyPackage } }],
       },
     );
-    const pathless = ownBytes(encodeMlsMessage(made.commit));
+    const pathless = toUnshared(encodeMlsMessage(made.commit));
     await assert.rejects(groups.follow(joined, pathless), /no member update path/);
     const proposal = {
       proposalType: 'group_context_extensions' as const,
@@ -95,7 +95,7 @@ describe('groups of accounts', () => {
     };
     const { commit } = await commitOf(group, { proposals: [proposal], place: '' }, suite);
     await assert.rejects(groups.follow(joined, commit), /unsupported proposal/);
-    const other = await groups.newAccount('usr_0');
+    const other = await groups.createAccount('usr_0');
     const tree = group.ratchetTree.map((node, i) =>
       i === 0 && node?.nodeType === 'leaf'
         ? { ...node, leaf: { ...node.leaf, signaturePublicKey: other.publicKey } }
@@ -118,9 +118,9 @@ describe('groups of accounts', () => {
     const groups = await Groups.open();
     const { suite } = groups;
     const [ana, bo, cy] = (await people(groups, 3)) as [Person, Person, Person];
-    const forBo = await groups.newPackage(bo.account, END_MS);
-    const forCy = await groups.newPackage(cy.account, END_MS);
-    const founded = await groups.found(ana.account, randomBytes(16), [forBo.open], 'here');
+    const forBo = await groups.createPackage(bo.account, END_MS);
+    const forCy = await groups.createPackage(cy.account, END_MS);
+    const founded = await groups.create(ana.account, randomBytes(16), [forBo.open], 'here');
     const { group, welcome } = founded;
     await assert.rejects(groups.join(bo.account, welcome, forBo.keys, 'there'), /wrong context/);
     const joined = await groups.join(bo.account, welcome, forBo.keys, 'here');
@@ -159,47 +159,47 @@ describe('groups of accounts', () => {
   it('lets another device of the account process its commits only with the data that the first device stored', async () => {
     const groups = await Groups.open();
     const [ana, bo] = (await people(groups, 2)) as [Person, Person];
-    const forBo = await groups.newPackage(bo.account, END_MS);
-    const founded = await groups.found(ana.account, randomBytes(16), [forBo.open]);
+    const forBo = await groups.createPackage(bo.account, END_MS);
+    const founded = await groups.create(ana.account, randomBytes(16), [forBo.open]);
     assert.ok(founded.own !== undefined);
-    const phone = await groups.enter(ana.account, founded.welcome, founded.own);
+    const phone = await groups.joinOwn(ana.account, founded.welcome, founded.own);
     const next = await groups.change(founded.group, { add: [], remove: [] });
-    const repeated = await groups.repeat(phone, next.commit, next.own);
-    assert.deepEqual(await groups.secretOf(repeated), await groups.secretOf(next.group));
-    await assert.rejects(groups.repeat(phone, next.commit, founded.own), /seed/);
+    const repeated = await groups.replay(phone, next.commit, next.own);
+    assert.deepEqual(await groups.exportSecret(repeated), await groups.exportSecret(next.group));
+    await assert.rejects(groups.replay(phone, next.commit, founded.own), /seed/);
     // The other members can process the second device's subsequent commits.
     const after = await groups.change(repeated, { add: [], remove: [] });
     let other: Group | undefined = await groups.join(bo.account, founded.welcome, forBo.keys);
     for (const { commit } of [next, after]) other = other && (await groups.follow(other, commit));
     assert.ok(other !== undefined);
-    assert.deepEqual(await groups.secretOf(other), await groups.secretOf(after.group));
+    assert.deepEqual(await groups.exportSecret(other), await groups.exportSecret(after.group));
   });
 
   it('restores a stored group unchanged, and the restored group can add members', async () => {
     const groups = await Groups.open();
     const [ana, bo] = (await people(groups, 2)) as [Person, Person];
-    const { group } = await groups.found(ana.account, randomBytes(16), []);
+    const { group } = await groups.create(ana.account, randomBytes(16), []);
     const kept = groups.decode(groups.encode(group));
-    const forBo = await groups.newPackage(bo.account, END_MS);
+    const forBo = await groups.createPackage(bo.account, END_MS);
     const next = await groups.change(kept, { add: [forBo.open], remove: [] });
     assert.ok(next.welcome !== undefined);
     const joined = await groups.join(bo.account, next.welcome, forBo.keys);
-    assert.deepEqual(await groups.secretOf(joined), await groups.secretOf(next.group));
-    assert.deepEqual(groups.membersOf(joined).get('usr_0'), ana.account.publicKey);
+    assert.deepEqual(await groups.exportSecret(joined), await groups.exportSecret(next.group));
+    assert.deepEqual(groups.getMembers(joined).get('usr_0'), ana.account.publicKey);
   });
 });
 
 /** Users join, leave and rotate keys. Each step has concurrent commits, and the first one wins. */
 async function aLife(groups: Groups, seed: number): Promise<void> {
-  const chance = chanceOf(seed);
+  const chance = createRandom(seed);
   const all = await people(groups, 7);
   const first = all[0] as Person;
-  first.group = (await groups.found(first.account, randomBytes(16), [])).group;
+  first.group = (await groups.create(first.account, randomBytes(16), [])).group;
   for (let step = 0; step < STEPS; step++) {
     const inside = all.filter(({ group }) => group !== undefined);
     const outside = all.filter(({ group }) => group === undefined);
-    const maker = chance.of(inside);
-    const rival = chance.of(inside);
+    const maker = chance.pick(inside);
+    const rival = chance.pick(inside);
     const added = outside.filter(() => chance.below(3) === 0);
     const others = inside.filter((one) => one !== maker);
     const removed = others.filter(() => chance.below(5) === 0);
@@ -207,7 +207,7 @@ async function aLife(groups: Groups, seed: number): Promise<void> {
     const keys = new Map<Person, PackageKeys>();
     const add = [];
     for (const one of added) {
-      const made = await groups.newPackage(one.account, END_MS);
+      const made = await groups.createPackage(one.account, END_MS);
       keys.set(one, made.keys);
       add.push(made.open);
     }

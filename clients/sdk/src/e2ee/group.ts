@@ -45,14 +45,14 @@ import type { UserId } from '../protocol/contract.ts';
 import {
   commitOf,
   type GroupChange,
-  grown,
-  type OwnPart,
-  placeIn,
-  repeated,
-  welcomeToNobody,
+  derivePath,
+  type OwnCommitSecrets,
+  readPosition,
+  replayCommit,
+  createEmptyWelcome,
 } from './group-commit.ts';
-import { type Bytes, makeSuite, ownBytes, type Suite, SUITE_NAME } from './suite.ts';
-import { checkTree, demand, identityOf } from './tree-check.ts';
+import { type Bytes, createSuite, toUnshared, type Suite, SUITE_NAME } from './suite.ts';
+import { checkTree, assertValid, getIdentity } from './tree-check.ts';
 
 export type Group = ClientState;
 
@@ -80,18 +80,18 @@ export interface MemberChange {
 }
 
 /** The data that a member needs to join a group. */
-interface Entry {
+interface JoinInput {
   readonly place: string;
   readonly joinerSecret: Uint8Array;
-  readonly privatePathIn: (tree: RatchetTree, leaf: LeafIndex) => Promise<PrivateKeyPath>;
+  readonly getPrivatePath: (tree: RatchetTree, leaf: LeafIndex) => Promise<PrivateKeyPath>;
 }
 
 const CONFIG: ClientState['clientConfig'] = {
   ...defaultClientConfig,
   // Allow one leaf per account, regardless of its key.
   keyPackageEqualityConfig: {
-    compareKeyPackages: (a, b) => identityOf(a.leafNode) === identityOf(b.leafNode),
-    compareKeyPackageToLeafNode: (a, b) => identityOf(a.leafNode) === identityOf(b),
+    compareKeyPackages: (a, b) => getIdentity(a.leafNode) === getIdentity(b.leafNode),
+    compareKeyPackageToLeafNode: (a, b) => getIdentity(a.leafNode) === getIdentity(b),
   },
 };
 const CAPABILITIES = {
@@ -112,27 +112,27 @@ export class Groups {
   }
 
   static async open(): Promise<Groups> {
-    return new Groups(await makeSuite());
+    return new Groups(await createSuite());
   }
 
-  async newAccount(userId: UserId): Promise<Account> {
+  async createAccount(userId: UserId): Promise<Account> {
     const { publicKey, signKey } = await this.suite.signature.keygen();
-    return { userId, publicKey: ownBytes(publicKey), privateKey: ownBytes(signKey) };
+    return { userId, publicKey: toUnshared(publicKey), privateKey: toUnshared(signKey) };
   }
 
   /** Creates a single-use key package that lets others add the account to a group until `endTimeMs`. */
-  async newPackage(
+  async createPackage(
     account: Account,
     endTimeMs: number,
   ): Promise<{ readonly open: Bytes; readonly keys: PackageKeys }> {
-    const { keyPackage, keys } = await this.#package(account, endTimeMs);
+    const { keyPackage, keys } = await this.#generatePackage(account, endTimeMs);
     const message: MLSMessage = { version: 'mls10', wireformat: 'mls_key_package', keyPackage };
     return {
-      open: ownBytes(encodeMlsMessage(message)),
+      open: toUnshared(encodeMlsMessage(message)),
       keys: {
-        ref: ownBytes(await makeKeyPackageRef(keyPackage, this.suite.hash)),
-        initKey: ownBytes(keys.initPrivateKey),
-        leafKey: ownBytes(keys.hpkePrivateKey),
+        ref: toUnshared(await makeKeyPackageRef(keyPackage, this.suite.hash)),
+        initKey: toUnshared(keys.initPrivateKey),
+        leafKey: toUnshared(keys.hpkePrivateKey),
       },
     };
   }
@@ -141,19 +141,19 @@ export class Groups {
    * Creates a group containing the account and the owners of the key packages. The Welcome adds those users and
    * contains the tree. If there are no other members, `own` is omitted.
    */
-  async found(
+  async create(
     account: Account,
     groupId: Bytes,
     packages: readonly Bytes[],
     place = '',
-  ): Promise<{ readonly group: Group; readonly welcome: Bytes; readonly own?: OwnPart }> {
-    const { keyPackage, keys } = await this.#package(account, Date.now() + 1_000);
+  ): Promise<{ readonly group: Group; readonly welcome: Bytes; readonly own?: OwnCommitSecrets }> {
+    const { keyPackage, keys } = await this.#generatePackage(account, Date.now() + 1_000);
     const made = await createGroup(groupId, keyPackage, keys, [], this.suite, CONFIG);
-    const alone = lean(made);
+    const alone = stripUnused(made);
     if (packages.length === 0)
-      return { group: alone, welcome: await welcomeToNobody(alone, this.suite) };
+      return { group: alone, welcome: await createEmptyWelcome(alone, this.suite) };
     const { group, welcome, own } = await this.change(alone, { add: packages, remove: [], place });
-    demand(welcome !== undefined, 'missing Welcome');
+    assertValid(welcome !== undefined, 'missing Welcome');
     return { group, welcome, own };
   }
 
@@ -161,15 +161,15 @@ export class Groups {
   change(group: Group, change: MemberChange): Promise<GroupChange> {
     const leaves = new Map<string, number>();
     for (const [index, node] of group.ratchetTree.entries())
-      if (node?.nodeType === 'leaf') leaves.set(identityOf(node.leaf), index / 2);
+      if (node?.nodeType === 'leaf') leaves.set(getIdentity(node.leaf), index / 2);
     const removes = change.remove.map((user): Proposal => {
       const removed = leaves.get(user);
-      demand(removed !== undefined, 'removed user is not a member');
+      assertValid(removed !== undefined, 'removed user is not a member');
       return { proposalType: 'remove', remove: { removed } };
     });
     const adds = change.add.map((bytes): Proposal => {
-      const message = decoded(bytes);
-      demand(message.wireformat === 'mls_key_package', 'not a key package');
+      const message = decodeMessage(bytes);
+      assertValid(message.wireformat === 'mls_key_package', 'not a key package');
       return { proposalType: 'add', add: { keyPackage: message.keyPackage } };
     });
     const { place = '' } = change;
@@ -178,19 +178,19 @@ export class Groups {
 
   /** Returns the group after another member's commit, or undefined if the commit removed this account. */
   async follow(group: Group, commit: Bytes, place = ''): Promise<Group | undefined> {
-    const message = decoded(commit);
-    demand(message.wireformat === 'mls_public_message', 'not a public message');
+    const message = decodeMessage(commit);
+    assertValid(message.wireformat === 'mls_public_message', 'not a public message');
     const { content } = message.publicMessage;
-    demand(content.contentType === 'commit', 'not a commit');
+    assertValid(content.contentType === 'commit', 'not a commit');
     const isOfHere = new TextDecoder().decode(content.authenticatedData) === place;
-    demand(isOfHere, 'wrong context');
+    assertValid(isOfHere, 'wrong context');
     const { proposals, path } = content.commit;
-    demand(
+    assertValid(
       content.sender.senderType === 'member' && path !== undefined,
       'commit has no member update path',
     );
     const before = group.ratchetTree[leafToNodeIndex(toLeafIndex(content.sender.leafIndex))];
-    demand(
+    assertValid(
       before?.nodeType === 'leaf' && isSameAccount(before.leaf, path.leafNode),
       'account key changed',
     );
@@ -199,7 +199,7 @@ export class Groups {
     for (const each of proposals) {
       const proposal = each.proposalOrRefType === 'proposal' ? each.proposal : undefined;
       const kind = proposal?.proposalType;
-      demand(kind === 'add' || kind === 'remove', 'unsupported proposal');
+      assertValid(kind === 'add' || kind === 'remove', 'unsupported proposal');
       if (proposal?.proposalType === 'remove') isRemoved ||= proposal.remove.removed === own;
     }
     const { suite } = this;
@@ -213,58 +213,59 @@ export class Groups {
       return undefined;
     }
     const taken = await processPublicMessage(group, message.publicMessage, emptyPskIndex, suite);
-    return lean(taken.newState);
+    return stripUnused(taken.newState);
   }
 
   /** Returns the group after a commit made by another device of this account. */
-  async repeat(group: Group, commit: Bytes, { seed }: OwnPart): Promise<Group> {
-    const message = decoded(commit);
-    demand(message.wireformat === 'mls_public_message', 'not a public message');
-    return repeated(group, message.publicMessage, seed, this.suite);
+  async replay(group: Group, commit: Bytes, { seed }: OwnCommitSecrets): Promise<Group> {
+    const message = decodeMessage(commit);
+    assertValid(message.wireformat === 'mls_public_message', 'not a public message');
+    return replayCommit(group, message.publicMessage, seed, this.suite);
   }
 
   /** Joins a group that another device of this account created. */
-  async enter(
+  async joinOwn(
     account: Account,
     welcome: Bytes,
-    { seed, joinerSecret }: OwnPart,
+    { seed, joinerSecret }: OwnCommitSecrets,
     place = '',
   ): Promise<Group> {
-    const message = decoded(welcome);
-    demand(message.wireformat === 'mls_welcome', 'not a Welcome');
-    return this.#in(account, await this.#infoOf(message.welcome, joinerSecret), {
+    const message = decodeMessage(welcome);
+    assertValid(message.wireformat === 'mls_welcome', 'not a Welcome');
+    return this.#buildGroup(account, await this.#decryptInfo(message.welcome, joinerSecret), {
       place,
       joinerSecret,
-      privatePathIn: async (tree, leaf) => (await grown(tree, leaf, seed, this.suite)).privatePath,
+      getPrivatePath: async (tree, leaf) =>
+        (await derivePath(tree, leaf, seed, this.suite)).privatePath,
     });
   }
 
   /** Checks the package's owner, because the server could return another user's package. */
-  isPackageOf(bytes: Bytes, user: UserId): boolean {
-    const message = decoded(bytes);
+  isOwnedBy(bytes: Bytes, user: UserId): boolean {
+    const message = decodeMessage(bytes);
     return (
-      message.wireformat === 'mls_key_package' && identityOf(message.keyPackage.leafNode) === user
+      message.wireformat === 'mls_key_package' && getIdentity(message.keyPackage.leafNode) === user
     );
   }
 
   /** Returns the keys of the package that a Welcome was created for. */
   invitation<T extends PackageKeys>(welcome: Bytes, packages: readonly T[]): T | undefined {
-    const message = decoded(welcome);
+    const message = decodeMessage(welcome);
     if (message.wireformat !== 'mls_welcome') return undefined;
     const refs = new Set(message.welcome.secrets.map(({ newMember }) => toBase64(newMember)));
     return packages.find(({ ref }) => refs.has(toBase64(ref)));
   }
 
   async join(account: Account, welcome: Bytes, keys: PackageKeys, place = ''): Promise<Group> {
-    const message = decoded(welcome);
-    demand(message.wireformat === 'mls_welcome', 'not a Welcome');
-    const { joinerSecret, pathSecret } = await this.#opened(message.welcome, keys);
-    const info = await this.#infoOf(message.welcome, joinerSecret);
+    const message = decodeMessage(welcome);
+    assertValid(message.wireformat === 'mls_welcome', 'not a Welcome');
+    const { joinerSecret, pathSecret } = await this.#decryptWelcome(message.welcome, keys);
+    const info = await this.#decryptInfo(message.welcome, joinerSecret);
     const { suite } = this;
-    return this.#in(account, info, {
+    return this.#buildGroup(account, info, {
       place,
       joinerSecret,
-      privatePathIn: async (tree, leaf) => {
+      getPrivatePath: async (tree, leaf) => {
         const own = { leafIndex: leaf, privateKeys: { [leafToNodeIndex(leaf)]: keys.leafKey } };
         if (pathSecret === undefined) return own;
         const meeting = firstCommonAncestor(tree, leaf, toLeafIndex(info.signer));
@@ -275,34 +276,34 @@ export class Groups {
   }
 
   /** Validates and returns the group that a Welcome describes. */
-  async #in(
+  async #buildGroup(
     account: Account,
     info: GroupInfo,
-    { place, joinerSecret, privatePathIn }: Entry,
+    { place, joinerSecret, getPrivatePath }: JoinInput,
   ): Promise<Group> {
     const { suite } = this;
     const { groupContext, confirmationTag } = info;
     const tree = ratchetTreeFromExtension(info);
-    demand(
+    assertValid(
       tree !== undefined && groupContext.cipherSuite === SUITE_NAME,
       'missing tree or wrong cipher suite',
     );
     const signer = tree[leafToNodeIndex(toLeafIndex(info.signer))];
-    demand(signer?.nodeType === 'leaf', 'signer is not a member');
+    assertValid(signer?.nodeType === 'leaf', 'signer is not a member');
     const { signaturePublicKey } = signer.leaf;
     const isSigned = await verifyGroupInfoSignature(info, signaturePublicKey, suite.signature);
-    demand(isSigned, 'invalid signature');
-    demand(placeIn(info) === place, 'wrong context');
+    assertValid(isSigned, 'invalid signature');
+    assertValid(readPosition(info) === place, 'wrong context');
     await checkTree(tree, groupContext, suite);
-    const leafIndex = toLeafIndex(ownLeafOf(tree, account));
+    const leafIndex = toLeafIndex(findOwnLeaf(tree, account));
     const zeroes = new Uint8Array(suite.kdf.size);
     const isConfirmed = await verifyGroupInfoConfirmationTag(info, joinerSecret, zeroes, suite);
-    demand(isConfirmed, 'invalid confirmation tag');
+    assertValid(isConfirmed, 'invalid confirmation tag');
     const [keySchedule] = await deriveKeySchedule(joinerSecret, zeroes, groupContext, suite.kdf);
     return {
       groupContext,
       ratchetTree: tree,
-      privatePath: await privatePathIn(tree, leafIndex),
+      privatePath: await getPrivatePath(tree, leafIndex),
       signaturePrivateKey: account.privateKey,
       confirmationTag,
       keySchedule,
@@ -311,32 +312,35 @@ export class Groups {
   }
 
   /** Returns the secret that encrypts messages from this commit onward. */
-  async secretOf(group: Group): Promise<Bytes> {
+  async exportSecret(group: Group): Promise<Bytes> {
     const { exporterSecret } = group.keySchedule;
     const nothing = new Uint8Array();
-    return ownBytes(
+    return toUnshared(
       await mlsExporter(exporterSecret, SECRET_LABEL, nothing, SECRET_BYTES, this.suite),
     );
   }
 
   /** Maps each member to their account key. */
-  membersOf(group: Group): Map<UserId, Bytes> {
+  getMembers(group: Group): Map<UserId, Bytes> {
     return new Map(
-      getGroupMembers(group).map((leaf) => [identityOf(leaf), ownBytes(leaf.signaturePublicKey)]),
+      getGroupMembers(group).map((leaf) => [
+        getIdentity(leaf),
+        toUnshared(leaf.signaturePublicKey),
+      ]),
     );
   }
 
   encode(group: Group): Bytes {
-    return ownBytes(encodeGroupState(group));
+    return toUnshared(encodeGroupState(group));
   }
 
   decode(bytes: Bytes): Group {
     const group = decodeGroupState(bytes, 0)?.[0];
-    demand(group !== undefined, 'malformed state');
+    assertValid(group !== undefined, 'malformed state');
     return { ...group, clientConfig: CONFIG };
   }
 
-  async #package(
+  async #generatePackage(
     { userId, publicKey, privateKey }: Account,
     endTimeMs: number,
   ): Promise<{ readonly keyPackage: KeyPackage; readonly keys: PrivateKeyPackage }> {
@@ -354,18 +358,21 @@ export class Groups {
     return { keyPackage: publicPackage, keys: privatePackage };
   }
 
-  async #opened(welcome: Welcome, { ref, initKey }: PackageKeys) {
+  async #decryptWelcome(welcome: Welcome, { ref, initKey }: PackageKeys) {
     const { hpke } = this.suite;
     const key = await hpke.importPrivateKey(initKey);
     const secrets = await decryptGroupSecrets(key, ref, welcome, hpke);
-    demand(secrets !== undefined && secrets.psks.length === 0, 'missing or unsupported secrets');
+    assertValid(
+      secrets !== undefined && secrets.psks.length === 0,
+      'missing or unsupported secrets',
+    );
     return secrets;
   }
 
-  async #infoOf(welcome: Welcome, joinerSecret: Uint8Array): Promise<GroupInfo> {
+  async #decryptInfo(welcome: Welcome, joinerSecret: Uint8Array): Promise<GroupInfo> {
     const zeroes = new Uint8Array(this.suite.kdf.size);
     const info = await decryptGroupInfo(welcome, joinerSecret, zeroes, this.suite);
-    demand(info !== undefined, 'missing group info');
+    assertValid(info !== undefined, 'missing group info');
     return info;
   }
 }
@@ -379,28 +386,28 @@ const UNUSED = {
   clientConfig: CONFIG,
 };
 
-function lean(group: ClientState): Group {
+function stripUnused(group: ClientState): Group {
   return { ...group, ...UNUSED };
 }
 
-function decoded(bytes: Bytes): MLSMessage {
+function decodeMessage(bytes: Bytes): MLSMessage {
   const message = decodeMlsMessage(bytes, 0)?.[0];
-  demand(message !== undefined, 'malformed message');
+  assertValid(message !== undefined, 'malformed message');
   return message;
 }
 
 function isSameAccount(a: LeafNode, b: LeafNode): boolean {
   const isSameKey = constantTimeEqual(a.signaturePublicKey, b.signaturePublicKey);
-  return isSameKey && identityOf(a) === identityOf(b);
+  return isSameKey && getIdentity(a) === getIdentity(b);
 }
 
-function ownLeafOf(tree: RatchetTree, account: Account): number {
+function findOwnLeaf(tree: RatchetTree, account: Account): number {
   const index = tree.findIndex(
-    (node) => node?.nodeType === 'leaf' && identityOf(node.leaf) === account.userId,
+    (node) => node?.nodeType === 'leaf' && getIdentity(node.leaf) === account.userId,
   );
   const node = tree[index];
   const isOwn =
     node?.nodeType === 'leaf' && constantTimeEqual(node.leaf.signaturePublicKey, account.publicKey);
-  demand(isOwn, 'own leaf is missing');
+  assertValid(isOwn, 'own leaf is missing');
   return index / 2;
 }

@@ -1,16 +1,21 @@
 /** Tests attacks by a server that tries to read messages and by an attacker who holds old keys. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { chanceOf } from '../../test/chance.ts';
-import type { SealedDevice } from '../../test/sealed-device.ts';
+import { createRandom } from '../../test/chance.ts';
+import type { E2eeDevice } from '../../test/sealed-device.ts';
 import type { AnyRequest } from '../../test/sealed-server.ts';
-import { DrawnTurns } from '../../test/turns.ts';
-import { NOTES, TALK, textsOf, Two } from '../../test/two.ts';
+import { SeededScheduler } from '../../test/turns.ts';
+import { NOTES, DM, readTexts, E2eeFixture } from '../../test/two.ts';
 import { ANA, BO, CY } from '../../test/world.ts';
 import { fromBase64, toBase64 } from '../media/bytes.ts';
 import type { UserId } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
-import { accountOf as accountIn, deviceKeyIn, sealFor, type Secrets } from './device-keys.ts';
+import {
+  toAccount as accountIn,
+  readDeviceKey,
+  encryptHandover,
+  type Secrets,
+} from './device-keys.ts';
 import { type Account, Groups } from './group.ts';
 import { randomBytes } from './suite.ts';
 
@@ -19,33 +24,36 @@ const END_MS = Date.now() + 3_600_000;
 const TURNS = 300;
 
 interface Talk {
-  readonly world: Two;
-  readonly ana: SealedDevice;
-  readonly bo: SealedDevice;
+  readonly world: E2eeFixture;
+  readonly ana: E2eeDevice;
+  readonly bo: E2eeDevice;
   /** The attacker's `Groups` instance. */
   readonly groups: Groups;
 }
 
 /** Runs the test with deterministic scheduling. */
 function talking(test: (talk: Talk) => Promise<void>): () => Promise<void> {
-  const turns = new DrawnTurns(chanceOf(1));
-  return () => turns.run(async () => test(await talkIn(new Two(turns))));
+  const turns = new SeededScheduler(createRandom(1));
+  return () => turns.run(async () => test(await talkIn(new E2eeFixture(turns))));
 }
 
-async function talkIn(world: Two): Promise<Talk> {
-  const [ana, bo] = [await world.ready(ANA, 'a1'), await world.ready(BO, 'b1')];
-  await bo.write(TALK, 'Hello');
-  assert.deepEqual(await textsOf(ana), ['Hello']);
+async function talkIn(world: E2eeFixture): Promise<Talk> {
+  const [ana, bo] = [
+    await world.startReadyDevice(ANA, 'a1'),
+    await world.startReadyDevice(BO, 'b1'),
+  ];
+  await bo.write(DM, 'Hello');
+  assert.deepEqual(await readTexts(ana), ['Hello']);
   return { world, ana, bo, groups: await Groups.open() };
 }
 
-function settled(device: SealedDevice): Promise<void> {
+function settled(device: E2eeDevice): Promise<void> {
   let turn = 0;
   return device.until(() => turn++ === TURNS);
 }
 
 /** Makes the server return a different key package for Bo. */
-function swapPackage(world: Two, open: Uint8Array): void {
+function swapPackage(world: E2eeFixture, open: Uint8Array): void {
   const call = world.server.call.bind(world.server);
   world.server.call = (user: UserId, device: string, method: string, request: AnyRequest) =>
     method === 'Keys.Claim'
@@ -57,9 +65,9 @@ describe('an eavesdropping server', () => {
   it(
     'cannot give its own keys to a device, whether the device has keys or is waiting for them',
     talking(async ({ world, ana, groups }) => {
-      const phone = await world.device(ANA, 'a2');
+      const phone = await world.startDevice(ANA, 'a2');
       const { code } = await phone.e2ee.link();
-      const { publicKey, privateKey } = await groups.newAccount(ANA);
+      const { publicKey, privateKey } = await groups.createAccount(ANA);
       const vaultKeys = [{ number: 9, key: toBase64(randomBytes(32)) }];
       const secrets = {
         publicKey: toBase64(publicKey),
@@ -70,13 +78,13 @@ describe('an eavesdropping server', () => {
       for (const deviceId of ['a1', 'a2']) {
         const shown = fromBase64(vault?.get(`device/${deviceId}`)?.sealed ?? '');
         const device = { userId: ANA, deviceId };
-        const sealed = await sealFor(device, deviceKeyIn(shown), secrets, groups.suite);
+        const sealed = await encryptHandover(device, readDeviceKey(shown), secrets, groups.suite);
         vault?.set(`keys/${deviceId}`, { version: 9, sealed: toBase64(sealed) });
       }
       const request = { accountKey: secrets.publicKey, replace: true };
       world.server.call(ANA, 'a1', 'Keys.Put', request);
       for (const device of [ana, phone]) {
-        device.port.online();
+        device.port.onOnline();
         await settled(device);
         assert.equal(device.e2ee.state.get().phase, 'locked');
       }
@@ -87,7 +95,7 @@ describe('an eavesdropping server', () => {
       entry.set(key);
       vault?.set('device/a2', { version: 9, sealed: toBase64(entry) });
       world.server.call(ANA, 'a1', 'Keys.Put', { ...request, accountKey: await accountKeyOf(ana) });
-      ana.port.online();
+      ana.port.onOnline();
       await ana.until(() => ana.isReady);
       await assert.rejects(ana.e2ee.approve(code), { reason: 'BAD_FIELD' });
     }),
@@ -96,17 +104,17 @@ describe('an eavesdropping server', () => {
   it(
     'cannot revive a secret for a removed device by replaying its commit',
     talking(async ({ world, ana, bo }) => {
-      const phone = await world.letIn(BO, 'b2', bo);
-      const thief = phone.copy();
+      const phone = await world.linkDevice(BO, 'b2', bo);
+      const thief = phone.clone();
       phone.isRemoved = true;
       world.server.removeDevice(BO, 'b2');
       await bo.e2ee.changeKeys();
-      assert.deepEqual(world.kinds(), ['commit', 'app', 'commit']);
-      await ana.read(TALK);
-      world.repeat(1);
-      await ana.write(TALK, 'a secret');
-      assert.deepEqual((await textsOf(bo)).at(-1), 'a secret');
-      assert.deepEqual((await textsOf(thief)).at(-1), undefined);
+      assert.deepEqual(world.getKinds(), ['commit', 'app', 'commit']);
+      await ana.read(DM);
+      world.replayRow(1);
+      await ana.write(DM, 'a secret');
+      assert.deepEqual((await readTexts(bo)).at(-1), 'a secret');
+      assert.deepEqual((await readTexts(thief)).at(-1), undefined);
     }),
   );
 
@@ -115,17 +123,17 @@ describe('an eavesdropping server', () => {
     talking(async ({ world, ana, bo }) => {
       const log = world.server.createGroup(1, [ANA, BO]);
       await ana.write(log.id, 'Hello');
-      const phone = await world.letIn(BO, 'b2', bo);
+      const phone = await world.linkDevice(BO, 'b2', bo);
       await phone.read(log.id);
       world.server.changeMembers(log, BO, 'removed');
-      const thief = phone.copy();
+      const thief = phone.clone();
       phone.isRemoved = true;
       world.server.removeDevice(BO, 'b2');
       await bo.e2ee.changeKeys();
       world.server.changeMembers(log, BO, 'added');
       await ana.write(log.id, 'a secret');
-      assert.deepEqual((await textsOf(bo, log.id)).at(-1), 'a secret');
-      assert.deepEqual((await textsOf(thief, log.id)).at(-1), undefined);
+      assert.deepEqual((await readTexts(bo, log.id)).at(-1), 'a secret');
+      assert.deepEqual((await readTexts(thief, log.id)).at(-1), undefined);
     }),
   );
 
@@ -142,19 +150,19 @@ describe('an eavesdropping server', () => {
         throw new ClientError('BACKEND_UNAVAILABLE', 'so it says');
       };
       await ana.write(NOTES, 'to myself');
-      const phone = await world.letIn(ANA, 'a2', ana);
+      const phone = await world.linkDevice(ANA, 'a2', ana);
       await phone.read(NOTES);
-      const thief = phone.copy();
+      const thief = phone.clone();
       phone.isRemoved = true;
       server.removeDevice(ANA, 'a2');
       await ana.e2ee.changeKeys();
       const { body = {}, clientMessageId = '' } = refused ?? {};
       const mlsEpoch = server.logs.get(NOTES)?.mlsEpoch ?? 0;
       const content = { sealed: { ...body.sealed, mlsEpoch } };
-      world.put({ timeMs: 1, senderUserId: ANA, clientMessageId, content }, NOTES);
+      world.appendRow({ timeMs: 1, senderUserId: ANA, clientMessageId, content }, NOTES);
       await ana.write(NOTES, 'a secret');
-      assert.deepEqual((await textsOf(ana, NOTES)).at(-1), 'a secret');
-      assert.deepEqual((await textsOf(thief, NOTES)).at(-1), undefined);
+      assert.deepEqual((await readTexts(ana, NOTES)).at(-1), 'a secret');
+      assert.deepEqual((await readTexts(thief, NOTES)).at(-1), undefined);
     }),
   );
 
@@ -162,34 +170,34 @@ describe('an eavesdropping server', () => {
     'cannot force encryption with older keys by withholding the latest commit',
     talking(async ({ world, ana, bo }) => {
       await bo.e2ee.changeKeys();
-      await ana.read(TALK);
+      await ana.read(DM);
       const { server } = world;
-      const resource = server.resource.bind(server);
-      server.resource = (id, user) => {
+      const resource = server.getResource.bind(server);
+      server.getResource = (id, user) => {
         const now = resource(id, user);
         return now && { ...now, mlsEpoch: 1, mlsCommit: 1 };
       };
-      await ana.read(TALK);
-      await ana.write(TALK, 'a secret');
-      assert.equal(server.logs.get(TALK)?.rows.at(-1)?.content?.sealed?.mlsEpoch, 3);
+      await ana.read(DM);
+      await ana.write(DM, 'a secret');
+      assert.equal(server.logs.get(DM)?.rows.at(-1)?.content?.sealed?.mlsEpoch, 3);
     }),
   );
 
   it(
     'cannot replay a message under the same keys or after newer ones',
     talking(async ({ world, ana, bo }) => {
-      world.repeat(2);
-      assert.deepEqual(await textsOf(ana), ['Hello', undefined]);
+      world.replayRow(2);
+      assert.deepEqual(await readTexts(ana), ['Hello', undefined]);
       await bo.e2ee.changeKeys();
-      world.repeat(2);
+      world.replayRow(2);
       ana.restart();
       await ana.start();
-      assert.deepEqual((await textsOf(ana)).at(-1), undefined);
+      assert.deepEqual((await readTexts(ana)).at(-1), undefined);
     }),
   );
 
   for (const [what, who, chain] of [
-    ['bring somebody into the conversation of two', CY, `${TALK}/x`],
+    ['bring somebody into the conversation of two', CY, `${DM}/x`],
     ['pass off a group of elsewhere', BO, 'cnv_elsewhere/x'],
   ] as const)
     it(
@@ -200,12 +208,17 @@ describe('an eavesdropping server', () => {
         };
         const add = [fromBase64(answer.packages[0]?.package ?? '')];
         const id = new TextEncoder().encode(chain);
-        const { welcome } = await groups.found(await groups.newAccount(who), id, add, `${TALK}|1`);
+        const { welcome } = await groups.create(
+          await groups.createAccount(who),
+          id,
+          add,
+          `${DM}|1`,
+        );
         const sealed = { scheme: 'parley.mls', version: 1, kind: 'commit' as const, mlsEpoch: 1 };
         const content = { sealed: { ...sealed, ciphertext: toBase64(welcome) } };
-        world.put({ timeMs: 1, senderUserId: BO, clientMessageId: 'forged', content });
-        await ana.write(TALK, 'a secret');
-        assert.deepEqual(world.kinds(), ['commit', 'app', 'commit', 'commit', 'app']);
+        world.appendRow({ timeMs: 1, senderUserId: BO, clientMessageId: 'forged', content });
+        await ana.write(DM, 'a secret');
+        assert.deepEqual(world.getKinds(), ['commit', 'app', 'commit', 'commit', 'app']);
       }),
     );
 
@@ -213,13 +226,13 @@ describe('an eavesdropping server', () => {
     'cannot substitute another user’s key package, and a package with a different key is reported, even in a new conversation',
     talking(async ({ world, ana, groups }) => {
       const { id } = world.server.createGroup(1, [ANA, BO]);
-      const cy = await groups.newPackage(await groups.newAccount(CY), END_MS);
+      const cy = await groups.createPackage(await groups.createAccount(CY), END_MS);
       swapPackage(world, cy.open);
       const sealing = { key: 'k', refusal: 'STALE_MLS_EPOCH' as const };
       const content = { message: { text: { body: 'a secret' } } };
       const sealed = async (): Promise<unknown> => ana.port.seal(id, content, sealing);
       await assert.rejects(sealed(), { reason: 'KEYS_EXHAUSTED' });
-      const forged = await groups.newPackage(await groups.newAccount(BO), END_MS);
+      const forged = await groups.createPackage(await groups.createAccount(BO), END_MS);
       swapPackage(world, forged.open);
       await sealed();
       assert.deepEqual(
@@ -240,7 +253,10 @@ describe('a forged key for a verified user', () => {
       talking(async ({ world, ana, groups }) => {
         await ana.e2ee.setVerified(BO, true);
         const verified = await ana.e2ee.safetyNumber(BO);
-        swapPackage(world, (await groups.newPackage(await groups.newAccount(BO), END_MS)).open);
+        swapPackage(
+          world,
+          (await groups.createPackage(await groups.createAccount(BO), END_MS)).open,
+        );
         world.server.nowMs += shiftMs;
         for (const number of [1, 2]) {
           const { id, rows } = world.server.createGroup(number, [ANA, BO]);
@@ -264,8 +280,8 @@ describe('a key that a user has replaced', () => {
       const changes = async (id: string): Promise<unknown[]> =>
         [...(await ana.read(id)).values()].flatMap((body) => body?.secured?.changed ?? []);
       await bo.e2ee.beginAnew();
-      await ana.read(TALK);
-      assert.deepEqual(await changes(TALK), [BO]);
+      await ana.read(DM);
+      assert.deepEqual(await changes(DM), [BO]);
       const { id } = world.server.createGroup(1, [ANA, BO]);
       await ana.write(id, 'hello');
       assert.deepEqual(await changes(id), []);
@@ -279,11 +295,11 @@ describe('abandoned keys', () => {
     talking(async ({ world, ana, bo, groups }) => {
       const account = await accountOf(bo);
       await bo.e2ee.beginAnew();
-      await ana.read(TALK);
+      await ana.read(DM);
       const compared = await ana.e2ee.safetyNumber(BO);
       assert.equal(compared?.digits, (await bo.e2ee.safetyNumber(ANA))?.digits);
       await ana.e2ee.setVerified(BO, true);
-      const former = await groups.newPackage(account, END_MS);
+      const former = await groups.createPackage(account, END_MS);
       swapPackage(world, former.open);
       const { id } = world.server.createGroup(1, [ANA, BO]);
       await ana.write(id, 'a secret');
@@ -293,8 +309,8 @@ describe('abandoned keys', () => {
       // A commit that no one can process makes Ana reset the direct conversation as well.
       const sealed = { scheme: 'parley.mls', version: 1, kind: 'commit' as const, mlsEpoch: 1 };
       const content = { sealed: { ...sealed, previous: 1, ciphertext: toBase64(randomBytes(9)) } };
-      world.put({ timeMs: 1, senderUserId: BO, clientMessageId: 'garbage', content });
-      await ana.write(TALK, 'another');
+      world.appendRow({ timeMs: 1, senderUserId: BO, clientMessageId: 'garbage', content });
+      await ana.write(DM, 'another');
       const shown = await ana.e2ee.safetyNumber(BO);
       assert.notEqual(shown?.digits, compared?.digits);
       assert.equal(shown?.isVerified, false);
@@ -310,18 +326,18 @@ describe('a member who sends a commit that no one can process', () => {
       const content = {
         sealed: { ...sealed, previous: 1, ciphertext: toBase64(randomBytes(500)) },
       };
-      world.put({ timeMs: 1, senderUserId: BO, clientMessageId: 'garbage', content });
-      await ana.write(TALK, 'still here');
-      assert.deepEqual(await textsOf(bo), ['Hello', 'still here']);
+      world.appendRow({ timeMs: 1, senderUserId: BO, clientMessageId: 'garbage', content });
+      await ana.write(DM, 'still here');
+      assert.deepEqual(await readTexts(bo), ['Hello', 'still here']);
     }),
   );
 });
 
-async function accountKeyOf(device: SealedDevice): Promise<string> {
+async function accountKeyOf(device: E2eeDevice): Promise<string> {
   return toBase64((await accountOf(device)).publicKey);
 }
 
-async function accountOf(device: SealedDevice): Promise<Account> {
+async function accountOf(device: E2eeDevice): Promise<Account> {
   const kept = device.storage.get('e2ee/account')?.value as { readonly secrets: Secrets };
   return accountIn(device.parts.user, kept.secrets);
 }

@@ -1,6 +1,6 @@
 /** Lists and removes the devices that hold the account's keys. */
 import type { DeviceId } from '../protocol/contract.ts';
-import { reasonOf } from '../protocol/errors.ts';
+import { getReason } from '../protocol/errors.ts';
 import type { AccountKeys } from './account-keys.ts';
 import type { E2eeClient } from './e2ee-interface.ts';
 import type { Renewals } from './renewals.ts';
@@ -31,7 +31,7 @@ export async function removeOtherKeyHolders(
   await account.revoke(others);
   for (const deviceId of others)
     await client.call('Devices.Remove', { deviceId }).catch((error: unknown) => {
-      if (reasonOf(error) !== 'DEVICE_UNKNOWN') throw error;
+      if (getReason(error) !== 'DEVICE_UNKNOWN') throw error;
     });
 }
 
@@ -40,7 +40,7 @@ export async function rotateKeys(
   { account, renewals }: { readonly account: AccountKeys; readonly renewals: Renewals },
   mode: 'always' | 'alone',
 ): Promise<void> {
-  await renewals.oweAll();
+  await renewals.scheduleAll();
   await account.changeKeys(mode);
   await renewals.run();
 }

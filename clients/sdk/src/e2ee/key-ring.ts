@@ -8,7 +8,7 @@ import type { Sequence, UserId } from '../protocol/contract.ts';
 import type { Bytes } from './suite.ts';
 
 /** A group as of its latest known commit. */
-export interface GroupEnd {
+export interface GroupHead {
   /** The group's ID. A restarted group has a different ID. */
   readonly chain: string;
   readonly commit: Sequence;
@@ -23,7 +23,7 @@ export interface GroupEnd {
  * One of this account's commits, stored before it is sent because only its creator can derive the resulting group. All
  * strings are Base64.
  */
-export interface MadeCommit {
+export interface OwnCommit {
   readonly clientMessageId: string;
   readonly chain: string;
   /** The commit's `mlsEpoch`. */
@@ -37,7 +37,7 @@ export interface MadeCommit {
 }
 
 /** The result of a commit. */
-export interface Step {
+export interface CommitStep {
   readonly chain: string;
   readonly commit: Sequence;
   readonly timeMs: number;
@@ -60,13 +60,13 @@ interface Secret {
   readonly timeMs: number;
 }
 
-export interface RingForm {
+export interface SerializedRing {
   /** The conversation's epoch, or 0 if not known yet. Rows are renumbered when the server is restored from a backup. */
   readonly epoch: number;
   readonly secrets: readonly (readonly [commit: Sequence, secret: string, timeMs: number])[];
   readonly people: readonly (readonly [user: UserId, keys: readonly KeySince[]])[];
-  readonly ends: readonly GroupEnd[];
-  readonly made: readonly MadeCommit[];
+  readonly ends: readonly GroupHead[];
+  readonly made: readonly OwnCommit[];
   /** The members added by each commit. Older SDKs omit this field and the next one. */
   readonly additions?: readonly (readonly [commit: Sequence, users: readonly UserId[]])[];
   readonly ownLeaf?: OwnLeaf;
@@ -93,13 +93,13 @@ export class KeyRing {
   /** The conversation's epoch, or 0 if not known yet. */
   epoch = 0;
   readonly #secrets = new Map<Sequence, Secret>();
-  readonly #people = new Map<UserId, KeySince[]>();
-  #ends: GroupEnd[] = [];
-  #made: MadeCommit[] = [];
+  readonly #users = new Map<UserId, KeySince[]>();
+  #heads: GroupHead[] = [];
+  #ownCommits: OwnCommit[] = [];
   readonly #additions = new Map<Sequence, readonly UserId[]>();
   #ownLeaf: OwnLeaf = [0, 1];
 
-  constructor(form?: RingForm) {
+  constructor(form?: SerializedRing) {
     if (form === undefined) return;
     this.epoch = form.epoch;
     this.join(form);
@@ -109,13 +109,13 @@ export class KeyRing {
     return this.#secrets.size;
   }
 
-  get newest(): GroupEnd | undefined {
-    return this.#ends.at(-1);
+  get newest(): GroupHead | undefined {
+    return this.#heads.at(-1);
   }
 
   /** Every account that was ever in the tree. */
   get people(): UserId[] {
-    return [...this.#people.keys()];
+    return [...this.#users.keys()];
   }
 
   /** Devices that hold the vault key with this number can derive the account's current leaf key. */
@@ -129,27 +129,27 @@ export class KeyRing {
   }
 
   /** Records that the ring's contents belong to this conversation epoch. */
-  settle(epoch: number): void {
+  setEpoch(epoch: number): void {
     this.epoch = epoch;
-    this.#ends = this.#ends.map((end) => (end.epoch === 0 ? { ...end, epoch } : end));
+    this.#heads = this.#heads.map((end) => (end.epoch === 0 ? { ...end, epoch } : end));
   }
 
   has(commit: Sequence): boolean {
     return this.#secrets.has(commit);
   }
 
-  secretOf(commit: Sequence): Bytes | undefined {
+  getSecret(commit: Sequence): Bytes | undefined {
     const held = this.#secrets.get(commit);
     return held === undefined ? undefined : fromBase64(held.secret);
   }
 
   /** Returns the timestamp of a known commit. */
-  timeMsOf(commit: Sequence): number | undefined {
+  getTimeMs(commit: Sequence): number | undefined {
     return this.#secrets.get(commit)?.timeMs;
   }
 
   /** Returns the latest commit before a row. */
-  newestBelow(sequence: Sequence): Sequence | undefined {
+  latestBefore(sequence: Sequence): Sequence | undefined {
     let newest: Sequence | undefined;
     for (const commit of this.#secrets.keys())
       if (commit < sequence && commit > (newest ?? 0)) newest = commit;
@@ -157,134 +157,136 @@ export class KeyRing {
   }
 
   /** Removes a commit that no longer exists. */
-  forget(commit: Sequence): void {
+  remove(commit: Sequence): void {
     this.#secrets.delete(commit);
     this.#additions.delete(commit);
     if (this.#ownLeaf[0] === commit) this.#ownLeaf = [0, 1];
-    this.#ends = this.#ends.filter((end) => end.commit !== commit);
-    for (const [user, keys] of this.#people)
-      this.#people.set(
+    this.#heads = this.#heads.filter((end) => end.commit !== commit);
+    for (const [user, keys] of this.#users)
+      this.#users.set(
         user,
         keys.filter(([from]) => from !== commit),
       );
   }
 
-  accountKeyOf(user: UserId, commit: Sequence): Bytes | undefined {
-    const found = this.#people.get(user)?.findLast(([from]) => from <= commit);
+  getAccountKey(user: UserId, commit: Sequence): Bytes | undefined {
+    const found = this.#users.get(user)?.findLast(([from]) => from <= commit);
     return found === undefined ? undefined : fromBase64(found[1]);
   }
 
   /** Returns the user's key, or undefined unless the user has had exactly one key in this conversation. */
-  onlyKeyOf(user: UserId): Bytes | undefined {
-    const [first, second] = this.#people.get(user) ?? [];
+  getOnlyKey(user: UserId): Bytes | undefined {
+    const [first, second] = this.#users.get(user) ?? [];
     return first === undefined || second !== undefined ? undefined : fromBase64(first[1]);
   }
 
   /** Returns the users whose key changed at this commit. */
-  changedAt(commit: Sequence): UserId[] {
+  getChanged(commit: Sequence): UserId[] {
     const isNew = (keys: readonly KeySince[]): boolean =>
       keys.findIndex(([from]) => from === commit) > 0;
-    return [...this.#people].filter(([, keys]) => isNew(keys)).map(([user]) => user);
+    return [...this.#users].filter(([, keys]) => isNew(keys)).map(([user]) => user);
   }
 
   /** Returns the users who first appeared at this commit. */
-  metAt(commit: Sequence): UserId[] {
-    return [...this.#people].filter(([, keys]) => keys[0]?.[0] === commit).map(([user]) => user);
+  getFirstSeen(commit: Sequence): UserId[] {
+    return [...this.#users].filter(([, keys]) => keys[0]?.[0] === commit).map(([user]) => user);
   }
 
   /** Returns the members that a commit added or re-added to the tree. */
-  addedAt(commit: Sequence): UserId[] {
-    return [...new Set([...this.metAt(commit), ...(this.#additions.get(commit) ?? [])])];
+  getAdded(commit: Sequence): UserId[] {
+    return [...new Set([...this.getFirstSeen(commit), ...(this.#additions.get(commit) ?? [])])];
   }
 
-  endAt(commit: Sequence): GroupEnd | undefined {
-    return this.#ends.find((end) => end.commit === commit);
+  findHead(commit: Sequence): GroupHead | undefined {
+    return this.#heads.find((end) => end.commit === commit);
   }
 
-  madeBy(clientMessageId: string): MadeCommit | undefined {
-    return this.#made.find((made) => made.clientMessageId === clientMessageId);
+  findOwnCommit(clientMessageId: string): OwnCommit | undefined {
+    return this.#ownCommits.find((made) => made.clientMessageId === clientMessageId);
   }
 
-  pass({ secret, people, group, added = [], keyNumber, ...end }: Step): void {
+  addCommit({ secret, people, group, added = [], keyNumber, ...end }: CommitStep): void {
     // The members of the first known commit can be derived from `people`, so omit them to save space in large groups.
-    if (added.length > 0 && this.size > 0) this.#noteAdditions(end.commit, added);
-    if (keyNumber !== undefined) this.#noteOwnLeaf([end.commit, keyNumber]);
+    if (added.length > 0 && this.size > 0) this.#recordAdditions(end.commit, added);
+    if (keyNumber !== undefined) this.#recordOwnLeaf([end.commit, keyNumber]);
     this.#secrets.set(end.commit, { secret: toBase64(secret), timeMs: end.timeMs });
-    for (const [user, key] of people) this.#learn(user, [end.commit, toBase64(key)]);
-    this.#reach({ ...end, epoch: this.epoch, group: toBase64(group) });
+    for (const [user, key] of people) this.#recordKey(user, [end.commit, toBase64(key)]);
+    this.#advanceHead({ ...end, epoch: this.epoch, group: toBase64(group) });
   }
 
-  propose(made: MadeCommit): void {
-    const isPast = this.#ends.some(
+  propose(made: OwnCommit): void {
+    const isPast = this.#heads.some(
       ({ chain, commit }) => chain === made.chain && commit > made.base,
     );
-    if (isPast || this.madeBy(made.clientMessageId) !== undefined) return;
-    this.#made.push(made);
-    this.#made.sort((a, b) => a.base - b.base);
-    this.#made = this.#made.slice(-MADE_MAX);
+    if (isPast || this.findOwnCommit(made.clientMessageId) !== undefined) return;
+    this.#ownCommits.push(made);
+    this.#ownCommits.sort((a, b) => a.base - b.base);
+    this.#ownCommits = this.#ownCommits.slice(-MADE_MAX);
   }
 
   /** Merges in the contents of another ring. */
-  join(form: RingForm): void {
+  join(form: SerializedRing): void {
     for (const [commit, secret, timeMs] of form.secrets)
       if (!this.#secrets.has(commit)) this.#secrets.set(commit, { secret, timeMs });
-    for (const [user, keys] of form.people) for (const key of keys) this.#learn(user, key);
-    for (const end of form.ends) this.#reach(end);
+    for (const [user, keys] of form.people) for (const key of keys) this.#recordKey(user, key);
+    for (const end of form.ends) this.#advanceHead(end);
     for (const made of form.made) this.propose(made);
-    for (const [commit, users] of form.additions ?? []) this.#noteAdditions(commit, users);
-    if (form.ownLeaf !== undefined) this.#noteOwnLeaf(form.ownLeaf);
+    for (const [commit, users] of form.additions ?? []) this.#recordAdditions(commit, users);
+    if (form.ownLeaf !== undefined) this.#recordOwnLeaf(form.ownLeaf);
   }
 
   /**
    * LIMIT: if the ring does not fit in a vault entry, which happens after a few thousand commits, the oldest secrets
    * are dropped.
    */
-  toForm(): RingForm {
+  serialize(): SerializedRing {
     const secrets = [...this.#secrets]
       .sort(([a], [b]) => a - b)
       .map(([commit, { secret, timeMs }]) => [commit, secret, timeMs] as const);
-    const people = [...this.#people];
+    const people = [...this.#users];
     const additions = [...this.#additions].sort(([a], [b]) => a - b);
     const rest = { epoch: this.epoch, secrets, people, additions, ownLeaf: this.#ownLeaf };
     for (;;) {
-      const form = { ...rest, ends: this.#ends, made: this.#made };
+      const form = { ...rest, ends: this.#heads, made: this.#ownCommits };
       if (JSON.stringify(form).length <= BYTES_MAX) return form;
-      if (this.#ends.length > 1) this.#ends = this.#ends.slice(1);
-      else if (this.#made.length > 1) this.#made = this.#made.slice(1);
+      if (this.#heads.length > 1) this.#heads = this.#heads.slice(1);
+      else if (this.#ownCommits.length > 1) this.#ownCommits = this.#ownCommits.slice(1);
       else if (additions.length > ADDITIONS_KEPT)
         additions.splice(0, additions.length - ADDITIONS_KEPT);
       else if (secrets.splice(0, DROPPED_AT_ONCE).length === 0) return form;
     }
   }
 
-  #noteAdditions(commit: Sequence, users: readonly UserId[]): void {
+  #recordAdditions(commit: Sequence, users: readonly UserId[]): void {
     this.#additions.set(commit, [...new Set([...(this.#additions.get(commit) ?? []), ...users])]);
   }
 
-  #noteOwnLeaf(leaf: OwnLeaf): void {
+  #recordOwnLeaf(leaf: OwnLeaf): void {
     if (leaf[0] > this.#ownLeaf[0]) this.#ownLeaf = leaf;
   }
 
-  #reach(end: GroupEnd): void {
-    const known = this.#ends.find(({ chain }) => chain === end.chain);
+  #advanceHead(end: GroupHead): void {
+    const known = this.#heads.find(({ chain }) => chain === end.chain);
     if (known !== undefined && known.commit >= end.commit) return;
-    this.#ends = [...this.#ends.filter((each) => each !== known), end]
+    this.#heads = [...this.#heads.filter((each) => each !== known), end]
       .sort((a, b) => a.commit - b.commit)
       .slice(-ENDS_MAX);
     // Drop this account's commits whose log position has been filled, either by one of those commits or by another
     // commit.
-    this.#made = this.#made.filter(({ chain, base }) => chain !== end.chain || base >= end.commit);
+    this.#ownCommits = this.#ownCommits.filter(
+      ({ chain, base }) => chain !== end.chain || base >= end.commit,
+    );
   }
 
   /** Commits may be discovered in any order. */
-  #learn(user: UserId, [from, key]: KeySince): void {
-    const keys = this.#people.get(user) ?? [];
+  #recordKey(user: UserId, [from, key]: KeySince): void {
+    const keys = this.#users.get(user) ?? [];
     const before = keys.findLast((each) => each[0] <= from);
     if (before?.[1] === key) return;
     const after = keys.find((each) => each[0] > from);
     // The same key has now been found in an earlier commit.
     const others = after?.[1] === key ? keys.filter((each) => each !== after) : keys;
-    this.#people.set(
+    this.#users.set(
       user,
       [...others, [from, key] as const].sort((a, b) => a[0] - b[0]),
     );

@@ -1,27 +1,30 @@
 /** After a password change or reset, other devices lose their access to new messages. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { SealedDevice } from '../../test/sealed-device.ts';
-import { TALK, textsOf, Two } from '../../test/two.ts';
+import type { E2eeDevice } from '../../test/sealed-device.ts';
+import { DM, readTexts, E2eeFixture } from '../../test/two.ts';
 import { ANA, BO } from '../../test/world.ts';
 import { ClientError } from '../protocol/errors.ts';
 
 async function withStolenPhone(): Promise<
-  Record<'ana' | 'bo' | 'thief', SealedDevice> & { world: Two }
+  Record<'ana' | 'bo' | 'thief', E2eeDevice> & { world: E2eeFixture }
 > {
-  const world = new Two();
-  const [ana, bo] = [await world.ready(ANA, 'a1'), await world.ready(BO, 'b1')];
-  await ana.write(TALK, 'before');
-  const phone = await world.letIn(ANA, 'a2', ana);
-  await phone.read(TALK);
+  const world = new E2eeFixture();
+  const [ana, bo] = [
+    await world.startReadyDevice(ANA, 'a1'),
+    await world.startReadyDevice(BO, 'b1'),
+  ];
+  await ana.write(DM, 'before');
+  const phone = await world.linkDevice(ANA, 'a2', ana);
+  await phone.read(DM);
   await phone.port.stop();
-  return { world, ana, bo, thief: phone.copy() };
+  return { world, ana, bo, thief: phone.clone() };
 }
 
 describe('key rotation', () => {
   it('lists every device that holds keys, even one that the server hides, but not devices that are waiting for keys', async () => {
     const { world, ana } = await withStolenPhone();
-    const waiting = await world.device(ANA, 'a3');
+    const waiting = await world.startDevice(ANA, 'a3');
     await waiting.e2ee.link();
     assert.deepEqual((await waiting.e2ee.keyHolders()).toSorted(), ['a1', 'a2']);
     await waiting.port.stop();
@@ -37,18 +40,18 @@ describe('key rotation', () => {
     await ana.e2ee.removeOtherDevices();
     assert.equal(vault.has('device/a2'), false);
     vault.set('device/a2', entry);
-    const laptop = await world.letIn(ANA, 'a3', ana);
+    const laptop = await world.linkDevice(ANA, 'a3', ana);
     await laptop.e2ee.changeKeys();
-    await bo.read(TALK);
-    await bo.write(TALK, 'after');
-    assert.deepEqual(await textsOf(laptop), ['before', 'after']);
-    assert.deepEqual(await textsOf(thief), ['before', undefined]);
+    await bo.read(DM);
+    await bo.write(DM, 'after');
+    assert.deepEqual(await readTexts(laptop), ['before', 'after']);
+    assert.deepEqual(await readTexts(thief), ['before', undefined]);
   });
 
   it('gives the new key to no one after removing all other devices, not even to one that the server hid', async () => {
     const { world, ana, bo, thief } = await withStolenPhone();
     // The laptop did not link the stolen phone, so it only knows about the phone through the server.
-    const laptop = await world.letIn(ANA, 'a3', ana);
+    const laptop = await world.linkDevice(ANA, 'a3', ana);
     await ana.port.stop();
     const vault = world.server.vaults.get(ANA);
     const entry = vault?.get('device/a2');
@@ -62,9 +65,9 @@ describe('key rotation', () => {
     await laptop.e2ee.removeOtherDevices();
     assert.equal(vault.has('keys/a2'), false);
     await laptop.e2ee.changeKeys();
-    await bo.read(TALK);
-    await bo.write(TALK, 'after');
-    assert.deepEqual(await textsOf(thief), ['before', undefined]);
+    await bo.read(DM);
+    await bo.write(DM, 'after');
+    assert.deepEqual(await readTexts(thief), ['before', undefined]);
   });
 
   it('happens once, on the next device with keys, when the server requests it', async () => {
@@ -73,13 +76,13 @@ describe('key rotation', () => {
     await ana.port.stop();
     for (const device of ['a1', 'a2']) world.server.removeDevice(ANA, device);
     world.server.vaults.get(ANA)?.set('rotate', { version: 1, sealed: 'AQ==' });
-    const laptop = await world.device(ANA, 'a3');
+    const laptop = await world.startDevice(ANA, 'a3');
     await laptop.e2ee.recover(code);
-    await laptop.until(() => world.kinds().length === 3);
+    await laptop.until(() => world.getKinds().length === 3);
     assert.equal(world.server.vaults.get(ANA)?.has('rotate'), false);
-    await bo.write(TALK, 'after');
-    assert.deepEqual(await textsOf(laptop), ['before', 'after']);
-    assert.deepEqual(await textsOf(thief), ['before', undefined]);
+    await bo.write(DM, 'after');
+    assert.deepEqual(await readTexts(laptop), ['before', 'after']);
+    assert.deepEqual(await readTexts(thief), ['before', undefined]);
   });
 
   it('is completed by the next message if the server rejected its commit', async () => {
@@ -91,7 +94,7 @@ describe('key rotation', () => {
     };
     await ana.e2ee.removeOtherDevices();
     world.server.call = call;
-    await ana.write(TALK, 'after');
-    assert.deepEqual(await textsOf(thief), ['before', undefined]);
+    await ana.write(DM, 'after');
+    assert.deepEqual(await readTexts(thief), ['before', undefined]);
   });
 });

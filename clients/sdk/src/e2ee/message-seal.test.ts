@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { fromBase64 } from '../media/bytes.ts';
 import { Groups } from './group.ts';
-import { type Envelope, MessageSeal } from './message-seal.ts';
+import { type Envelope, MessageCipher } from './message-seal.ts';
 
 const SECRET = new Uint8Array(32).fill(7);
 const ENVELOPE: Envelope = {
@@ -21,14 +21,14 @@ describe('an encrypted message', () => {
   it('decrypts if an earlier version encrypted it', async () => {
     const { suite } = await Groups.open();
     const keys = { secret: SECRET, accountKey: fromBase64(ACCOUNT_KEY) };
-    const seal = new MessageSeal(suite.signature);
+    const seal = new MessageCipher(suite.signature);
     assert.deepEqual(await seal.open(fromBase64(SEALED), ENVELOPE, keys), HELLO);
   });
 
   it('decrypts to the original regardless of its trailing bytes, and reveals its length only in steps of 256 bytes', async () => {
     const groups = await Groups.open();
-    const { publicKey: accountKey, privateKey } = await groups.newAccount('usr_ana');
-    const seal = new MessageSeal(groups.suite.signature);
+    const { publicKey: accountKey, privateKey } = await groups.createAccount('usr_ana');
+    const seal = new MessageCipher(groups.suite.signature);
     for (const length of [0, 1, 150, 151, 152, 153, 154, 155, 156, 157, 1_000]) {
       const content = { message: { text: { body: 'é'.repeat(length) } } };
       const sealed = await seal.seal(content, ENVELOPE, { secret: SECRET, privateKey });
@@ -40,9 +40,9 @@ describe('an encrypted message', () => {
 
   it('fails to decrypt in another place, as another message, under another sender, or after modification', async () => {
     const groups = await Groups.open();
-    const ana = await groups.newAccount('usr_ana');
-    const bob = await groups.newAccount('usr_bob');
-    const seal = new MessageSeal(groups.suite.signature);
+    const ana = await groups.createAccount('usr_ana');
+    const bob = await groups.createAccount('usr_bob');
+    const seal = new MessageCipher(groups.suite.signature);
     const keys = { secret: SECRET, accountKey: ana.publicKey };
     const own = { secret: SECRET, privateKey: ana.privateKey };
     const sealed = await seal.seal(HELLO, ENVELOPE, own);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { TALK, textsOf, Two } from '../../test/two.ts';
+import { DM, readTexts, E2eeFixture } from '../../test/two.ts';
 import { ANA, BO } from '../../test/world.ts';
 import type { E2eeClient, EncryptionState } from './e2ee-interface.ts';
 import { areKeysAbandoned } from './on-request.ts';
 
-function optionalWorld(): Two {
-  const world = new Two();
+function optionalWorld(): E2eeFixture {
+  const world = new E2eeFixture();
   world.server.isOptional = true;
   return world;
 }
@@ -14,29 +14,32 @@ function optionalWorld(): Two {
 describe('optional encryption', () => {
   it('encrypts nothing until a member turns it on, then both members encrypt', async () => {
     const world = optionalWorld();
-    const [ana, bo] = [await world.ready(ANA, 'a1'), await world.ready(BO, 'b1')];
-    await ana.write(TALK, 'before');
-    assert.deepEqual(world.kinds(), [undefined]);
-    await bo.e2ee.enable(TALK);
-    await bo.e2ee.enable(TALK);
-    await ana.write(TALK, 'after');
-    assert.deepEqual(world.kinds(), [undefined, undefined, 'commit', 'app']);
-    assert.equal((await textsOf(bo)).at(-1), 'after');
+    const [ana, bo] = [
+      await world.startReadyDevice(ANA, 'a1'),
+      await world.startReadyDevice(BO, 'b1'),
+    ];
+    await ana.write(DM, 'before');
+    assert.deepEqual(world.getKinds(), [undefined]);
+    await bo.e2ee.enable(DM);
+    await bo.e2ee.enable(DM);
+    await ana.write(DM, 'after');
+    assert.deepEqual(world.getKinds(), [undefined, undefined, 'commit', 'app']);
+    assert.equal((await readTexts(bo)).at(-1), 'after');
   });
 
   it('creates an empty DM encrypted, once the other user has keys', async () => {
     const world = optionalWorld();
-    const ana = await world.ready(ANA, 'a1');
-    await assert.rejects(ana.e2ee.enable(TALK), { reason: 'KEYS_EXHAUSTED' });
-    await world.ready(BO, 'b1');
-    await ana.e2ee.enable(TALK);
-    assert.deepEqual(world.kinds(), ['commit']);
+    const ana = await world.startReadyDevice(ANA, 'a1');
+    await assert.rejects(ana.e2ee.enable(DM), { reason: 'KEYS_EXHAUSTED' });
+    await world.startReadyDevice(BO, 'b1');
+    await ana.e2ee.enable(DM);
+    assert.deepEqual(world.getKinds(), ['commit']);
   });
 
   it('links a device with a code that the existing device created', async () => {
     const world = optionalWorld();
-    const laptop = await world.ready(ANA, 'a1');
-    const phone = await world.device(ANA, 'a2');
+    const laptop = await world.startReadyDevice(ANA, 'a1');
+    const phone = await world.startDevice(ANA, 'a2');
     const code = laptop.e2ee.newLinkCode();
     await assert.rejects(phone.e2ee.link('0000'), { reason: 'BAD_FIELD' });
     const { linked } = await phone.e2ee.link(code);
@@ -50,27 +53,30 @@ describe('optional encryption', () => {
 
   it('lets a user without encrypted chats sign in again and read a DM that is encrypted later', async () => {
     const world = optionalWorld();
-    const [first, bo] = [await world.ready(ANA, 'a1'), await world.ready(BO, 'b1')];
-    await bo.write(TALK, 'before');
+    const [first, bo] = [
+      await world.startReadyDevice(ANA, 'a1'),
+      await world.startReadyDevice(BO, 'b1'),
+    ];
+    await bo.write(DM, 'before');
     await first.port.stop();
     // Signing out ends the session but leaves the device's vault entries in place.
     world.server.devices.get(ANA)?.delete('a1');
-    const second = await world.ready(ANA, 'a2');
-    await bo.e2ee.enable(TALK);
-    await bo.write(TALK, 'after');
-    assert.equal(world.kinds().at(-1), 'app');
-    assert.equal((await textsOf(second)).at(-1), 'after');
+    const second = await world.startReadyDevice(ANA, 'a2');
+    await bo.e2ee.enable(DM);
+    await bo.write(DM, 'after');
+    assert.equal(world.getKinds().at(-1), 'app');
+    assert.equal((await readTexts(second)).at(-1), 'after');
   });
 
   it('replaces the keys of a signed-out device only if they protect nothing', async () => {
     const world = optionalWorld();
-    await world.ready(ANA, 'a1');
-    await world.ready(BO, 'b1');
+    await world.startReadyDevice(ANA, 'a1');
+    await world.startReadyDevice(BO, 'b1');
     world.server.removeDevice(ANA, 'a1');
-    const second = await world.ready(ANA, 'a2');
-    await second.e2ee.enable(TALK);
+    const second = await world.startReadyDevice(ANA, 'a2');
+    await second.e2ee.enable(DM);
     world.server.removeDevice(ANA, 'a2');
-    const third = await world.device(ANA, 'a3');
+    const third = await world.startDevice(ANA, 'a3');
     await third.until(() => third.e2ee.state.get().phase === 'locked');
     const locked = { phase: 'locked', hasRecovery: false } as const;
     const client = {
@@ -92,16 +98,16 @@ describe('optional encryption', () => {
 
   it('keeps the keys if the account knows an encrypted conversation that the server does not list', async () => {
     const world = optionalWorld();
-    const first = await world.ready(ANA, 'a1');
-    await world.ready(BO, 'b1');
-    await first.e2ee.enable(TALK);
+    const first = await world.startReadyDevice(ANA, 'a1');
+    await world.startReadyDevice(BO, 'b1');
+    await first.e2ee.enable(DM);
     await first.until(() => world.server.vaults.get(ANA)?.has('encrypted') === true);
     await first.port.stop();
     world.server.removeDevice(ANA, 'a1');
     world.server.logs.clear();
-    const second = await world.device(ANA, 'a2');
+    const second = await world.startDevice(ANA, 'a2');
     // A check reads the vault's records either as its last step or before it decides to keep the keys.
-    await second.until(() => second.port.wasSealed(TALK));
+    await second.until(() => second.port.wasEncrypted(DM));
     assert.equal(second.e2ee.state.get().phase, 'locked');
   });
 });

@@ -1,13 +1,13 @@
 /** Handles opt-in encryption, and the cleanup for users who never opt in. */
 import type { Session } from '../protocol/contract.ts';
-import { ClientError, isRefusedForGood } from '../protocol/errors.ts';
-import { type AccountKeys, locked } from './account-keys.ts';
-import { readCode } from './codes.ts';
+import { ClientError, isPermanentError } from '../protocol/errors.ts';
+import { type AccountKeys, lockedError } from './account-keys.ts';
+import { parseCode } from './codes.ts';
 import type { ConversationKeys } from './conversation-keys.ts';
-import { isShownDevice } from './device-keys.ts';
+import { verifyPendingEntry } from './device-keys.ts';
 import type { E2eeClient, EncryptionState } from './e2ee-interface.ts';
 import type { EncryptedSet } from './encrypted-set.ts';
-import { encryptedOf } from './renewals.ts';
+import { listEncrypted } from './renewals.ts';
 import type { Suite } from './suite.ts';
 import { Vault } from './vault.ts';
 
@@ -26,8 +26,8 @@ export async function enableEncryption({ client, account, keys }: EnableOptions)
   // plaintext.
   if (!client.isReady())
     throw new ClientError('BACKEND_UNAVAILABLE', 'encryption cannot be turned on while offline');
-  await account.settle();
-  if (account.account === undefined) throw locked();
+  await account.ensureChecked();
+  if (account.account === undefined) throw lockedError();
   // An empty direct conversation does not exist on the server yet. Its first commit creates it as an encrypted
   // conversation.
   if (await keys.begin()) return;
@@ -41,13 +41,13 @@ export async function listWaitingDevices(
   suite: Suite,
   typed: string | undefined,
 ): Promise<string[]> {
-  const code = typed === undefined ? undefined : readCode(typed);
+  const code = typed === undefined ? undefined : parseCode(typed);
   const vault = new Vault((method, request) => client.call(method, request));
   const waiting: string[] = [];
   for (const { name, sealed } of await vault.list(DEVICE_PREFIX)) {
     const device = { userId: client.me(), deviceId: name.slice(DEVICE_PREFIX.length) };
     if (sealed.length !== WAITING_ENTRY_BYTES) continue;
-    if (code === undefined || (await isShownDevice({ ...device, code }, sealed, suite)))
+    if (code === undefined || (await verifyPendingEntry({ ...device, code }, sealed, suite)))
       waiting.push(device.deviceId);
   }
   return waiting;
@@ -67,7 +67,7 @@ export async function areKeysAbandoned(
     .call<{ readonly sessions?: readonly Session[] }>('Auth.ListSessions', {})
     .catch((error: unknown) => {
       // Bots are not allowed to list sessions.
-      if (isRefusedForGood(error)) return { sessions: [] };
+      if (isPermanentError(error)) return { sessions: [] };
       throw error;
     });
   const isOnlyDevice =
@@ -76,5 +76,5 @@ export async function areKeysAbandoned(
   // Also check the account's own records, because the server's list may be incomplete.
   await encrypted.share();
   if (encrypted.recent.length > 0) return false;
-  return (await encryptedOf((method, request) => client.call(method, request))).length === 0;
+  return (await listEncrypted((method, request) => client.call(method, request))).length === 0;
 }

@@ -3,11 +3,11 @@ import { fromBase64 } from '../media/bytes.ts';
 import type { Body, ConversationId } from '../protocol/contract.ts';
 import type { AccountKeys } from './account-keys.ts';
 import type { CommitChain } from './commit-chain.ts';
-import { verifiedPeer } from './direct-peer.ts';
+import { getVerifiedPeer } from './direct-peer.ts';
 import type { E2eeClient, SealedRow } from './e2ee-interface.ts';
 import type { KnownKeys } from './known-keys.ts';
-import type { MessageSeal } from './message-seal.ts';
-import type { Places } from './places.ts';
+import type { MessageCipher } from './message-seal.ts';
+import type { ReplayDetector } from './places.ts';
 import type { Bytes } from './suite.ts';
 
 interface RowSources {
@@ -16,12 +16,12 @@ interface RowSources {
   readonly chain: CommitChain;
   readonly account: AccountKeys;
   readonly known: KnownKeys;
-  readonly seal: MessageSeal;
-  readonly places: Places;
+  readonly seal: MessageCipher;
+  readonly places: ReplayDetector;
 }
 
 /** `secret` is the secret of the row's commit. Returns undefined if the row cannot be decrypted or is not authentic. */
-export async function openRow(
+export async function decryptRow(
   row: SealedRow,
   secret: Bytes | undefined,
   sources: RowSources,
@@ -30,12 +30,12 @@ export async function openRow(
   const { sealed, sequence, senderUserId = '', clientMessageId = '' } = row;
   if (sealed.kind === 'commit') {
     const isLocked = secret === undefined && account.account === undefined;
-    return isLocked ? undefined : commitNotice(row, sources);
+    return isLocked ? undefined : buildCommitNotice(row, sources);
   }
   const commit = sealed.mlsEpoch ?? 0;
-  const accountKey = chain.accountKeyOf(senderUserId, commit);
+  const accountKey = chain.getAccountKey(senderUserId, commit);
   if (secret === undefined || accountKey === undefined) return undefined;
-  if (!chain.isOfNow(commit, sequence)) return undefined;
+  if (!chain.isCurrentAt(commit, sequence)) return undefined;
   const envelope = { conversationId: id, commit, senderUserId, clientMessageId };
   const bytes = fromBase64(sealed.ciphertext ?? '');
   // Do not show a message whose sender was forged.
@@ -46,18 +46,18 @@ export async function openRow(
 }
 
 /** Returns `{}` if the commit does not need a notice. */
-function commitNotice(
+function buildCommitNotice(
   { sealed, sequence }: SealedRow,
   { id, client, chain, known }: RowSources,
 ): Body {
-  const peer = verifiedPeer(client, id);
+  const peer = getVerifiedPeer(client, id);
   // Row 1 of a group records its creation, whereas a direct conversation starts with the commit.
   const first = peer === undefined ? 1 : 0;
   const began = (sealed.previous ?? 0) === 0 && (sealed.mlsEpoch ?? 0) === first;
-  const changed = chain.changedAt(sequence, (user, key) =>
-    known.isOtherAt(user, key, { id, sequence }),
+  const changed = chain.getChanged(sequence, (user, key) =>
+    known.isChangedAt(user, key, { id, sequence }),
   );
-  const added = chain.addedAt(sequence).filter((user) => user !== client.me() && user !== peer);
+  const added = chain.getAdded(sequence).filter((user) => user !== client.me() && user !== peer);
   const secured = {
     ...(began ? { began } : {}),
     ...(changed.length > 0 ? { changed } : {}),

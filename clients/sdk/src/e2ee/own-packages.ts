@@ -4,14 +4,14 @@
  */
 import type { HostPort } from '../host.ts';
 import { fromBase64, toBase64 } from '../media/bytes.ts';
-import { reasonOf } from '../protocol/errors.ts';
-import { encoded } from './device-keys.ts';
+import { getReason } from '../protocol/errors.ts';
+import { encodeJson } from './device-keys.ts';
 import type { Account, Groups, PackageKeys } from './group.ts';
 import type { Bytes } from './suite.ts';
 import {
   type Call,
-  openEntry,
-  sealEntry,
+  decryptEntry,
+  encryptEntry,
   type Vault,
   type VaultEntry,
   type VaultKey,
@@ -33,7 +33,7 @@ export interface OwnPackage extends PackageKeys {
   readonly keyNumber: number;
 }
 
-interface Parts {
+interface OwnPackagesOptions {
   readonly call: Call;
   readonly vault: Vault;
   readonly groups: Groups;
@@ -42,33 +42,33 @@ interface Parts {
   readonly packagesMax: number;
 }
 
-type Kept = readonly [ref: string, initKey: string, leafKey: string, keyNumber: number];
+type StoredPackage = readonly [ref: string, initKey: string, leafKey: string, keyNumber: number];
 
 export class OwnPackages {
-  readonly #parts: Parts;
-  #held: readonly OwnPackage[] = [];
+  readonly #options: OwnPackagesOptions;
+  #packages: readonly OwnPackage[] = [];
   /** The version of the vault entry that the packages were read from. */
   #version = 0;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(options: OwnPackagesOptions) {
+    this.#options = options;
   }
 
   get held(): readonly OwnPackage[] {
-    return this.#held;
+    return this.#packages;
   }
 
   isLow(left: number): boolean {
-    return left * 10 < this.#parts.packagesMax;
+    return left * 10 < this.#options.packagesMax;
   }
 
   async take(entry: VaultEntry | undefined, keys: readonly VaultKey[]): Promise<void> {
     if (entry === undefined || entry.version === this.#version) return;
-    const open = await openEntry(entry, keys);
+    const open = await decryptEntry(entry, keys);
     if (open === undefined) return;
     this.#version = entry.version;
-    const kept = JSON.parse(new TextDecoder().decode(open)) as readonly Kept[];
-    this.#held = kept.map(([ref, initKey, leafKey, keyNumber]) => ({
+    const kept = JSON.parse(new TextDecoder().decode(open)) as readonly StoredPackage[];
+    this.#packages = kept.map(([ref, initKey, leafKey, keyNumber]) => ({
       ref: fromBase64(ref),
       initKey: fromBase64(initKey),
       leafKey: fromBase64(leafKey),
@@ -77,20 +77,20 @@ export class OwnPackages {
   }
 
   /** `all` creates enough packages to displace all existing ones. `anew` creates packages for a new account key. */
-  async make(
+  async generate(
     account: Account,
     keys: readonly VaultKey[],
     which: 'more' | 'all' | 'anew',
   ): Promise<void> {
-    const { groups, host, call, packagesMax } = this.#parts;
+    const { groups, host, call, packagesMax } = this.#options;
     const count = which === 'all' ? packagesMax : Math.ceil(packagesMax / 3);
     const [newest] = keys;
     if (newest === undefined) return;
     const endTimeMs = Math.max(host.nowMs(), Date.now()) + GOOD_MS;
     const made: { open: Bytes; keys: PackageKeys }[] = [];
-    for (let i = 0; i <= count; i++) made.push(await groups.newPackage(account, endTimeMs));
+    for (let i = 0; i <= count; i++) made.push(await groups.createPackage(account, endTimeMs));
     const own = made.map((each) => ({ ...each.keys, keyNumber: newest.number }));
-    await this.#keep(own, keys);
+    await this.#save(own, keys);
     const [last, ...packages] = made.map(({ open }) => toBase64(open));
     await call('Keys.Put', {
       accountKey: toBase64(account.publicKey),
@@ -100,22 +100,22 @@ export class OwnPackages {
     });
   }
 
-  async #keep(made: readonly OwnPackage[], keys: readonly VaultKey[]): Promise<void> {
-    const { vault } = this.#parts;
+  async #save(made: readonly OwnPackage[], keys: readonly VaultKey[]): Promise<void> {
+    const { vault } = this.#options;
     for (let tries = 1; ; tries++) {
       const entry = (await vault.read(PACKAGES)).get(PACKAGES);
       await this.take(entry, keys);
-      const held = [...this.#held, ...made].slice(-KEPT_MAX);
-      const kept = held.map(({ ref, initKey, leafKey, keyNumber }): Kept => {
+      const held = [...this.#packages, ...made].slice(-KEPT_MAX);
+      const kept = held.map(({ ref, initKey, leafKey, keyNumber }): StoredPackage => {
         return [toBase64(ref), toBase64(initKey), toBase64(leafKey), keyNumber];
       });
-      const sealed = await sealEntry(PACKAGES, encoded(kept), keys[0] as VaultKey);
+      const sealed = await encryptEntry(PACKAGES, encodeJson(kept), keys[0] as VaultKey);
       try {
         this.#version = await vault.put(PACKAGES, sealed, entry?.version ?? 0);
-        this.#held = held;
+        this.#packages = held;
         return;
       } catch (error) {
-        if (reasonOf(error) !== 'VERSION_CONFLICT' || tries === TRIES_MAX) throw error;
+        if (getReason(error) !== 'VERSION_CONFLICT' || tries === TRIES_MAX) throw error;
       }
     }
   }

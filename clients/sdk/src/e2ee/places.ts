@@ -4,7 +4,7 @@
  */
 import type { ConversationId, Sequence } from '../protocol/contract.ts';
 
-export interface Place {
+export interface MessagePosition {
   readonly conversationId: ConversationId;
   /** The conversation's epoch. It is included because messages are resent after a restore from backup. */
   readonly epoch: number;
@@ -15,18 +15,18 @@ export interface Place {
 /** The maximum number of tracked messages across all conversations. */
 const HELD_MAX = 20_000;
 
-export class Places {
-  readonly #held = new Map<string, Sequence>();
+export class ReplayDetector {
+  readonly #seen = new Map<string, Sequence>();
 
   /** Returns true unless the message has been seen at an earlier position. */
-  isFirst({ conversationId, epoch, clientMessageId, sequence }: Place): boolean {
+  isFirst({ conversationId, epoch, clientMessageId, sequence }: MessagePosition): boolean {
     const name = `${conversationId} ${epoch} ${clientMessageId}`;
-    const first = Math.min(this.#held.get(name) ?? sequence, sequence);
+    const first = Math.min(this.#seen.get(name) ?? sequence, sequence);
     // Reinsert to mark the entry as most recently used.
-    this.#held.delete(name);
-    this.#held.set(name, first);
-    const [oldest] = this.#held.keys();
-    if (this.#held.size > HELD_MAX && oldest !== undefined) this.#held.delete(oldest);
+    this.#seen.delete(name);
+    this.#seen.set(name, first);
+    const [oldest] = this.#seen.keys();
+    if (this.#seen.size > HELD_MAX && oldest !== undefined) this.#seen.delete(oldest);
     return first === sequence;
   }
 }

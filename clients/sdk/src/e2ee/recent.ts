@@ -1,19 +1,19 @@
 /** An LRU cache for values that are expensive to create. */
-export class Recent<T> {
+export class LruCache<T> {
   readonly #max: number;
-  readonly #held = new Map<string, T>();
+  readonly #entries = new Map<string, T>();
 
   constructor(max: number) {
     this.#max = max;
   }
 
   of(name: string, make: () => T): T {
-    const held = this.#held.get(name) ?? make();
+    const held = this.#entries.get(name) ?? make();
     // Reinsert to mark the entry as most recently used.
-    this.#held.delete(name);
-    this.#held.set(name, held);
-    const [oldest] = this.#held.keys();
-    if (this.#held.size > this.#max && oldest !== undefined) this.#held.delete(oldest);
+    this.#entries.delete(name);
+    this.#entries.set(name, held);
+    const [oldest] = this.#entries.keys();
+    if (this.#entries.size > this.#max && oldest !== undefined) this.#entries.delete(oldest);
     return held;
   }
 }

@@ -3,15 +3,15 @@
  * before the keys change, so that a crash does not cause any to be skipped.
  */
 import type { ConversationId, ConversationResource } from '../protocol/contract.ts';
-import { ClientError, isRefusedForGood, reasonOf } from '../protocol/errors.ts';
-import type { DeviceShelf } from './device-shelf.ts';
+import { ClientError, isPermanentError, getReason } from '../protocol/errors.ts';
+import type { DeviceStore } from './device-shelf.ts';
 import type { Call } from './vault.ts';
 
-interface RenewalsParts {
+interface RenewalsDependencies {
   readonly call: Call;
-  readonly shelf: DeviceShelf;
+  readonly shelf: DeviceStore;
   /** Encrypted conversations that the server might omit from its list. */
-  readonly known: () => readonly ConversationId[];
+  readonly listKnown: () => readonly ConversationId[];
   readonly renew: (id: ConversationId) => Promise<void>;
 }
 
@@ -21,23 +21,23 @@ const PAGE_SIZE = 100;
 const PAGES_MAX = 1_000;
 
 export class Renewals {
-  readonly #parts: RenewalsParts;
+  readonly #deps: RenewalsDependencies;
 
-  constructor(parts: RenewalsParts) {
-    this.#parts = parts;
+  constructor(deps: RenewalsDependencies) {
+    this.#deps = deps;
   }
 
-  async oweAll(): Promise<void> {
-    await this.#parts.shelf.write([[OWED, ALL], true]);
+  async scheduleAll(): Promise<void> {
+    await this.#deps.shelf.write([[OWED, ALL], true]);
   }
 
   async run(): Promise<void> {
-    const { shelf, call, known, renew } = this.#parts;
-    const owed = new Set((await shelf.all(OWED)).keys());
+    const { shelf: store, call, listKnown, renew } = this.#deps;
+    const owed = new Set((await store.all(OWED)).keys());
     if (owed.delete(ALL)) {
-      for (const id of [...(await encryptedOf(call)), ...known()]) owed.add(id);
+      for (const id of [...(await listEncrypted(call)), ...listKnown()]) owed.add(id);
       const each = [...owed].map((id) => [[OWED, id], true] as const);
-      await shelf.write(...each, [[OWED, ALL], undefined]);
+      await store.write(...each, [[OWED, ALL], undefined]);
     }
     let failure: ClientError | undefined;
     for (const id of owed) {
@@ -46,7 +46,7 @@ export class Renewals {
       } catch (error) {
         // The conversation is blocked for now. Keep the rekey pending, because messages sent later would use the old
         // keys.
-        if (reasonOf(error) === 'BLOCKED') continue;
+        if (getReason(error) === 'BLOCKED') continue;
         // A member does not have usable keys. That must not prevent other conversations from being rekeyed.
         if (error instanceof ClientError && error.reason === 'KEYS_EXHAUSTED') {
           failure = error;
@@ -54,16 +54,16 @@ export class Renewals {
         }
         // The conversation was closed or this user has left it, so there will not be any new messages that a removed
         // device could read.
-        if (!isRefusedForGood(error)) throw error;
+        if (!isPermanentError(error)) throw error;
       }
-      await shelf.write([[OWED, id], undefined]);
+      await store.write([[OWED, id], undefined]);
     }
     if (failure !== undefined) throw failure;
   }
 }
 
 /** Returns all of this user's encrypted conversations. */
-export async function encryptedOf(call: Call): Promise<ConversationId[]> {
+export async function listEncrypted(call: Call): Promise<ConversationId[]> {
   const found: ConversationId[] = [];
   let pageToken = '';
   for (let page = 0; page < PAGES_MAX; page++) {

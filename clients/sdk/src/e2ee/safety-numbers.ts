@@ -3,7 +3,7 @@ import { fromBase64 } from '../media/bytes.ts';
 import type { UserId } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
 import type { AccountKeys } from './account-keys.ts';
-import { safetyDigits } from './codes.ts';
+import { computeSafetyDigits } from './codes.ts';
 import type { CommitChain } from './commit-chain.ts';
 import type { SafetyNumber } from './e2ee-interface.ts';
 import type { KnownKeys } from './known-keys.ts';
@@ -16,16 +16,16 @@ export interface SafetySources {
   readonly chain: CommitChain;
 }
 
-export async function safetyNumberOf(
+export async function getSafetyNumber(
   user: UserId,
   sources: SafetySources,
 ): Promise<SafetyNumber | undefined> {
-  const accountKey = await accountKeyOf(user, sources);
+  const accountKey = await findAccountKey(user, sources);
   const own = sources.account.account;
   if (accountKey === undefined || own === undefined) return undefined;
   const me = { userId: own.userId, accountKey: own.publicKey };
-  const digits = safetyDigits(me, { userId: user, accountKey });
-  return { digits, isVerified: sources.known.isCompared(user, accountKey) };
+  const digits = computeSafetyDigits(me, { userId: user, accountKey });
+  return { digits, isVerified: sources.known.isVerified(user, accountKey) };
 }
 
 export async function markVerified(
@@ -33,18 +33,18 @@ export async function markVerified(
   isVerified: boolean,
   sources: SafetySources,
 ): Promise<void> {
-  const accountKey = await accountKeyOf(user, sources);
+  const accountKey = await findAccountKey(user, sources);
   if (accountKey === undefined) throw new ClientError('USER_UNKNOWN', 'this account has no keys');
-  await sources.known.compare(user, accountKey, isVerified);
+  await sources.known.setVerified(user, accountKey, isVerified);
 }
 
 /** The key used in that conversation takes precedence over keys from other conversations or from the server. */
-async function accountKeyOf(
+async function findAccountKey(
   user: UserId,
   { account, known, chain }: SafetySources,
 ): Promise<Bytes | undefined> {
-  const used = (await chain.presentKeyOf(user)) ?? known.keyOf(user);
+  const used = (await chain.getCurrentKey(user)) ?? known.getKey(user);
   if (used !== undefined) return used;
-  const published = (await account.published([user])).get(user)?.accountKey;
+  const published = (await account.fetchPublished([user])).get(user)?.accountKey;
   return published === undefined ? undefined : fromBase64(published);
 }

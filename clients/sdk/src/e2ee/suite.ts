@@ -10,13 +10,13 @@ import type { CiphersuiteImpl, CiphersuiteName } from 'ts-mls/crypto/ciphersuite
 import { makeGenericHpke } from 'ts-mls/crypto/implementation/hpke.js';
 import type { Signature } from 'ts-mls/crypto/signature.js';
 import { constantTimeEqual } from 'ts-mls/util/constantTimeCompare.js';
-import { cipherOf } from '../media/aes-gcm.ts';
+import { createCipher } from '../media/aes-gcm.ts';
 import { toBase64 } from '../media/bytes.ts';
-import { Recent } from './recent.ts';
+import { LruCache } from './recent.ts';
 
 export type Bytes = Uint8Array<ArrayBuffer>;
 export type Suite = CiphersuiteImpl;
-type Buffered = ArrayBufferLike | ArrayBufferView;
+type BufferLike = ArrayBufferLike | ArrayBufferView;
 
 export const SUITE_NAME: CiphersuiteName = 'MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519';
 const ALGORITHMS = {
@@ -31,17 +31,17 @@ const KEYS_MAX = 500;
 
 /** The KDF for HPKE, which computes a dozen hashes for each secret that it encrypts. */
 const HKDF = {
-  extract: async (salt: Buffered, secret: Buffered): Promise<ArrayBuffer> =>
-    ownBytes(extract(sha256, bytesOf(secret), bytesOf(salt))).buffer,
-  expand: async (key: Buffered, info: Buffered, length: number): Promise<ArrayBuffer> =>
-    ownBytes(expand(sha256, bytesOf(key), bytesOf(info), length)).buffer,
+  extract: async (salt: BufferLike, secret: BufferLike): Promise<ArrayBuffer> =>
+    toUnshared(extract(sha256, toBytes(secret), toBytes(salt))).buffer,
+  expand: async (key: BufferLike, info: BufferLike, length: number): Promise<ArrayBuffer> =>
+    toUnshared(expand(sha256, toBytes(key), toBytes(info), length)).buffer,
   extractAndExpand: async (
-    salt: Buffered,
-    secret: Buffered,
-    info: Buffered,
+    salt: BufferLike,
+    secret: BufferLike,
+    info: BufferLike,
     length: number,
   ): Promise<ArrayBuffer> =>
-    ownBytes(hkdf(sha256, bytesOf(secret), bytesOf(salt), bytesOf(info), length)).buffer,
+    toUnshared(hkdf(sha256, toBytes(secret), toBytes(salt), toBytes(info), length)).buffer,
 };
 
 class Kem extends DhkemX25519HkdfSha256 {
@@ -51,7 +51,7 @@ class Kem extends DhkemX25519HkdfSha256 {
   }
 }
 
-export async function makeSuite(): Promise<Suite> {
+export async function createSuite(): Promise<Suite> {
   const hpke = new CipherSuite({
     kem: new Kem(),
     kdf: Object.assign(new HkdfSha256(), HKDF),
@@ -59,9 +59,17 @@ export async function makeSuite(): Promise<Suite> {
   });
   const aead = {
     encrypt: async (key: Uint8Array, nonce: Uint8Array, bound: Uint8Array, open: Uint8Array) =>
-      (await cipherOf(ownBytes(key))).seal(ownBytes(open), ownBytes(nonce), ownBytes(bound)),
+      (await createCipher(toUnshared(key))).seal(
+        toUnshared(open),
+        toUnshared(nonce),
+        toUnshared(bound),
+      ),
     decrypt: async (key: Uint8Array, nonce: Uint8Array, bound: Uint8Array, sealed: Uint8Array) =>
-      (await cipherOf(ownBytes(key))).open(ownBytes(sealed), ownBytes(nonce), ownBytes(bound)),
+      (await createCipher(toUnshared(key))).open(
+        toUnshared(sealed),
+        toUnshared(nonce),
+        toUnshared(bound),
+      ),
   };
   return {
     name: SUITE_NAME,
@@ -76,26 +84,26 @@ export async function makeSuite(): Promise<Suite> {
       size: HASH_BYTES,
     },
     hpke: await makeGenericHpke(ALGORITHMS, aead, hpke),
-    signature: signatureOf(),
+    signature: createSignature(),
     rng: { randomBytes },
   };
 }
 
 /** Ed25519. Private keys are in PKCS #8 format, and public keys are 32 raw bytes. */
-function signatureOf(): Signature {
-  const keys = new Recent<Promise<CryptoKey>>(KEYS_MAX);
+function createSignature(): Signature {
+  const keys = new LruCache<Promise<CryptoKey>>(KEYS_MAX);
   const keyOf = (format: 'pkcs8' | 'raw', bytes: Uint8Array, use: KeyUsage): Promise<CryptoKey> =>
     keys.of(toBase64(bytes), () =>
-      crypto.subtle.importKey(format, ownBytes(bytes), ED25519, false, [use]),
+      crypto.subtle.importKey(format, toUnshared(bytes), ED25519, false, [use]),
     );
   return {
     async sign(privateKey, message) {
       const key = await keyOf('pkcs8', privateKey, 'sign');
-      return new Uint8Array(await crypto.subtle.sign(ED25519, key, ownBytes(message)));
+      return new Uint8Array(await crypto.subtle.sign(ED25519, key, toUnshared(message)));
     },
     async verify(publicKey, message, signature) {
       const key = await keyOf('raw', publicKey, 'verify');
-      return crypto.subtle.verify(ED25519, key, ownBytes(signature), ownBytes(message));
+      return crypto.subtle.verify(ED25519, key, toUnshared(signature), toUnshared(message));
     },
     async keygen() {
       const { publicKey, privateKey } = (await crypto.subtle.generateKey(ED25519, true, [
@@ -116,11 +124,11 @@ export function randomBytes(count: number): Bytes {
 }
 
 /** Returns the bytes in non-shared memory, which the platform's APIs require. */
-export function ownBytes(bytes: Uint8Array): Bytes {
+export function toUnshared(bytes: Uint8Array): Bytes {
   return bytes.buffer instanceof ArrayBuffer ? (bytes as Bytes) : new Uint8Array(bytes);
 }
 
-function bytesOf(given: Buffered): Uint8Array {
+function toBytes(given: BufferLike): Uint8Array {
   return ArrayBuffer.isView(given)
     ? new Uint8Array(given.buffer, given.byteOffset, given.byteLength)
     : new Uint8Array(given);

@@ -21,12 +21,12 @@ type Parent = Extract<Node, { nodeType: 'parent' }>['parent'];
  */
 async function eightIn(groups: Groups): Promise<Group> {
   const accounts: Account[] = [];
-  for (let i = 0; i < 8; i++) accounts.push(await groups.newAccount(`usr_${i}`));
-  const packages = await Promise.all(accounts.map((each) => groups.newPackage(each, END_MS)));
+  for (let i = 0; i < 8; i++) accounts.push(await groups.createAccount(`usr_${i}`));
+  const packages = await Promise.all(accounts.map((each) => groups.createPackage(each, END_MS)));
   const [first, fifth, last] = [accounts[0], accounts[4], packages[7]];
   assert.ok(first !== undefined && fifth !== undefined && last !== undefined);
   const add = packages.slice(1, 7).map(({ open }) => open);
-  const { group, welcome } = await groups.found(first, randomBytes(16), add);
+  const { group, welcome } = await groups.create(first, randomBytes(16), add);
   const joined = await groups.join(fifth, welcome, (packages[4] ?? last).keys);
   const { commit } = await groups.change(joined, { add: [], remove: [] });
   const followed = await groups.follow(group, commit);

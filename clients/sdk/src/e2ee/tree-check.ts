@@ -30,18 +30,18 @@ export async function checkTree(
   const leaves: (readonly [LeafNode, number])[] = [];
   for (const [index, node] of tree.entries()) {
     if (node === undefined) continue;
-    demand(isLeaf(toNodeIndex(index)) === (node.nodeType === 'leaf'), 'misplaced tree node');
+    assertValid(isLeaf(toNodeIndex(index)) === (node.nodeType === 'leaf'), 'misplaced tree node');
     const { hpkePublicKey } = node.nodeType === 'leaf' ? node.leaf : node.parent;
     const names = [`key ${toBase64(hpkePublicKey)}`];
     if (node.nodeType === 'leaf') {
       const { leaf } = node;
-      names.push(`signs ${toBase64(leaf.signaturePublicKey)}`, `is ${identityOf(leaf)}`);
+      names.push(`signs ${toBase64(leaf.signaturePublicKey)}`, `is ${getIdentity(leaf)}`);
       leaves.push([leaf, index / 2]);
     } else {
       for (const leaf of node.parent.unmergedLeaves) checkUnmerged(tree, index, leaf);
     }
     for (const name of names) {
-      demand(!once.has(name), 'duplicate key or account');
+      assertValid(!once.has(name), 'duplicate key or account');
       once.add(name);
     }
   }
@@ -49,34 +49,34 @@ export async function checkTree(
   const signed = leaves.map(([leaf, at]) =>
     verifyLeafNodeSignature(leaf, context.groupId, at, suite.signature),
   );
-  demand((await Promise.all(signed)).every(Boolean), 'invalid leaf signature');
-  demand(await verifyParentHashes(tree, suite.hash), 'invalid parent hash');
+  assertValid((await Promise.all(signed)).every(Boolean), 'invalid leaf signature');
+  assertValid(await verifyParentHashes(tree, suite.hash), 'invalid parent hash');
   const hash = await treeHashRoot(tree, suite.hash);
-  demand(constantTimeEqual(hash, context.treeHash), 'invalid tree hash');
+  assertValid(constantTimeEqual(hash, context.treeHash), 'invalid tree hash');
 }
 
 /** Checks that every node between a parent and a leaf that joined below it also lists that leaf. */
 function checkUnmerged(tree: RatchetTree, parent: number, leaf: number): void {
   const at = leafToNodeIndex(toLeafIndex(leaf));
   // For a leaf outside the tree, the walk to the root would never terminate.
-  demand(tree[at]?.nodeType === 'leaf', 'unmerged leaf is missing');
+  assertValid(tree[at]?.nodeType === 'leaf', 'unmerged leaf is missing');
   const above = directPath(at, leafWidth(tree.length));
   const place = above.indexOf(toNodeIndex(parent));
-  demand(place >= 0, 'unmerged leaf is misplaced');
+  assertValid(place >= 0, 'unmerged leaf is misplaced');
   for (const index of above.slice(0, place)) {
     const node = tree[index];
     const isListed = node?.nodeType !== 'parent' || node.parent.unmergedLeaves.includes(leaf);
-    demand(isListed, 'unmerged leaf is not listed');
+    assertValid(isListed, 'unmerged leaf is not listed');
   }
 }
 
 /** Returns the user ID, since each leaf represents an account. */
-export function identityOf({ credential }: Pick<LeafNode, 'credential'>): string {
-  demand(credential.credentialType === 'basic', 'unsupported credential');
+export function getIdentity({ credential }: Pick<LeafNode, 'credential'>): string {
+  assertValid(credential.credentialType === 'basic', 'unsupported credential');
   return new TextDecoder().decode(credential.identity);
 }
 
 /** `what` describes the fault if the condition is false. */
-export function demand(condition: boolean, what: string): asserts condition {
+export function assertValid(condition: boolean, what: string): asserts condition {
   if (!condition) throw new ClientError('CORRUPT_ENTRY', `invalid group data: ${what}`);
 }

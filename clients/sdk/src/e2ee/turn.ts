@@ -1,5 +1,5 @@
 /** Runs tasks one at a time, in submission order. */
-export class Turn {
+export class SerialQueue {
   #last: Promise<unknown> = Promise.resolve();
   #waiting = 0;
 

@@ -2,7 +2,7 @@
 import { ClientError } from '../protocol/errors.ts';
 
 /** Rejects with CANCELED if the signal aborts before `begin` calls `resolve`. */
-export function unlessStopped(
+export function waitOrAbort(
   signal: AbortSignal,
   begin: (resolve: () => void) => void,
 ): Promise<void> {

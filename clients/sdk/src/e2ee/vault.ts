@@ -4,8 +4,8 @@
  *
  *   `1` (1) · number of the vault key (4) · nonce (12) · AES-256-GCM; bound to the entry's name
  */
-import { cipherOf } from '../media/aes-gcm.ts';
-import { fromBase64, joined, toBase64 } from '../media/bytes.ts';
+import { createCipher } from '../media/aes-gcm.ts';
+import { fromBase64, concatBytes, toBase64 } from '../media/bytes.ts';
 import { type Bytes, randomBytes } from './suite.ts';
 
 export interface VaultKey {
@@ -28,7 +28,7 @@ const HEAD_BYTES: number = 1 + 4 + NONCE_BYTES;
 /** The maximum number of pages in a listing. Real accounts never exceed it. */
 const PAGES_MAX = 100;
 
-interface Answer {
+interface VaultResponse {
   readonly entries?: readonly {
     readonly name: string;
     readonly version?: number;
@@ -46,18 +46,18 @@ export class Vault {
 
   /** Returns the entries that exist. */
   async read(...names: string[]): Promise<Map<string, VaultEntry>> {
-    return entriesOf(await this.#call<Answer>('Keys.GetVault', { names }));
+    return parseEntries(await this.#call<VaultResponse>('Keys.GetVault', { names }));
   }
 
   async list(prefix: string): Promise<VaultEntry[]> {
     const found: VaultEntry[] = [];
     let pageToken = '';
     for (let page = 0; page < PAGES_MAX; page++) {
-      const answer = await this.#call<Answer>('Keys.GetVault', {
+      const answer = await this.#call<VaultResponse>('Keys.GetVault', {
         prefix,
         ...(pageToken === '' ? {} : { pageToken }),
       });
-      found.push(...entriesOf(answer).values());
+      found.push(...parseEntries(answer).values());
       pageToken = answer.nextPageToken ?? '';
       if (pageToken === '') break;
     }
@@ -79,33 +79,33 @@ export class Vault {
   }
 }
 
-export async function sealEntry(name: string, open: Bytes, key: VaultKey): Promise<Bytes> {
+export async function encryptEntry(name: string, open: Bytes, key: VaultKey): Promise<Bytes> {
   const nonce = randomBytes(NONCE_BYTES);
   const head = new Uint8Array(HEAD_BYTES);
   head[0] = VERSION;
   new DataView(head.buffer).setUint32(1, key.number);
   head.set(nonce, HEAD_BYTES - NONCE_BYTES);
-  const cipher = await cipherOf(fromBase64(key.key));
-  return joined([head, await cipher.seal(open, nonce, new TextEncoder().encode(name))]);
+  const cipher = await createCipher(fromBase64(key.key));
+  return concatBytes([head, await cipher.seal(open, nonce, new TextEncoder().encode(name))]);
 }
 
 /** Returns the number of the vault key that encrypted the entry. */
-export function keyNumberOf(sealed: Bytes): number {
+export function readKeyNumber(sealed: Bytes): number {
   return new DataView(sealed.buffer, sealed.byteOffset).getUint32(1);
 }
 
 /** Returns undefined if none of the keys can decrypt the entry. */
-export async function openEntry(
+export async function decryptEntry(
   { name, sealed }: Pick<VaultEntry, 'name' | 'sealed'>,
   keys: readonly VaultKey[],
 ): Promise<Bytes | undefined> {
   if (sealed.length < HEAD_BYTES || sealed[0] !== VERSION) return undefined;
-  const number = keyNumberOf(sealed);
+  const number = readKeyNumber(sealed);
   const nonce = sealed.subarray(HEAD_BYTES - NONCE_BYTES, HEAD_BYTES);
   const bound = new TextEncoder().encode(name);
   for (const each of keys) {
     if (each.number !== number) continue;
-    const cipher = await cipherOf(fromBase64(each.key));
+    const cipher = await createCipher(fromBase64(each.key));
     const open = cipher.open(sealed.subarray(HEAD_BYTES), nonce, bound);
     const bytes = await open.catch(() => undefined);
     if (bytes !== undefined) return bytes;
@@ -113,7 +113,7 @@ export async function openEntry(
   return undefined;
 }
 
-function entriesOf({ entries = [] }: Answer): Map<string, VaultEntry> {
+function parseEntries({ entries = [] }: VaultResponse): Map<string, VaultEntry> {
   return new Map(
     entries.map(({ name, version = 0, sealed = '' }) => [
       name,

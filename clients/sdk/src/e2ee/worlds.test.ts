@@ -1,7 +1,7 @@
 /** Checks that authorized users can read each message and no one else can. `npm run worlds` runs more simulations. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SealedWorld } from '../../test/sealed-world.ts';
+import { E2eeSimulation } from '../../test/sealed-world.ts';
 
 const RUNS = 3;
 
@@ -12,7 +12,7 @@ describe('simulated encrypted conversations', function () {
     let opened = 0;
     let closed = 0;
     for (let seed = 1; seed <= RUNS; seed++) {
-      const outcome = await new SealedWorld({ seed, devices: 5, steps: 40 }).run();
+      const outcome = await new E2eeSimulation({ seed, devices: 5, steps: 40 }).run();
       assert.deepEqual(outcome.faults, [], `seed ${seed}`);
       opened += outcome.opened;
       closed += outcome.closed;

@@ -7,7 +7,7 @@ const ME = 'usr_me';
 
 function context(): RowContext & { held: Map<number, Message> } {
   const held = new Map<number, Message>();
-  return { me: ME, ownBody: () => undefined, messages: held, held };
+  return { me: ME, getOwnBody: () => undefined, messages: held, held };
 }
 
 function row(sequence: number, more: Partial<LogRow> = {}): LogRow {
@@ -20,7 +20,7 @@ function row(sequence: number, more: Partial<LogRow> = {}): LogRow {
   };
 }
 
-function said(body: string): { text: { body: string } } {
+function textContent(body: string): { text: { body: string } } {
   return { text: { body } };
 }
 
@@ -44,14 +44,14 @@ describe('conversation log', () => {
   it('drops known rows, applies the next row, and holds a later row while requesting a sync (S7)', () => {
     const cnv = log();
     const ctx = context();
-    cnv.takeRows(rows(row(1), row(2), row(1)), ctx);
+    cnv.applyRows(rows(row(1), row(2), row(1)), ctx);
     assert.equal(cnv.cursor, 2);
     assert.equal(cnv.owesSync, false);
-    cnv.takeRows(rows(row(5)), ctx);
+    cnv.applyRows(rows(row(5)), ctx);
     assert.equal(cnv.cursor, 2);
     assert.equal(cnv.owesSync, true);
     assert.equal(ctx.held.has(5), false);
-    cnv.takeRows(rows(row(4), row(3)), ctx);
+    cnv.applyRows(rows(row(4), row(3)), ctx);
     assert.equal(cnv.cursor, 5);
     assert.equal(cnv.owesSync, false);
     assert.deepEqual(
@@ -63,8 +63,8 @@ describe('conversation log', () => {
   it('delivers another user’s bot event like an incoming message, although the bot is its sender', () => {
     const cnv = log();
     const event = { kind: 'press', userId: 'usr_other', conversationId: 'cnv_there' } as const;
-    const told = row(1, { senderUserId: ME, body: { message: { ...said('Yes'), event } } });
-    const { arrived } = cnv.takeRows(rows(told, row(2, { senderUserId: ME })), context());
+    const told = row(1, { senderUserId: ME, body: { message: { ...textContent('Yes'), event } } });
+    const { arrived } = cnv.applyRows(rows(told, row(2, { senderUserId: ME })), context());
     assert.deepEqual(
       arrived.map(({ sequence }) => sequence),
       [1],
@@ -74,9 +74,9 @@ describe('conversation log', () => {
   it('refetches an own send that is known only from its commit inside a hole, because it may have changed (S7)', () => {
     const cnv = log();
     const ctx = context();
-    cnv.takeRows(rows(row(1), row(2)), ctx);
-    cnv.takeCommitted({ ...row(8), senderUserId: ME }, ctx);
-    cnv.takeSync(
+    cnv.applyRows(rows(row(1), row(2)), ctx);
+    cnv.applyCommit({ ...row(8), senderUserId: ME }, ctx);
+    cnv.applySync(
       {
         messages: [row(12), row(13)],
         hole: { after: 2, before: 12 },
@@ -92,17 +92,19 @@ describe('conversation log', () => {
   });
 
   it('does not undo later changes to a message when its commit is repeated below the cursor (S7)', () => {
-    const edit = row(25, { body: { edit: { target: { sequence: 19 }, message: said('later') } } });
+    const edit = row(25, {
+      body: { edit: { target: { sequence: 19 }, message: textContent('later') } },
+    });
     const committed: Message = {
       sequence: 19,
       senderUserId: ME,
-      content: { message: said('first') },
+      content: { message: textContent('first') },
     };
     // Start with a cache that never contained the row, because the row falls in the gap left by the first listing.
     const hole = log(24);
     const ctx = context();
-    hole.takeRows(rows(edit), ctx);
-    hole.takeCommitted(committed, ctx);
+    hole.applyRows(rows(edit), ctx);
+    hole.applyCommit(committed, ctx);
     assert.equal(hole.cursor, 25);
     assert.deepEqual(
       [ctx.held.has(19), hole.ranges.some(({ from }) => from === 19)],
@@ -110,9 +112,9 @@ describe('conversation log', () => {
     );
     // Here the later rows are known, so they are applied.
     const known = log(18);
-    known.takeRows(rows(row(19), row(20), row(21), row(22), row(23), row(24), edit), ctx);
+    known.applyRows(rows(row(19), row(20), row(21), row(22), row(23), row(24), edit), ctx);
     ctx.held.delete(19);
-    known.takeCommitted(committed, ctx);
+    known.applyCommit(committed, ctx);
     assert.equal(ctx.held.get(19)?.content?.message?.text?.body, 'later');
     assert.equal(ctx.held.get(19)?.changeSequence, 25);
   });
@@ -120,19 +122,19 @@ describe('conversation log', () => {
   it('does not let a held-back row restore a message that was deleted before the row was applied (S7)', () => {
     const cnv = log();
     const ctx = context();
-    cnv.takeRows(rows(row(1)), ctx);
-    cnv.takeRows(rows(row(3)), ctx);
+    cnv.applyRows(rows(row(1)), ctx);
+    cnv.applyRows(rows(row(3)), ctx);
     // Reread the current state: row 3 is erased, and row 5 records the deletion.
     const { body: _body, ...erased } = row(3);
     const gone = row(5, { body: { delete: { target: { sequence: 3 } } } });
-    cnv.takeRows(rows(row(2), erased, row(4), gone), ctx);
+    cnv.applyRows(rows(row(2), erased, row(4), gone), ctx);
     assert.equal(ctx.held.get(3)?.deleted, true);
     // The same case, but with a much older deletion. This leaves a gap, which is filled by fetching a page.
     const late = log();
     const later = context();
-    late.takeRows(rows(row(1)), later);
-    late.takeRows(rows(row(3)), later);
-    late.takeSync(
+    late.applyRows(rows(row(1)), later);
+    late.applyRows(rows(row(3)), later);
+    late.applySync(
       { messages: [row(40)], hole: { after: 1, before: 40 }, cursor: { epoch: 1, sequence: 40 } },
       { asked: 1, isLast: true },
       later,
@@ -144,11 +146,11 @@ describe('conversation log', () => {
   it('fetches a conversation that the list did not include, even after a reload', () => {
     const doubtful = log(3);
     doubtful.isDoubtful = true;
-    const again = new ConversationLog(doubtful.record());
+    const again = new ConversationLog(doubtful.toRecord());
     assert.equal(again.isDoubtful, true);
-    again.takeResource({ ...again.resource, head: 4 });
-    assert.equal(new ConversationLog(again.record()).isDoubtful, false);
-    const left = new ConversationLog(doubtful.record());
+    again.applyResource({ ...again.resource, head: 4 });
+    assert.equal(new ConversationLog(again.toRecord()).isDoubtful, false);
+    const left = new ConversationLog(doubtful.toRecord());
     left.leave();
     assert.equal(left.isDoubtful, false);
   });
@@ -157,7 +159,7 @@ describe('conversation log', () => {
     const cnv = log();
     const ctx = context();
     const { body: _body, ...erased } = row(2);
-    cnv.takeRows(rows(row(1), erased), ctx);
+    cnv.applyRows(rows(row(1), erased), ctx);
     assert.equal(ctx.held.has(2), false);
     assert.deepEqual(cnv.ranges, [{ from: 1, through: 1 }]);
     assert.equal(cnv.cursor, 2);
@@ -166,56 +168,56 @@ describe('conversation log', () => {
   it('limits the number of held-back rows (S14)', () => {
     const cnv = log();
     const ctx = context();
-    cnv.takeRows(rows(row(1)), ctx);
-    for (let n = 3; n < 1_000; n++) cnv.takeRows(rows(row(n)), ctx);
-    cnv.takeRows(rows(row(2)), ctx);
+    cnv.applyRows(rows(row(1)), ctx);
+    for (let n = 3; n < 1_000; n++) cnv.applyRows(rows(row(n)), ctx);
+    cnv.applyRows(rows(row(2)), ctx);
     assert.ok(cnv.cursor < 400);
     assert.equal(cnv.owesSync, true);
   });
 
   it('keeps other users’ read receipts after a reload, in direct conversations and groups', () => {
     const direct = log(4);
-    direct.takeReceipts({ conversationId: 'cnv', peer: { deliveredThrough: 4, readThrough: 3 } });
+    direct.applyReceipts({ conversationId: 'cnv', peer: { deliveredThrough: 4, readThrough: 3 } });
     const group = log(4);
-    group.takeReceipts({ conversationId: 'cnv', counts: [{ sequence: 4, of: 2, read: 2 }] });
+    group.applyReceipts({ conversationId: 'cnv', counts: [{ sequence: 4, of: 2, read: 2 }] });
     for (const each of [direct, group]) {
-      const again = new ConversationLog(each.record());
+      const again = new ConversationLog(each.toRecord());
       assert.deepEqual(again.receipts.watermarks, each.receipts.watermarks);
     }
   });
 
   it('never lowers receipts, and treats read as delivered (case 45)', () => {
     const cnv = log(10);
-    cnv.takeReceipts({ conversationId: 'cnv', peer: { deliveredThrough: 8, readThrough: 3 } });
-    cnv.takeReceipts({ conversationId: 'cnv', peer: { deliveredThrough: 5, readThrough: 1 } });
+    cnv.applyReceipts({ conversationId: 'cnv', peer: { deliveredThrough: 8, readThrough: 3 } });
+    cnv.applyReceipts({ conversationId: 'cnv', peer: { deliveredThrough: 5, readThrough: 1 } });
     assert.deepEqual(cnv.receipts.watermarks, { delivered: 8, read: 3 });
-    cnv.takeReceipts({ conversationId: 'cnv', peer: { readThrough: 9 } });
+    cnv.applyReceipts({ conversationId: 'cnv', peer: { readThrough: 9 } });
     assert.deepEqual(cnv.receipts.watermarks, { delivered: 9, read: 9 });
     const counts = [{ sequence: 10, of: 2, delivered: 2, read: 1 }];
-    cnv.takeReceipts({ conversationId: 'cnv', counts });
+    cnv.applyReceipts({ conversationId: 'cnv', counts });
     assert.deepEqual(cnv.receipts.watermarks, { delivered: 10, read: 9 });
   });
 
   it('settles own sends only from own rows, whether they arrive in rows, pages or syncs (S6)', () => {
     const forged = { senderUserId: 'usr_other', clientMessageId: 'my-key' };
     const cnv = log();
-    assert.deepEqual(cnv.takeRows(rows(row(1, forged)), context()).own, []);
-    const synced = cnv.takeSync(
+    assert.deepEqual(cnv.applyRows(rows(row(1, forged)), context()).own, []);
+    const synced = cnv.applySync(
       { messages: [{ sequence: 2, ...forged }], cursor: { epoch: 1, sequence: 2 } },
       { asked: 1, isLast: true },
       context(),
     );
     assert.deepEqual(synced.own, []);
     const mine = { senderUserId: ME, clientMessageId: 'my-key' };
-    assert.equal(cnv.takeRows(rows(row(3, mine)), context()).own.length, 1);
+    assert.equal(cnv.applyRows(rows(row(3, mine)), context()).own.length, 1);
   });
 
   it('rejects a page that was read before changes that are not known locally (S7)', () => {
     const cnv = log();
     const ctx = context();
-    cnv.takeRows(rows(row(1)), ctx);
+    cnv.applyRows(rows(row(1)), ctx);
     // A sync skipped rows 2…9, which include edits to messages on the page.
-    cnv.takeSync(
+    cnv.applySync(
       {
         messages: [{ sequence: 10 }],
         hole: { after: 1, before: 10 },
@@ -225,56 +227,61 @@ describe('conversation log', () => {
       ctx,
     );
     const stale = { messages: [{ sequence: 5 }], asOf: 6, head: 6, first: 1 };
-    assert.equal(cnv.takePage(stale, { from: 5, through: 5 }, ctx), false);
+    assert.equal(cnv.applyPage(stale, { from: 5, through: 5 }, ctx), false);
     const fresh = { ...stale, asOf: 10, head: 10 };
-    assert.equal(cnv.takePage(fresh, { from: 5, through: 5 }, ctx), true);
+    assert.equal(cnv.applyPage(fresh, { from: 5, through: 5 }, ctx), true);
   });
 
   it('does not undo an edit with a sync that was read before it, whether or not the edit is known locally (S7)', () => {
-    const edit = row(4, { body: { edit: { target: { sequence: 1 }, message: said('later') } } });
+    const edit = row(4, {
+      body: { edit: { target: { sequence: 1 }, message: textContent('later') } },
+    });
     const answer = { messages: [row(1), row(2), row(3)], cursor: { epoch: 1, sequence: 3 } };
     const known = log(3);
     const ctx = context();
-    known.takeRows(rows(edit), ctx);
-    known.takeSync(answer, { asked: 0, isLast: true }, ctx);
+    known.applyRows(rows(edit), ctx);
+    known.applySync(answer, { asked: 0, isLast: true }, ctx);
     assert.equal(ctx.held.get(1)?.content?.message?.text?.body, 'later');
     assert.deepEqual(known.ranges, [{ from: 1, through: 4 }]);
     // The edit was omitted from the pushes, so the message has to be fetched in a page.
     const unknown = log(3);
     const later = context();
-    unknown.takeGap({ scope: 'conversation', conversationId: 'cnv', from: 4, head: 4 });
-    unknown.takeSync(answer, { asked: 0, isLast: true }, later);
+    unknown.applyGap({ scope: 'conversation', conversationId: 'cnv', from: 4, head: 4 });
+    unknown.applySync(answer, { asked: 0, isLast: true }, later);
     assert.deepEqual([unknown.ranges, later.held.size], [[], 0]);
   });
 
   it('does not hide an earlier edit when an own send in a hole gets a reaction (S7)', () => {
     const cnv = log();
     const ctx = context();
-    cnv.takeRows(rows(row(1), row(2)), ctx);
-    cnv.takeCommitted({ sequence: 8, senderUserId: ME, content: { message: said('first') } }, ctx);
+    cnv.applyRows(rows(row(1), row(2)), ctx);
+    cnv.applyCommit(
+      { sequence: 8, senderUserId: ME, content: { message: textContent('first') } },
+      ctx,
+    );
     const hole = { after: 2, before: 12 };
-    cnv.takeSync(
+    cnv.applySync(
       { messages: [row(12), row(13)], hole, cursor: { epoch: 1, sequence: 13 } },
       { asked: 2, isLast: true },
       ctx,
     );
     const reaction = { target: { sequence: 8 }, emoji: '★', op: 'add' } as const;
-    cnv.takeRows(rows(row(14, { body: { reaction } })), ctx);
+    cnv.applyRows(rows(row(14, { body: { reaction } })), ctx);
     const edited: Message = {
       sequence: 8,
       senderUserId: ME,
-      content: { message: said('edited') },
+      content: { message: textContent('edited') },
       reactions: [{ emoji: '★', count: 1 }],
       changeSequence: 14,
     };
-    cnv.takePage({ messages: [edited], asOf: 14 }, { from: 8, through: 8 }, ctx);
+    cnv.applyPage({ messages: [edited], asOf: 14 }, { from: 8, through: 8 }, ctx);
     assert.deepEqual(ctx.held.get(8), edited);
   });
 
   it('still fetches the rows in between when a sync’s conversation is newer than its messages (S7)', () => {
     const cnv = log();
     const conversation = { ...cnv.resource, head: 4 };
-    cnv.takeSync(
+    cnv.applySync(
       { messages: [row(1), row(2), row(3)], conversation, cursor: { epoch: 1, sequence: 3 } },
       { asked: 0, isLast: true },
       context(),
@@ -284,8 +291,8 @@ describe('conversation log', () => {
 
   it('discards markers and rows above the head when the epoch changes', () => {
     const cnv = log(10);
-    cnv.takeReceipts({ conversationId: 'cnv', peer: { deliveredThrough: 10, readThrough: 10 } });
-    cnv.takeResource({
+    cnv.applyReceipts({ conversationId: 'cnv', peer: { deliveredThrough: 10, readThrough: 10 } });
+    cnv.applyResource({
       conversationId: 'cnv',
       kind: 'direct',
       epoch: 2,
@@ -297,13 +304,13 @@ describe('conversation log', () => {
     assert.deepEqual(cnv.receipts.watermarks, { delivered: 0, read: 0 });
     assert.equal(cnv.unread.readThrough, 4);
     // Rows from the previous epoch are no longer applied.
-    cnv.takeRows({ conversationId: 'cnv', epoch: 1, rows: [row(7)] }, context());
+    cnv.applyRows({ conversationId: 'cnv', epoch: 1, rows: [row(7)] }, context());
     assert.equal(cnv.cursor, 6);
   });
 
   it('takes only markers from an older resource, and never lowers them', () => {
     const cnv = log(10);
-    cnv.takeResource({
+    cnv.applyResource({
       conversationId: 'cnv',
       kind: 'direct',
       epoch: 1,
@@ -311,7 +318,7 @@ describe('conversation log', () => {
       name: 'new',
       me: { role: 'member', readThrough: 12 },
     });
-    cnv.takeResource({
+    cnv.applyResource({
       conversationId: 'cnv',
       kind: 'direct',
       epoch: 1,

@@ -21,18 +21,18 @@ import type {
   UserId,
 } from '../protocol/contract.ts';
 import { ConversationReceipts, type Watermarks } from './conversation-receipts.ts';
-import { isGone } from './gone.ts';
+import { isHidden } from './gone.ts';
 import type { Messages } from '../sync/message-batch.ts';
 import {
   applyControl,
   isControl,
   isCountable,
-  messageOf,
-  newer,
-  targetOf,
+  toMessage,
+  pickNewer,
+  getTarget,
 } from './message-merge.ts';
 import { RecentControls } from './recent-controls.ts';
-import { addSpan, cutAbove, cutBelow, type Ranges, type Span, spanOf } from './ranges.ts';
+import { addSpan, cutAbove, cutBelow, type Ranges, type Span, findSpan } from './ranges.ts';
 import { NOTHING_UNREAD, type Unread, withArrival, withRead, withServerCount } from './unread.ts';
 
 /** The persisted form of a conversation's log. */
@@ -53,7 +53,7 @@ export interface LogRecord {
 export interface RowContext {
   readonly me: UserId;
   /** Returns the content of one of this device's sends, by key. The server omits the body when it pushes a row to the connection that sent it. */
-  ownBody(key: string): LogRow['body'];
+  getOwnBody(key: string): LogRow['body'];
   readonly messages: Messages;
 }
 
@@ -86,7 +86,7 @@ export class ConversationLog {
   isDoubtful: boolean;
   readonly receipts: ConversationReceipts = new ConversationReceipts();
   /** Out-of-order rows, buffered until a sync fetches the rows in between. */
-  #aside: LogRow[] = [];
+  #buffered: LogRow[] = [];
   readonly #controls: RecentControls;
 
   constructor(record: LogRecord) {
@@ -100,9 +100,9 @@ export class ConversationLog {
     this.unread = record.unread;
     this.isDoubtful = record.isDoubtful === true;
     this.#controls = new RecentControls(record.cursor);
-    this.#takePeerMarks(record.resource);
-    this.receipts.raise(record.others?.delivered ?? 0, record.others?.read ?? 0);
-    this.receipts.heard(record.resource.me?.deliveredThrough ?? 0, 0);
+    this.#applyPeerMarkers(record.resource);
+    this.receipts.advance(record.others?.delivered ?? 0, record.others?.read ?? 0);
+    this.receipts.setReported(record.resource.me?.deliveredThrough ?? 0, 0);
   }
 
   /** Creates the log for a newly discovered conversation. Its existing rows are recorded as a hole. */
@@ -117,16 +117,16 @@ export class ConversationLog {
       unread: NOTHING_UNREAD,
       first: Math.max(1, resource.me?.historyFrom ?? 1),
     });
-    log.#countFrom(resource);
+    log.#applyUnread(resource);
     return log;
   }
 
   /** Creates the log for a conversation that exists only on this device until its first message or Conversations.Create. */
-  static local(resource: ConversationResource): ConversationLog {
+  static createLocal(resource: ConversationResource): ConversationLog {
     return ConversationLog.of({ ...resource, head: 0 });
   }
 
-  record(): LogRecord {
+  toRecord(): LogRecord {
     const { resource, epoch, cursor, head, ranges, unread, first } = this;
     const doubt = this.isDoubtful ? ({ isDoubtful: true } as const) : {};
     const others = this.receipts.watermarks;
@@ -142,54 +142,54 @@ export class ConversationLog {
   }
 
   /** Whether the server has started a new epoch, in which the cached messages may have different sequences or not exist at all. */
-  isBefore({ epoch = this.epoch }: ConversationResource): boolean {
+  isOlderEpoch({ epoch = this.epoch }: ConversationResource): boolean {
     return this.epoch !== 0 && epoch !== this.epoch;
   }
 
   /** Accepts a resource from any source. An older resource can only update the markers, which never decrease. */
-  takeResource(resource: ConversationResource): void {
+  applyResource(resource: ConversationResource): void {
     this.isDoubtful = false;
     const head = resource.head ?? 0;
-    if (this.isBefore(resource)) this.#newEpoch(head);
+    if (this.isOlderEpoch(resource)) this.#resetEpoch(head);
     this.epoch = resource.epoch ?? this.epoch;
     const heldHead = this.resource.head ?? 0;
     if (head >= heldHead || resource.me?.role !== this.resource.me?.role)
-      this.resource = keepPreview(this.resource, resource);
+      this.resource = mergePreview(this.resource, resource);
     this.first = Math.max(this.first, resource.me?.historyFrom ?? 0);
-    this.#countFrom(resource);
-    this.#takePeerMarks(resource);
-    this.receipts.heard(resource.me?.deliveredThrough ?? 0, 0);
+    this.#applyUnread(resource);
+    this.#applyPeerMarkers(resource);
+    this.receipts.setReported(resource.me?.deliveredThrough ?? 0, 0);
     if (head > this.head) this.head = head;
     // With an empty cache, there are no stale rows to update, so record the missing rows as a hole.
-    if (this.owesSync && this.ranges.length === 0 && this.#aside.length === 0)
-      this.#jump(this.head);
+    if (this.owesSync && this.ranges.length === 0 && this.#buffered.length === 0)
+      this.#skipTo(this.head);
   }
 
-  takeHead(item: Head): void {
+  applyHead(item: Head): void {
     const rise = (item.messageCount ?? 0) - (this.resource.messageCount ?? 0);
     const head = item.head ?? 0;
     if (head <= (this.resource.head ?? 0)) return;
     this.unread = withArrival(this.unread, { sequence: head, n: Math.max(0, rise), mentions: 0 });
-    this.resource = keepPreview(this.resource, {
+    this.resource = mergePreview(this.resource, {
       ...this.resource,
       head,
       messageCount: Math.max(item.messageCount ?? 0, this.resource.messageCount ?? 0),
       ...(item.lastMessage === undefined ? {} : { lastMessage: item.lastMessage }),
     });
     this.head = Math.max(this.head, head);
-    if (this.ranges.length === 0) this.#jump(this.head);
+    if (this.ranges.length === 0) this.#skipTo(this.head);
   }
 
-  takeGap(gap: Gap): void {
+  applyGap(gap: Gap): void {
     this.head = Math.max(
       this.head,
       gap.head ?? 0,
       (gap.from ?? 0) > this.cursor ? (gap.from ?? 0) : 0,
     );
-    if (this.owesSync && this.ranges.length === 0) this.#jump(this.head);
+    if (this.owesSync && this.ranges.length === 0) this.#skipTo(this.head);
   }
 
-  takeReceipts(frame: ReceiptsFrame): void {
+  applyReceipts(frame: ReceiptsFrame): void {
     this.receipts.take(frame);
     if (frame.me === undefined) return;
     const { unreadCount, mentionCount, head, readThrough } = frame.me;
@@ -206,30 +206,30 @@ export class ConversationLog {
   }
 
   /** Returns the sequences of the cached messages that these rows change. */
-  targetsOf(rows: readonly LogRow[], ownBody: RowContext['ownBody']): Sequence[] {
-    const all = [...rows, ...this.#aside];
+  getTargets(rows: readonly LogRow[], ownBody: RowContext['getOwnBody']): Sequence[] {
+    const all = [...rows, ...this.#buffered];
     const targets = all.flatMap(
-      (row) => targetOf(row.body ?? ownBody(row.clientMessageId ?? '')) ?? [],
+      (row) => getTarget(row.body ?? ownBody(row.clientMessageId ?? '')) ?? [],
     );
-    return [...targets, ...this.#aside.map((row) => row.sequence)];
+    return [...targets, ...this.#buffered.map((row) => row.sequence)];
   }
 
-  takeRows(item: ConversationRows, context: RowContext): RowsOutcome {
+  applyRows(item: ConversationRows, context: RowContext): RowsOutcome {
     const outcome: RowsOutcome = { arrived: [], own: [], needsResource: false };
     if ((item.epoch ?? this.epoch) !== this.epoch && this.epoch !== 0) {
       // The resource provides the new epoch's initial state.
       return { ...outcome, needsResource: true };
     }
     if (this.epoch === 0) this.epoch = item.epoch ?? 0;
-    for (const row of item.rows ?? []) this.#takeRow(row, context, outcome);
-    this.#drainAside(context, outcome);
+    for (const row of item.rows ?? []) this.#receiveRow(row, context, outcome);
+    this.#drainBuffered(context, outcome);
     this.head = Math.max(this.head, item.head ?? 0);
     return outcome;
   }
 
-  #takeRow(row: LogRow, context: RowContext, outcome: RowsOutcome): void {
+  #receiveRow(row: LogRow, context: RowContext, outcome: RowsOutcome): void {
     if (row.sequence <= this.cursor) {
-      if (spanOf(this.ranges, row.sequence) === undefined) this.#apply(row, context, outcome);
+      if (findSpan(this.ranges, row.sequence) === undefined) this.#apply(row, context, outcome);
       else if (row.senderUserId === context.me) outcome.own.push(row);
     } else if (row.sequence === this.cursor + 1) {
       this.cursor = row.sequence;
@@ -237,36 +237,39 @@ export class ConversationLog {
     } else {
       // Only a sync can fetch the rows between the cursor and this row.
       this.head = Math.max(this.head, row.sequence);
-      if (this.#aside.length < ASIDE_MAX && !this.#aside.some((r) => r.sequence === row.sequence))
-        this.#aside.push(row);
+      if (
+        this.#buffered.length < ASIDE_MAX &&
+        !this.#buffered.some((r) => r.sequence === row.sequence)
+      )
+        this.#buffered.push(row);
     }
   }
 
-  #drainAside(context: RowContext, outcome: RowsOutcome): void {
-    if (this.#aside.length === 0) return;
-    const waiting = this.#aside.sort((a, b) => a.sequence - b.sequence);
-    this.#aside = [];
+  #drainBuffered(context: RowContext, outcome: RowsOutcome): void {
+    if (this.#buffered.length === 0) return;
+    const waiting = this.#buffered.sort((a, b) => a.sequence - b.sequence);
+    this.#buffered = [];
     for (const row of waiting) {
       const isPassed =
-        row.sequence <= this.cursor && spanOf(this.ranges, row.sequence) === undefined;
+        row.sequence <= this.cursor && findSpan(this.ranges, row.sequence) === undefined;
       // The row reflects the state at the time it was pushed. If it follows an evicted row or is next to a hole, later
       // rows that changed it may already have been processed.
       if (isPassed && row.sequence < this.#controls.from) continue;
-      this.#takeRow(row, context, outcome);
-      if (isPassed) this.#controls.bringUp(row.sequence, context);
+      this.#receiveRow(row, context, outcome);
+      if (isPassed) this.#controls.replay(row.sequence, context);
     }
   }
 
   #apply(row: LogRow, context: RowContext, outcome: RowsOutcome): void {
     const isMine = row.senderUserId === context.me;
     const key = row.clientMessageId ?? '';
-    const body = row.body ?? (isMine ? context.ownBody(key) : undefined);
+    const body = row.body ?? (isMine ? context.getOwnBody(key) : undefined);
     const whole: LogRow = body === undefined ? row : { ...row, body };
     const held = context.messages.get(row.sequence);
     // A page that was just fetched may have delivered the message before its row arrived.
-    const isNews = held === undefined || row.sequence > this.head;
+    const isNew = held === undefined || row.sequence > this.head;
     this.head = Math.max(this.head, row.sequence);
-    if (isControl(body)) this.#control(whole, context, outcome);
+    if (isControl(body)) this.#applyControl(whole, context, outcome);
     else if (body === undefined && held === undefined) {
       // This is either one of this user's rows whose content is no longer available locally, or an erased row that may
       // or may not have been a message. Treat it as not loaded, so that a later page request fetches it.
@@ -274,11 +277,11 @@ export class ConversationLog {
       this.#moveHead(row, undefined, isMine, context.me);
       return;
     } else {
-      const message = newer(held, messageOf(whole));
+      const message = pickNewer(held, toMessage(whole));
       context.messages.set(row.sequence, message);
       // Other users' requests to a bot appear in the bot's notes to self.
       const isOthers = !isMine || body?.message?.event !== undefined;
-      if (isOthers && isNews) outcome.arrived.push(message);
+      if (isOthers && isNew) outcome.arrived.push(message);
     }
     if (isMine) outcome.own.push(whole);
     if (body?.member !== undefined || body?.update !== undefined || body?.created !== undefined)
@@ -287,12 +290,12 @@ export class ConversationLog {
     this.#moveHead(whole, context.messages.get(row.sequence), isMine, context.me);
   }
 
-  #control(row: LogRow, context: RowContext, outcome: RowsOutcome): void {
-    this.#controls.passed(row);
-    const target = targetOf(row.body) ?? 0;
+  #applyControl(row: LogRow, context: RowContext, outcome: RowsOutcome): void {
+    this.#controls.add(row);
+    const target = getTarget(row.body) ?? 0;
     // Skip a message that is in a hole, because it may be missing earlier changes. Applying this change would make it
     // look as up to date as a fetched copy that includes all of them.
-    const held = spanOf(this.ranges, target) && context.messages.get(target);
+    const held = findSpan(this.ranges, target) && context.messages.get(target);
     if (held !== undefined) context.messages.set(target, applyControl(held, row, context.me));
     const last = this.resource.lastMessage;
     if (last !== undefined && last.sequence === target)
@@ -341,18 +344,18 @@ export class ConversationLog {
    * missing. A commit below the cursor is a replay, and rows processed since then may have changed the message. Those
    * rows are applied if they are still available. Otherwise the position remains a hole until a page is fetched.
    */
-  takeCommitted(committed: Message, context: Pick<RowContext, 'me' | 'messages'>): void {
+  applyCommit(committed: Message, context: Pick<RowContext, 'me' | 'messages'>): void {
     const { messages } = context;
-    const isHeld = spanOf(this.ranges, committed.sequence) !== undefined;
+    const isHeld = findSpan(this.ranges, committed.sequence) !== undefined;
     if (!isHeld && committed.sequence < this.#controls.from) return;
-    messages.set(committed.sequence, newer(messages.get(committed.sequence), committed));
-    this.#controls.bringUp(committed.sequence, context);
+    messages.set(committed.sequence, pickNewer(messages.get(committed.sequence), committed));
+    this.#controls.replay(committed.sequence, context);
     const message = messages.get(committed.sequence) ?? committed;
     this.head = Math.max(this.head, message.sequence);
     this.ranges = addSpan(this.ranges, { from: message.sequence, through: message.sequence });
     const last = this.resource.lastMessage;
     if (last === undefined || last.sequence <= message.sequence)
-      this.resource = { ...this.resource, lastMessage: newer(last, message) };
+      this.resource = { ...this.resource, lastMessage: pickNewer(last, message) };
   }
 
   /**
@@ -360,7 +363,7 @@ export class ConversationLog {
    * sent. If the page predates changes that are no longer available locally, its messages are left as a hole and
    * fetched again later.
    */
-  takeSync(
+  applySync(
     answer: SyncConversationAnswer,
     o: { readonly asked: Sequence; readonly isLast: boolean },
     context: RowContext,
@@ -370,7 +373,7 @@ export class ConversationLog {
     const isOutdated = through < this.#controls.from;
     if (!isOutdated) {
       for (const message of [...(answer.changed ?? []), ...(answer.messages ?? [])])
-        this.#takeMessage(message, context, outcome);
+        this.#mergeMessage(message, context, outcome);
       const { hole } = answer;
       const from = hole?.before ?? o.asked + 1;
       // Drop the cached ranges inside the hole. They only contain this device's committed sends, and the response does
@@ -380,14 +383,14 @@ export class ConversationLog {
       this.ranges = addSpan(this.ranges, { from: Math.max(from, this.first), through });
     }
     // The resource may be newer than the messages. These messages are now cached, so the rows in between need a sync.
-    if (answer.conversation !== undefined) this.takeResource(answer.conversation);
+    if (answer.conversation !== undefined) this.applyResource(answer.conversation);
     for (const receipt of answer.receipts ?? [])
       if (receipt.userId === this.resource.peerUserId)
-        this.receipts.raise(receipt.deliveredThrough ?? 0, receipt.readThrough ?? 0);
+        this.receipts.advance(receipt.deliveredThrough ?? 0, receipt.readThrough ?? 0);
     if (!o.isLast || isOutdated) return outcome;
     this.epoch = answer.cursor?.epoch ?? this.epoch;
-    if (through > this.cursor) this.#jump(through);
-    this.#drainAside(context, outcome);
+    if (through > this.cursor) this.#skipTo(through);
+    this.#drainBuffered(context, outcome);
     return outcome;
   }
 
@@ -395,7 +398,7 @@ export class ConversationLog {
    * Accepts a page of Messages.List. Returns false if the page predates changes that are no longer available locally,
    * in which case it must be fetched again.
    */
-  takePage(
+  applyPage(
     answer: ListMessagesAnswer,
     covers: { readonly from?: Sequence; readonly through?: Sequence },
     context: RowContext,
@@ -403,7 +406,7 @@ export class ConversationLog {
     const asOf = answer.asOf ?? answer.head ?? 0;
     if (asOf < this.#controls.from) return false;
     const outcome: RowsOutcome = { arrived: [], own: [], needsResource: false };
-    for (const message of answer.messages ?? []) this.#takeMessage(message, context, outcome);
+    for (const message of answer.messages ?? []) this.#mergeMessage(message, context, outcome);
     this.first = Math.max(this.first, answer.first ?? 0);
     const oldest = answer.messages?.[0]?.sequence;
     const newest = answer.messages?.at(-1)?.sequence;
@@ -414,23 +417,23 @@ export class ConversationLog {
     return true;
   }
 
-  #takeMessage(message: Message, context: RowContext, outcome: RowsOutcome): void {
+  #mergeMessage(message: Message, context: RowContext, outcome: RowsOutcome): void {
     const held = context.messages.get(message.sequence);
-    context.messages.set(message.sequence, newer(held, message));
-    this.#controls.bringUp(message.sequence, context);
+    context.messages.set(message.sequence, pickNewer(held, message));
+    this.#controls.replay(message.sequence, context);
     if (message.senderUserId === context.me) outcome.own.push(message);
     else if (held === undefined && message.sequence > this.cursor) outcome.arrived.push(message);
     const last = this.resource.lastMessage;
     if (last?.sequence === message.sequence)
-      this.resource = { ...this.resource, lastMessage: newer(last, message) };
+      this.resource = { ...this.resource, lastMessage: pickNewer(last, message) };
   }
 
   /** Turns everything cached into a hole, for example after CURSOR_TRUNCATED. */
-  forget(first: Sequence): void {
+  invalidate(first: Sequence): void {
     this.ranges = [];
     this.first = Math.max(this.first, first);
-    this.#aside = [];
-    this.#jump(this.head);
+    this.#buffered = [];
+    this.#skipTo(this.head);
   }
 
   /** Records that these messages were evicted from the cache. They become a hole, which is refetched when viewed. */
@@ -447,28 +450,28 @@ export class ConversationLog {
     this.unread = NOTHING_UNREAD;
   }
 
-  #jump(through: Sequence): void {
+  #skipTo(through: Sequence): void {
     this.cursor = Math.max(this.cursor, through);
     this.#controls.restart(this.cursor);
   }
 
   /** The caller must remove the cached messages, because they all become a hole. */
-  #newEpoch(head: Sequence): void {
+  #resetEpoch(head: Sequence): void {
     const { lastMessage: _lastMessage, ...rest } = this.resource;
     this.resource = { ...rest, head: 0 };
     this.ranges = [];
     this.first = 1;
     this.cursor = head;
     this.head = head;
-    this.receipts.newEpoch();
+    this.receipts.reset();
     this.unread = { ...NOTHING_UNREAD };
-    this.#aside = [];
+    this.#buffered = [];
     this.#controls.restart(this.cursor);
   }
 
-  #countFrom(resource: ConversationResource): void {
+  #applyUnread(resource: ConversationResource): void {
     if (resource.me === undefined) return;
-    this.receipts.heard(0, resource.me.readThrough ?? 0);
+    this.receipts.setReported(0, resource.me.readThrough ?? 0);
     this.unread = withServerCount(this.unread, {
       count: resource.me.unreadCount ?? 0,
       mentions: resource.me.mentionCount ?? 0,
@@ -477,23 +480,23 @@ export class ConversationLog {
     });
   }
 
-  #takePeerMarks(resource: ConversationResource): void {
-    this.receipts.raise(resource.peerDeliveredThrough ?? 0, resource.peerReadThrough ?? 0);
+  #applyPeerMarkers(resource: ConversationResource): void {
+    this.receipts.advance(resource.peerDeliveredThrough ?? 0, resource.peerReadThrough ?? 0);
   }
 }
 
 /** Returns the incoming resource with the newer of the two previews. */
-function keepPreview(
+function mergePreview(
   held: ConversationResource,
   incoming: ConversationResource,
 ): ConversationResource {
   const [a, b] = [held.lastMessage, incoming.lastMessage];
   if (
     a === undefined ||
-    isGone(incoming, a.sequence) ||
+    isHidden(incoming, a.sequence) ||
     (b !== undefined && b.sequence > a.sequence)
   )
     return incoming;
   if (b === undefined || b.sequence < a.sequence) return { ...incoming, lastMessage: a };
-  return { ...incoming, lastMessage: newer(a, b) };
+  return { ...incoming, lastMessage: pickNewer(a, b) };
 }

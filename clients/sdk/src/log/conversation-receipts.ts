@@ -11,7 +11,7 @@ export interface Watermarks {
   readonly read: Sequence;
 }
 
-interface Counts {
+interface ReceiptCounts {
   readonly of: number;
   readonly queued: number;
   readonly delivered: number;
@@ -25,7 +25,7 @@ export class ConversationReceipts {
   #others: Watermarks = NONE;
   #reported: Watermarks = NONE;
   /** The receipt counts for this user's newest messages in a group, by sequence. */
-  readonly #counts = new Map<Sequence, Counts>();
+  readonly #counts = new Map<Sequence, ReceiptCounts>();
 
   get watermarks(): Watermarks {
     return this.#others;
@@ -36,26 +36,26 @@ export class ConversationReceipts {
     return this.#reported;
   }
 
-  countsOf(sequence: Sequence): Counts | undefined {
+  getCounts(sequence: Sequence): ReceiptCounts | undefined {
     return this.#counts.get(sequence);
   }
 
   take(frame: ReceiptsFrame): void {
     if (frame.me !== undefined)
-      this.heard(frame.me.deliveredThrough ?? 0, frame.me.readThrough ?? 0);
+      this.setReported(frame.me.deliveredThrough ?? 0, frame.me.readThrough ?? 0);
     if (frame.peer !== undefined)
-      this.raise(frame.peer.deliveredThrough ?? 0, frame.peer.readThrough ?? 0);
+      this.advance(frame.peer.deliveredThrough ?? 0, frame.peer.readThrough ?? 0);
     for (const each of frame.counts ?? []) {
       const { sequence, of = 0, queued = 0, delivered = 0, read = 0 } = each;
       this.#counts.set(sequence, { of, queued, delivered, read });
       if (this.#counts.size > COUNTS_MAX)
         this.#counts.delete(this.#counts.keys().next().value ?? 0);
-      if (of > 0) this.raise(delivered >= of ? sequence : 0, read >= of ? sequence : 0);
+      if (of > 0) this.advance(delivered >= of ? sequence : 0, read >= of ? sequence : 0);
     }
   }
 
   /** Advances the other users' markers. A read message also counts as delivered. */
-  raise(delivered: Sequence, read: Sequence): void {
+  advance(delivered: Sequence, read: Sequence): void {
     const held = this.#others;
     const next = {
       read: Math.max(held.read, read),
@@ -65,14 +65,14 @@ export class ConversationReceipts {
   }
 
   /** Records this user's markers as reported by the server. */
-  heard(delivered: Sequence, read: Sequence): void {
+  setReported(delivered: Sequence, read: Sequence): void {
     this.#reported = {
       delivered: Math.max(this.#reported.delivered, delivered),
       read: Math.max(this.#reported.read, read),
     };
   }
 
-  newEpoch(): void {
+  reset(): void {
     this.#others = NONE;
     this.#reported = NONE;
   }

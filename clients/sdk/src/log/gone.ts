@@ -6,34 +6,34 @@ import type { ConversationResource, Sequence } from '../protocol/contract.ts';
 import { cutBelow, type Ranges, type Span } from './ranges.ts';
 
 /** The relevant fields of a conversation's log. */
-interface Held {
+interface LogFields {
   resource: ConversationResource;
   first: Sequence;
   ranges: Ranges;
 }
 
 /** Messages that the user has hidden locally but that the server does not know about yet. */
-export interface Hiding {
+export interface PendingHide {
   readonly hide?: readonly Sequence[];
   readonly clearedThrough?: Sequence;
 }
 
-export function isGone({ me }: ConversationResource, sequence: Sequence): boolean {
+export function isHidden({ me }: ConversationResource, sequence: Sequence): boolean {
   return sequence < (me?.historyFrom ?? 1) || me?.hidden?.includes(sequence) === true;
 }
 
-export function hideIn(log: Held, { hide = [], clearedThrough = 0 }: Hiding): void {
+export function applyHide(log: LogFields, { hide = [], clearedThrough = 0 }: PendingHide): void {
   const { lastMessage, ...rest } = log.resource;
   const historyFrom = Math.max(rest.me?.historyFrom ?? 1, clearedThrough + 1);
   const hidden = [...new Set([...(rest.me?.hidden ?? []), ...hide])];
   const resource = { ...rest, me: { ...rest.me, historyFrom, hidden } };
-  const isShown = lastMessage !== undefined && !isGone(resource, lastMessage.sequence);
+  const isShown = lastMessage !== undefined && !isHidden(resource, lastMessage.sequence);
   log.resource = isShown ? { ...resource, lastMessage } : resource;
   log.first = Math.max(log.first, historyFrom);
 }
 
 /** Applies a change to the log and returns the messages that it removed. */
-export function goneBy(log: Held, change: () => void): readonly Span[] {
+export function collectRemoved(log: LogFields, change: () => void): readonly Span[] {
   const { first, resource } = log;
   const before = new Set(resource.me?.hidden);
   change();

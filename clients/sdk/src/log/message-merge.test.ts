@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import type { LogRow, Message } from '../protocol/contract.ts';
-import { applyControl, isCountable, messageOf, newer, reacted, targetOf } from './message-merge.ts';
+import {
+  applyControl,
+  isCountable,
+  toMessage,
+  pickNewer,
+  applyReaction,
+  getTarget,
+} from './message-merge.ts';
 
 const first: LogRow = {
   sequence: 1,
@@ -42,7 +49,7 @@ const life = fc
   );
 
 function after(rows: readonly LogRow[]): Message {
-  let message = messageOf(first);
+  let message = toMessage(first);
   for (const row of rows) message = applyControl(message, row, 'usr_a');
   return message;
 }
@@ -53,8 +60,8 @@ describe('message merge', () => {
       fc.property(life, fc.array(fc.nat(13), { maxLength: 20 }), (rows, order) => {
         // Apply any number of snapshots (pages, syncs), then the rows from the snapshot's position onward.
         let held: Message | undefined;
-        for (const n of order) held = newer(held, after(rows.slice(0, n % (rows.length + 1))));
-        held = newer(held, messageOf(first));
+        for (const n of order) held = pickNewer(held, after(rows.slice(0, n % (rows.length + 1))));
+        held = pickNewer(held, toMessage(first));
         for (const row of rows) held = applyControl(held, row, 'usr_a');
         for (const row of rows) held = applyControl(held, row, 'usr_a');
         assert.deepEqual(held, after(rows));
@@ -64,7 +71,7 @@ describe('message merge', () => {
 
   it('keeps a deleted message deleted, with no edits, reactions or content', () => {
     const gone = applyControl(
-      messageOf(first),
+      toMessage(first),
       { sequence: 5, body: { delete: { target: { sequence: 1 } } } },
       'me',
     );
@@ -89,14 +96,14 @@ describe('message merge', () => {
   });
 
   it('increments and decrements reaction counts, and tracks the user’s own reactions', () => {
-    const one = reacted([], { emoji: 'x', isAdded: true, isMine: true });
+    const one = applyReaction([], { emoji: 'x', isAdded: true, isMine: true });
     assert.deepEqual(one, [{ emoji: 'x', count: 1, me: true }]);
-    const two = reacted(one, { emoji: 'x', isAdded: true, isMine: false });
+    const two = applyReaction(one, { emoji: 'x', isAdded: true, isMine: false });
     assert.deepEqual(two, [{ emoji: 'x', count: 2, me: true }]);
-    const mineGone = reacted(two, { emoji: 'x', isAdded: false, isMine: true });
+    const mineGone = applyReaction(two, { emoji: 'x', isAdded: false, isMine: true });
     assert.deepEqual(mineGone, [{ emoji: 'x', count: 1 }]);
-    assert.deepEqual(reacted(mineGone, { emoji: 'x', isAdded: false, isMine: false }), []);
-    assert.deepEqual(reacted([], { emoji: 'x', isAdded: false, isMine: false }), []);
+    assert.deepEqual(applyReaction(mineGone, { emoji: 'x', isAdded: false, isMine: false }), []);
+    assert.deepEqual(applyReaction([], { emoji: 'x', isAdded: false, isMine: false }), []);
   });
 
   it('does not count silent messages or control rows as unread', () => {
@@ -113,7 +120,7 @@ describe('message merge', () => {
       content: { message: { text: { body: 'a' }, expireAfterMs: 5 } },
     };
     const trim = { sequence: 4, body: { trim: { from: 3, through: 3, deleted: true } } };
-    assert.equal(targetOf(trim.body), 3);
+    assert.equal(getTarget(trim.body), 3);
     assert.deepEqual(applyControl(message, trim, 'me'), {
       sequence: 3,
       deleted: true,

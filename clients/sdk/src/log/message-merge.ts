@@ -16,17 +16,17 @@ import type {
 const DELETED = 2 ** 52;
 
 /** Returns a value that increases with each change to a message. A deleted message never changes again. */
-export function changeOf({ changeSequence = 0, sequence, deleted }: Message): number {
+export function getVersion({ changeSequence = 0, sequence, deleted }: Message): number {
   return Math.max(changeSequence, sequence) + (deleted === true ? DELETED : 0);
 }
 
-export function newer(held: Message | undefined, incoming: Message): Message {
+export function pickNewer(held: Message | undefined, incoming: Message): Message {
   if (held === undefined) return incoming;
-  return changeOf(incoming) > changeOf(held) ? incoming : held;
+  return getVersion(incoming) > getVersion(held) ? incoming : held;
 }
 
 /** The sequence of the row that a control row changes. */
-export function targetOf(body: Body | undefined): Sequence | undefined {
+export function getTarget(body: Body | undefined): Sequence | undefined {
   return (
     body?.edit?.target.sequence ??
     body?.delete?.target.sequence ??
@@ -52,7 +52,7 @@ export function isCountable(body: Body | undefined): boolean {
   return body?.message !== undefined && body.message.silent !== true;
 }
 
-export function messageOf(row: LogRow): Message {
+export function toMessage(row: LogRow): Message {
   const { body, ...rest } = row;
   // A row without a body was erased before it arrived. This user's own rows have already had their body filled in.
   return body === undefined ? { ...rest, deleted: true } : { ...rest, content: body };
@@ -61,11 +61,11 @@ export function messageOf(row: LogRow): Message {
 export function applyControl(message: Message, row: LogRow, me: UserId): Message {
   const body = row.body;
   if (body?.delete !== undefined || body?.trim?.deleted === true)
-    return message.deleted === true ? message : tombstone(message, row.sequence);
-  if (row.sequence <= changeOf(message)) return message;
-  if (body?.edit !== undefined) return edited(message, row, body.edit.message);
+    return message.deleted === true ? message : toTombstone(message, row.sequence);
+  if (row.sequence <= getVersion(message)) return message;
+  if (body?.edit !== undefined) return applyEdit(message, row, body.edit.message);
   if (body?.reaction !== undefined) {
-    const reactions = reacted(message.reactions ?? [], {
+    const reactions = applyReaction(message.reactions ?? [], {
       emoji: body.reaction.emoji,
       isAdded: body.reaction.op !== 'remove',
       isMine: row.senderUserId === me,
@@ -75,14 +75,14 @@ export function applyControl(message: Message, row: LogRow, me: UserId): Message
   return message;
 }
 
-export function tombstone(message: Message, changeSequence: Sequence): Message {
+export function toTombstone(message: Message, changeSequence: Sequence): Message {
   const { content, reactions: _reactions, ...rest } = message;
   // A deleted encrypted edit remains a control row, so that it does not appear in the timeline as a deleted message.
   const control = isControl(content) ? { content: { delete: { target: {} } } } : {};
   return { ...rest, ...control, deleted: true, changeSequence };
 }
 
-export function reacted(
+export function applyReaction(
   reactions: readonly ReactionCount[],
   change: { readonly emoji: string; readonly isAdded: boolean; readonly isMine: boolean },
 ): readonly ReactionCount[] {
@@ -96,7 +96,7 @@ export function reacted(
   return reactions.flatMap((each) => (each !== held ? [each] : count > 0 ? [next] : []));
 }
 
-function edited(message: Message, row: LogRow, content: Body['message']): Message {
+function applyEdit(message: Message, row: LogRow, content: Body['message']): Message {
   if (content === undefined) return message;
   const { replyTo, forwardOf, expireAfterMs, origin } = message.content?.message ?? {};
   const { replyTo: _1, forwardOf: _2, expireAfterMs: _3, ...rest } = content;

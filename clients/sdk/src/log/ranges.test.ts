@@ -1,7 +1,15 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { addSpan, cutAbove, cutBelow, holesIn, type Ranges, SPANS_MAX, spanOf } from './ranges.ts';
+import {
+  addSpan,
+  cutAbove,
+  cutBelow,
+  findHoles,
+  type Ranges,
+  SPANS_MAX,
+  findSpan,
+} from './ranges.ts';
 
 const span = fc
   .tuple(fc.integer({ min: 1, max: 60 }), fc.nat(12))
@@ -47,10 +55,10 @@ describe('ranges', () => {
     fc.assert(
       fc.property(fc.array(span, { maxLength: 12 }), span, (spans, within) => {
         const { ranges, set } = built(spans);
-        const holes = members(holesIn(ranges, within));
+        const holes = members(findHoles(ranges, within));
         for (let n = within.from; n <= within.through; n++) {
           assert.equal(holes.includes(n), !set.has(n));
-          assert.equal(spanOf(ranges, n) !== undefined, set.has(n));
+          assert.equal(findSpan(ranges, n) !== undefined, set.has(n));
         }
       }),
     );
@@ -84,7 +92,7 @@ describe('ranges', () => {
           ranges = addSpan(ranges, apart);
           for (let n = apart.from; n <= apart.through; n++) set.add(n);
           assert.ok(ranges.length <= SPANS_MAX);
-          assert.notEqual(spanOf(ranges, apart.from), undefined);
+          assert.notEqual(findSpan(ranges, apart.from), undefined);
         }
         for (const n of members(ranges)) assert.ok(set.has(n));
       }),

@@ -22,7 +22,7 @@ export function addSpan(ranges: Ranges, span: Span): Ranges {
   if (touched.length === 1 && isWithin(touched[0], span)) return ranges;
   const from = Math.min(span.from, touched[0]?.from ?? span.from);
   const through = Math.max(span.through, touched.at(-1)?.through ?? span.through);
-  return bounded([...before, { from, through }, ...after], before.length);
+  return limitSpans([...before, { from, through }, ...after], before.length);
 }
 
 /** The part at or below `through`. */
@@ -39,12 +39,12 @@ export function cutBelow(ranges: Ranges, from: number): Ranges {
     .map((span) => (span.from >= from ? span : { from, through: span.through }));
 }
 
-export function spanOf(ranges: Ranges, sequence: number): Span | undefined {
+export function findSpan(ranges: Ranges, sequence: number): Span | undefined {
   return ranges.find((span) => span.from <= sequence && sequence <= span.through);
 }
 
 /** The holes in [from, through], oldest first. */
-export function holesIn(ranges: Ranges, within: Span): readonly Span[] {
+export function findHoles(ranges: Ranges, within: Span): readonly Span[] {
   const holes: Span[] = [];
   let next = within.from;
   for (const span of ranges) {
@@ -61,7 +61,7 @@ export function holesIn(ranges: Ranges, within: Span): readonly Span[] {
  * If there are too many spans, turns the smallest one (other than the one just added) into a hole, which is refetched
  * when viewed.
  */
-function bounded(ranges: Ranges, added: number): Ranges {
+function limitSpans(ranges: Ranges, added: number): Ranges {
   if (ranges.length <= SPANS_MAX) return ranges;
   const size = ({ from, through }: Span): number => through - from;
   let smallest = added === 0 ? 1 : 0;

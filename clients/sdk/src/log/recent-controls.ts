@@ -3,7 +3,7 @@
  * them or that arrives late. A message that is older than all of them cannot be updated this way.
  */
 import type { LogRow, Sequence, UserId } from '../protocol/contract.ts';
-import { applyControl, targetOf } from './message-merge.ts';
+import { applyControl, getTarget } from './message-merge.ts';
 import type { Messages } from '../sync/message-batch.ts';
 
 const CONTROLS_MAX = 64;
@@ -26,15 +26,15 @@ export class RecentControls {
     return this.#from;
   }
 
-  passed(row: LogRow): void {
+  add(row: LogRow): void {
     this.#rows.push(row);
     if (this.#rows.length > CONTROLS_MAX) this.#from = this.#rows.shift()?.sequence ?? this.#from;
   }
 
   /** Applies the recorded changes to a message that arrived late. */
-  bringUp(sequence: Sequence, { me, messages }: ControlContext): void {
+  replay(sequence: Sequence, { me, messages }: ControlContext): void {
     for (const row of this.#rows) {
-      const held = targetOf(row.body) === sequence ? messages.get(sequence) : undefined;
+      const held = getTarget(row.body) === sequence ? messages.get(sequence) : undefined;
       if (held !== undefined) messages.set(sequence, applyControl(held, row, me));
     }
   }

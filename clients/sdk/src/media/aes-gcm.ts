@@ -8,7 +8,7 @@ export interface Cipher {
 }
 
 /** Uses the platform's implementation. Pages without TLS do not have access to it and fall back to a much slower library. */
-export async function cipherOf(raw: Bytes): Promise<Cipher> {
+export async function createCipher(raw: Bytes): Promise<Cipher> {
   const subtle = (crypto as Partial<Crypto>).subtle;
   if (subtle === undefined) {
     const { gcm } = await import('@noble/ciphers/aes.js');

@@ -17,13 +17,13 @@ export function fromBase64(text: string): Bytes {
 }
 
 /** `crypto.subtle` is not available on pages served without TLS. */
-export async function hashOf(bytes: Bytes): Promise<Bytes> {
+export async function hashBytes(bytes: Bytes): Promise<Bytes> {
   const subtle = (crypto as Partial<Crypto>).subtle;
   if (subtle === undefined) return Uint8Array.from(sha256(bytes));
   return new Uint8Array(await subtle.digest('SHA-256', bytes));
 }
 
-export function joined(parts: readonly Uint8Array[]): Bytes {
+export function concatBytes(parts: readonly Uint8Array[]): Bytes {
   const whole = new Uint8Array(parts.reduce((size, part) => size + part.length, 0));
   let at = 0;
   for (const part of parts) {

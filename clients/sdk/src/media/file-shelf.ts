@@ -1,7 +1,7 @@
 /** Stores files that are waiting to be uploaded, so that uploads can resume after a reload. */
 import type { OutgoingFile } from './media-interface.ts';
 
-export interface KeptFile extends OutgoingFile {
+export interface StoredFile extends OutgoingFile {
   /** Requests with the same ID refer to the same upload. */
   readonly requestId: string;
   /** The encryption key. If absent, the file is uploaded unencrypted. */
@@ -10,8 +10,8 @@ export interface KeptFile extends OutgoingFile {
 
 /** Values, including files, are copied with the platform's structured clone. */
 export interface FileShelf {
-  put(key: string, files: readonly KeptFile[]): Promise<void>;
-  get(key: string): Promise<readonly KeptFile[] | undefined>;
+  put(key: string, files: readonly StoredFile[]): Promise<void>;
+  get(key: string): Promise<readonly StoredFile[] | undefined>;
   remove(key: string): Promise<void>;
   /** Removes all stored files. */
   clear(): Promise<void>;
@@ -19,7 +19,7 @@ export interface FileShelf {
 
 /** Stores files in memory, so they are lost when the page closes. */
 export function memoryFiles(): FileShelf {
-  const held = new Map<string, readonly KeptFile[]>();
+  const held = new Map<string, readonly StoredFile[]>();
   return {
     put: async (key, files) => void held.set(key, files),
     get: async (key) => held.get(key),

@@ -1,6 +1,6 @@
 /** Stores files that are waiting to be uploaded in IndexedDB. */
 import { type IDBPDatabase, openDB } from 'idb';
-import type { FileShelf, KeptFile } from './file-shelf.ts';
+import type { FileShelf, StoredFile } from './file-shelf.ts';
 
 const TABLE = 'files';
 
@@ -16,7 +16,7 @@ export function indexedDbFiles(name: string): FileShelf {
     }));
   return {
     put: async (key, files) => void (await (await database()).put(TABLE, files, key)),
-    get: async (key) => (await (await database()).get(TABLE, key)) as KeptFile[] | undefined,
+    get: async (key) => (await (await database()).get(TABLE, key)) as StoredFile[] | undefined,
     remove: async (key) => (await database()).delete(TABLE, key),
     clear: async () => (await database()).clear(TABLE),
   };

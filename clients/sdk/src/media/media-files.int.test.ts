@@ -212,11 +212,11 @@ describe('message attachments', () => {
     const server = new TinyServer();
     const { files, transfers } = client(server);
     transfers.keep('key', [picture(new Uint8Array(10), { plain: true })]);
-    const [film] = await upload(transfers);
-    assert.ok(film !== undefined);
-    assert.equal(await files.poster(film, PLACE), undefined);
-    server.renditions = [{ name: 'poster', url: `/${film.mediaId}` }];
-    assert.equal((await files.poster(film, PLACE))?.size, 10);
+    const [video] = await upload(transfers);
+    assert.ok(video !== undefined);
+    assert.equal(await files.poster(video, PLACE), undefined);
+    server.renditions = [{ name: 'poster', url: `/${video.mediaId}` }];
+    assert.equal((await files.poster(video, PLACE))?.size, 10);
   });
 
   it('open as the original video and play as its rendition', async () => {

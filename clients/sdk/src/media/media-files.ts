@@ -8,7 +8,7 @@ import { fromBase64 } from './bytes.ts';
 import { type FileShelf, memoryFiles } from './file-shelf.ts';
 import type { MediaPort, MediaServer, MediaTransfers, OutgoingFile } from './media-interface.ts';
 import { type PutPart, putPart } from './put-part.ts';
-import { chunkCountOf, FileSeal, SEALED_CHUNK_BYTES } from './seal.ts';
+import { countChunks, FileCipher, ENCRYPTED_CHUNK_BYTES } from './seal.ts';
 import { Uploads } from './uploads.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
@@ -51,7 +51,7 @@ export interface MediaFilesOptions {
   readonly put?: PutPart;
 }
 
-interface Shown {
+interface MediaUrls {
   readonly url: string;
   readonly renditions?: readonly { readonly name: string; readonly url: string }[];
 }
@@ -68,39 +68,39 @@ export function mediaFiles(options: MediaFilesOptions = {}): MediaFiles {
 }
 
 class LiveFiles implements MediaFiles {
-  readonly #shelf: FileShelf;
+  readonly #store: FileShelf;
   readonly #fetch: (url: string) => Promise<Response>;
   readonly #put: PutPart;
   /** Recently opened or sent files, newest last. */
-  readonly #held = new Map<string, Blob>();
+  readonly #cache = new Map<string, Blob>();
   readonly #opening = new Map<string, Promise<Blob>>();
-  #heldBytes = 0;
+  #cachedBytes = 0;
   #server: MediaServer | undefined;
 
-  constructor({ shelf = memoryFiles(), fetch: get, put = putPart }: MediaFilesOptions) {
-    this.#shelf = shelf;
+  constructor({ shelf: store = memoryFiles(), fetch: get, put = putPart }: MediaFilesOptions) {
+    this.#store = store;
     this.#fetch = get ?? ((url) => fetch(url));
     this.#put = put;
   }
 
   connect(server: MediaServer): MediaTransfers {
     this.#server = server;
-    return this.#uploadsTo(server);
+    return this.#createUploads(server);
   }
 
   async wipe(): Promise<void> {
-    this.#held.clear();
-    this.#heldBytes = 0;
-    await this.#shelf.clear();
+    this.#cache.clear();
+    this.#cachedBytes = 0;
+    await this.#store.clear();
   }
 
   upload(file: OutgoingFile): Promise<Attachment> {
-    return this.#uploadsTo(this.#started()).sendAlone({ ...file, plain: true });
+    return this.#createUploads(this.#requireServer()).uploadNow({ ...file, plain: true });
   }
 
   open(attachment: Attachment, place: FilePlace): Promise<Blob> {
     const { mediaId } = attachment;
-    const held = this.#held.get(mediaId);
+    const held = this.#cache.get(mediaId);
     if (held !== undefined) return Promise.resolve(held);
     const opening =
       this.#opening.get(mediaId) ??
@@ -110,75 +110,76 @@ class LiveFiles implements MediaFiles {
   }
 
   async link(attachment: Attachment, place: FilePlace): Promise<string> {
-    const { url, renditions = [] } = await this.#shown(attachment, place);
+    const { url, renditions = [] } = await this.#fetchUrls(attachment, place);
     // For a video that is larger than the screen, the smaller rendition starts playing sooner.
     const smaller = renditions.find(({ name }) => name === '720p');
-    return this.#hrefOf(smaller?.url ?? url);
+    return this.#resolveUrl(smaller?.url ?? url);
   }
 
   async poster(attachment: Attachment, place: FilePlace): Promise<Blob | undefined> {
-    const { renditions = [] } = await this.#shown(attachment, place);
+    const { renditions = [] } = await this.#fetchUrls(attachment, place);
     const poster = renditions.find(({ name }) => name === 'poster');
     if (poster === undefined) return undefined;
-    const answer = await this.#fetch(this.#hrefOf(poster.url));
+    const answer = await this.#fetch(this.#resolveUrl(poster.url));
     return answer.ok ? answer.blob() : undefined;
   }
 
   async card(url: string): Promise<LinkCard | undefined> {
-    const asked = this.#started().call<{ card?: LinkCard }>('Media.MakeLinkCard', { url });
-    return (await asked).card;
+    const request = this.#requireServer().call<{ card?: LinkCard }>('Media.MakeLinkCard', { url });
+    return (await request).card;
   }
 
   async waiting(key: string): Promise<readonly Blob[]> {
-    return ((await this.#shelf.get(key)) ?? []).map(({ blob }) => blob);
+    return ((await this.#store.get(key)) ?? []).map(({ blob }) => blob);
   }
 
-  #uploadsTo(server: MediaServer): Uploads {
+  #createUploads(server: MediaServer): Uploads {
     return new Uploads({
       server,
-      shelf: this.#shelf,
+      shelf: this.#store,
       put: this.#put,
-      sent: (mediaId, file) => this.#hold(mediaId, toSafeBlob([file], file.type.split(';')[0])),
+      onUploaded: (mediaId, file) =>
+        this.#addToCache(mediaId, toSafeBlob([file], file.type.split(';')[0])),
     });
   }
 
-  #shown({ mediaId }: Attachment, place: FilePlace): Promise<Shown> {
-    return this.#started().call<Shown>('Media.Get', { mediaId, ...place });
+  #fetchUrls({ mediaId }: Attachment, place: FilePlace): Promise<MediaUrls> {
+    return this.#requireServer().call<MediaUrls>('Media.Get', { mediaId, ...place });
   }
 
-  #hrefOf(url: string): string {
-    return new URL(url, this.#started().url).href;
+  #resolveUrl(url: string): string {
+    return new URL(url, this.#requireServer().url).href;
   }
 
-  #started(): MediaServer {
+  #requireServer(): MediaServer {
     if (this.#server === undefined)
       throw new ClientError('TOKEN_INVALID', 'start the client first');
     return this.#server;
   }
 
   async #load(attachment: Attachment, place: FilePlace): Promise<Blob> {
-    const { url } = await this.#shown(attachment, place);
-    const answer = await this.#fetch(this.#hrefOf(url));
+    const { url } = await this.#fetchUrls(attachment, place);
+    const answer = await this.#fetch(this.#resolveUrl(url));
     if (!answer.ok || answer.body === null)
       throw new ClientError(
         'BACKEND_UNAVAILABLE',
         `the download failed with HTTP ${answer.status}`,
       );
     const { key = '', mimeType = '' } = attachment;
-    const parts = key === '' ? [await answer.blob()] : await opened(answer.body, attachment);
+    const parts = key === '' ? [await answer.blob()] : await decryptStream(answer.body, attachment);
     const file = toSafeBlob(parts, mimeType);
-    this.#hold(attachment.mediaId, file);
+    this.#addToCache(attachment.mediaId, file);
     return file;
   }
 
-  #hold(mediaId: string, file: Blob): void {
-    if (file.size > HELD_BYTES_MAX / 4 || this.#held.has(mediaId)) return;
-    this.#held.set(mediaId, file);
-    this.#heldBytes += file.size;
-    for (const [oldest, { size }] of this.#held) {
-      if (this.#heldBytes <= HELD_BYTES_MAX) break;
-      this.#held.delete(oldest);
-      this.#heldBytes -= size;
+  #addToCache(mediaId: string, file: Blob): void {
+    if (file.size > HELD_BYTES_MAX / 4 || this.#cache.has(mediaId)) return;
+    this.#cache.set(mediaId, file);
+    this.#cachedBytes += file.size;
+    for (const [oldest, { size }] of this.#cache) {
+      if (this.#cachedBytes <= HELD_BYTES_MAX) break;
+      this.#cache.delete(oldest);
+      this.#cachedBytes -= size;
     }
   }
 }
@@ -189,14 +190,14 @@ function toSafeBlob(parts: Blob[], mimeType = ''): Blob {
 }
 
 /** Decrypts chunk by chunk, so that the full ciphertext and plaintext are never both in memory. */
-async function opened(
+async function decryptStream(
   body: ReadableStream<Uint8Array>,
   { key = '', sizeBytes = 0 }: Attachment,
 ): Promise<Blob[]> {
-  const seal = await FileSeal.of(fromBase64(key));
-  const last = chunkCountOf(sizeBytes) - 1;
+  const seal = await FileCipher.of(fromBase64(key));
+  const last = countChunks(sizeBytes) - 1;
   const chunks: Blob[] = [];
-  const sealed: Bytes = new Uint8Array(SEALED_CHUNK_BYTES);
+  const sealed: Bytes = new Uint8Array(ENCRYPTED_CHUNK_BYTES);
   let filled = 0;
   const next = async (): Promise<void> => {
     const number = chunks.length;
@@ -208,11 +209,11 @@ async function opened(
     const { done, value } = await reader.read();
     if (done) break;
     for (let at = 0; at < value.length; ) {
-      const taken = Math.min(SEALED_CHUNK_BYTES - filled, value.length - at);
+      const taken = Math.min(ENCRYPTED_CHUNK_BYTES - filled, value.length - at);
       sealed.set(value.subarray(at, at + taken), filled);
       filled += taken;
       at += taken;
-      if (filled === SEALED_CHUNK_BYTES) await next();
+      if (filled === ENCRYPTED_CHUNK_BYTES) await next();
     }
   }
   if (filled > 0) await next();

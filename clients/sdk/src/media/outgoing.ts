@@ -1,15 +1,15 @@
 /** Builds a message's attachment metadata before its files are uploaded. */
 import type { Content } from '../message-interface.ts';
 import type { Attachment } from '../protocol/contract.ts';
-import { onOneLine } from '../protocol/texts.ts';
+import { toSingleLine } from '../protocol/texts.ts';
 import type { OutgoingFile } from './media-interface.ts';
 
 export function withFiles(content: Content, files: readonly OutgoingFile[] | undefined): Content {
   if (files === undefined || files.length === 0) return content;
-  return { ...content, attachments: [...(content.attachments ?? []), ...files.map(attachmentOf)] };
+  return { ...content, attachments: [...(content.attachments ?? []), ...files.map(toAttachment)] };
 }
 
-function attachmentOf({ blob, name = '', plain: _plain, ...known }: OutgoingFile): Attachment {
+function toAttachment({ blob, name = '', plain: _plain, ...known }: OutgoingFile): Attachment {
   const mimeType = blob.type.split(';')[0] || 'application/octet-stream';
-  return { mediaId: '', name: onOneLine(name), mimeType, sizeBytes: blob.size, ...known };
+  return { mediaId: '', name: toSingleLine(name), mimeType, sizeBytes: blob.size, ...known };
 }

@@ -21,25 +21,25 @@ export type PutPart = (
 /** In browsers, only XMLHttpRequest reports upload progress. */
 export const putPart: PutPart = (link, bytes, options) =>
   typeof XMLHttpRequest === 'undefined'
-    ? putByFetch(link, bytes, options)
-    : putByRequest(link, bytes, options);
+    ? putWithFetch(link, bytes, options)
+    : putWithXhr(link, bytes, options);
 
-async function putByFetch(
+async function putWithFetch(
   link: PartLink,
   body: Uint8Array<ArrayBuffer>,
   { signal }: PutOptions,
 ): Promise<void> {
-  const headers = headersOf(link);
+  const headers = toHeaders(link);
   const answer = await fetch(link.url, { method: 'PUT', headers, body, signal }).catch(
     (cause: unknown) => {
-      throw lost(cause);
+      throw interruptedError(cause);
     },
   );
   await answer.arrayBuffer().catch(() => undefined);
-  if (!answer.ok) throw refused(answer.status);
+  if (!answer.ok) throw statusError(answer.status);
 }
 
-function putByRequest(
+function putWithXhr(
   link: PartLink,
   bytes: Uint8Array<ArrayBuffer>,
   { signal, progress }: PutOptions,
@@ -53,28 +53,28 @@ function putByRequest(
       else reject(error);
     };
     request.open('PUT', link.url);
-    for (const [name, value] of Object.entries(headersOf(link)))
+    for (const [name, value] of Object.entries(toHeaders(link)))
       request.setRequestHeader(name, value);
     request.upload.onprogress = ({ loaded }) => progress(loaded);
     request.onload = () =>
-      end(request.status >= 200 && request.status < 300 ? undefined : refused(request.status));
-    request.onerror = () => end(lost());
+      end(request.status >= 200 && request.status < 300 ? undefined : statusError(request.status));
+    request.onerror = () => end(interruptedError());
     request.onabort = () => end(new ClientError('CANCELED', 'the upload was canceled'));
     signal.addEventListener('abort', abort, { once: true });
     request.send(bytes);
   });
 }
 
-function headersOf({ headers = [] }: PartLink): Record<string, string> {
+function toHeaders({ headers = [] }: PartLink): Record<string, string> {
   return Object.fromEntries(headers.map(({ name, value = '' }) => [name, value]));
 }
 
-function lost(cause?: unknown): ClientError {
+function interruptedError(cause?: unknown): ClientError {
   return new ClientError('BACKEND_UNAVAILABLE', 'the upload was interrupted', { cause });
 }
 
 /** Regardless of the cause, retrying the same bytes with a new URL may succeed. */
-function refused(status: number): ClientError {
+function statusError(status: number): ClientError {
   return new ClientError('BACKEND_UNAVAILABLE', `a part upload failed with HTTP ${status}`, {
     metadata: { status: String(status) },
   });

@@ -8,57 +8,57 @@
  * The first nine bytes of the key are bound to each chunk.
  */
 import { ClientError } from '../protocol/errors.ts';
-import { type Cipher, cipherOf } from './aes-gcm.ts';
+import { type Cipher, createCipher } from './aes-gcm.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
 const CHUNK_LOG2 = 20;
 const CHUNK_BYTES: number = 2 ** CHUNK_LOG2;
 const TAG_BYTES = 16;
-export const SEALED_CHUNK_BYTES: number = CHUNK_BYTES + TAG_BYTES;
+export const ENCRYPTED_CHUNK_BYTES: number = CHUNK_BYTES + TAG_BYTES;
 const HEAD_BYTES = 9;
 const PREFIX_BYTES = 7;
 const KEY_BYTES = 32;
 
-export function newFileKey(randomBytes: (count: number) => Uint8Array): Bytes {
+export function createFileKey(randomBytes: (count: number) => Uint8Array): Bytes {
   const random = randomBytes(PREFIX_BYTES + KEY_BYTES);
   return Uint8Array.from([1, CHUNK_LOG2, ...random]);
 }
 
-export function chunkCountOf(sizeBytes: number): number {
+export function countChunks(sizeBytes: number): number {
   return Math.max(1, Math.ceil(sizeBytes / CHUNK_BYTES));
 }
 
-export function sealedSizeOf(sizeBytes: number): number {
-  return sizeBytes + chunkCountOf(sizeBytes) * TAG_BYTES;
+export function getEncryptedSize(sizeBytes: number): number {
+  return sizeBytes + countChunks(sizeBytes) * TAG_BYTES;
 }
 
-export class FileSeal {
-  readonly #head: Bytes;
+export class FileCipher {
+  readonly #header: Bytes;
   readonly #cipher: Cipher;
 
   private constructor(head: Bytes, cipher: Cipher) {
-    this.#head = head;
+    this.#header = head;
     this.#cipher = cipher;
   }
 
-  static async of(key: Bytes): Promise<FileSeal> {
+  static async of(key: Bytes): Promise<FileCipher> {
     const isKnown = key[0] === 1 && key[1] === CHUNK_LOG2 && key.length === HEAD_BYTES + KEY_BYTES;
     if (!isKnown) throw new ClientError('MEDIA_TYPE', 'unsupported file encryption format');
-    return new FileSeal(key.slice(0, HEAD_BYTES), await cipherOf(key.slice(HEAD_BYTES)));
+    return new FileCipher(key.slice(0, HEAD_BYTES), await createCipher(key.slice(HEAD_BYTES)));
   }
 
   /** Encrypts chunk `number` (zero-based) of a file. */
   async seal(file: Blob, number: number): Promise<Bytes> {
     const start = number * CHUNK_BYTES;
     const open = new Uint8Array(await file.slice(start, start + CHUNK_BYTES).arrayBuffer());
-    const nonce = this.#nonce(number, number === chunkCountOf(file.size) - 1);
-    return this.#cipher.seal(open, nonce, this.#head);
+    const nonce = this.#nonce(number, number === countChunks(file.size) - 1);
+    return this.#cipher.seal(open, nonce, this.#header);
   }
 
   async open(sealed: Bytes, number: number, isLast: boolean): Promise<Bytes> {
     try {
-      return await this.#cipher.open(sealed, this.#nonce(number, isLast), this.#head);
+      return await this.#cipher.open(sealed, this.#nonce(number, isLast), this.#header);
     } catch (cause) {
       throw new ClientError('CORRUPT_ENTRY', 'the file failed its integrity check', { cause });
     }
@@ -66,7 +66,7 @@ export class FileSeal {
 
   #nonce(number: number, isLast: boolean): Bytes {
     const iv = new Uint8Array(12);
-    iv.set(this.#head.subarray(2));
+    iv.set(this.#header.subarray(2));
     new DataView(iv.buffer).setUint32(PREFIX_BYTES, number);
     iv[11] = isLast ? 1 : 0;
     return iv;

@@ -5,21 +5,21 @@
 import type { Attachment } from '../protocol/contract.ts';
 import {
   ClientError,
-  isRefusedForGood,
-  mayStillSucceed,
-  reasonOf,
-  retryAfterMsOf,
+  isPermanentError,
+  canStillSucceed,
+  getReason,
+  getRetryAfterMs,
 } from '../protocol/errors.ts';
 import { newUuid } from '../protocol/uuid.ts';
-import { hashOf, joined, toBase64 } from './bytes.ts';
-import type { FileShelf, KeptFile } from './file-shelf.ts';
+import { hashBytes, concatBytes, toBase64 } from './bytes.ts';
+import type { FileShelf, StoredFile } from './file-shelf.ts';
 import type { MediaServer, MediaTransfers, OutgoingFile, UploadEvents } from './media-interface.ts';
 import type { PartLink, PutPart } from './put-part.ts';
-import { FileSeal, newFileKey, SEALED_CHUNK_BYTES, sealedSizeOf } from './seal.ts';
+import { FileCipher, createFileKey, ENCRYPTED_CHUNK_BYTES, getEncryptedSize } from './seal.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
-interface Opened {
+interface UploadSession {
   readonly media: {
     readonly mediaId: string;
     readonly state: string;
@@ -28,17 +28,17 @@ interface Opened {
   readonly parts?: readonly PartLink[];
 }
 
-interface UploadsParts {
+interface UploadsDependencies {
   readonly server: MediaServer;
   readonly shelf: FileShelf;
   readonly put: PutPart;
   /** Called when the file is stored on the server under this ID. */
-  readonly sent: (mediaId: string, file: Blob) => void;
+  readonly onUploaded: (mediaId: string, file: Blob) => void;
 }
 
 /** Matches the server's part size, which is aligned with encrypted chunk boundaries. */
 const PART_CHUNKS = 8;
-const PART_BYTES: number = PART_CHUNKS * SEALED_CHUNK_BYTES;
+const PART_BYTES: number = PART_CHUNKS * ENCRYPTED_CHUNK_BYTES;
 /** The maximum number of messages whose files are uploaded concurrently. */
 const RUNNING_MAX = 2;
 /** Status codes indicating that the store rejected the request, as opposed to being busy or down. */
@@ -49,35 +49,36 @@ const WAIT_MS = 2_000;
 const WAIT_MS_MAX = 60_000;
 
 export class Uploads implements MediaTransfers {
-  readonly #parts: UploadsParts;
-  readonly #kept = new Map<string, readonly KeptFile[]>();
+  readonly #deps: UploadsDependencies;
+  readonly #files = new Map<string, readonly StoredFile[]>();
   readonly #running = new Map<string, AbortController>();
   #free = RUNNING_MAX;
-  readonly #line: (() => void)[] = [];
-  readonly #pausing = new Set<() => void>();
+  readonly #waiters: (() => void)[] = [];
+  readonly #sleepers = new Set<() => void>();
 
-  constructor(parts: UploadsParts) {
-    this.#parts = parts;
+  constructor(deps: UploadsDependencies) {
+    this.#deps = deps;
   }
 
   keep(key: string, files: readonly OutgoingFile[]): void {
     const kept = files.map((file) => this.#prepare(file));
-    this.#kept.set(key, kept);
+    this.#files.set(key, kept);
     // If the device is out of space, the upload continues but will not survive a reload.
-    this.#parts.shelf.put(key, kept).catch(() => undefined);
+    this.#deps.shelf.put(key, kept).catch(() => undefined);
   }
 
-  #prepare(file: OutgoingFile): KeptFile {
-    const { host } = this.#parts.server;
-    const key = file.plain === true ? {} : { key: newFileKey((count) => host.randomBytes(count)) };
+  #prepare(file: OutgoingFile): StoredFile {
+    const { host } = this.#deps.server;
+    const key =
+      file.plain === true ? {} : { key: createFileKey((count) => host.randomBytes(count)) };
     return { ...file, requestId: newUuid(host), ...key };
   }
 
   /** Uploads immediately, with a single attempt. The caller is responsible for retrying. */
-  sendAlone(file: OutgoingFile): Promise<Attachment> {
+  uploadNow(file: OutgoingFile): Promise<Attachment> {
     const { signal } = new AbortController();
-    return this.#send(
-      { ...file, requestId: newUuid(this.#parts.server.host) },
+    return this.#uploadFile(
+      { ...file, requestId: newUuid(this.#deps.server.host) },
       signal,
       () => undefined,
     );
@@ -87,10 +88,10 @@ export class Uploads implements MediaTransfers {
     if (this.#running.has(key)) return;
     const running = new AbortController();
     this.#running.set(key, running);
-    this.#inTurn(() => this.#run(key, events, running.signal))
+    this.#runLimited(() => this.#run(key, events, running.signal))
       .catch((error: unknown) => {
-        const reason = reasonOf(error);
-        if (!running.signal.aborted) events.failed({ reason, retryable: mayStillSucceed(reason) });
+        const reason = getReason(error);
+        if (!running.signal.aborted) events.failed({ reason, retryable: canStillSucceed(reason) });
       })
       .finally(() => {
         if (this.#running.get(key) === running) this.#running.delete(key);
@@ -100,12 +101,12 @@ export class Uploads implements MediaTransfers {
   drop(key: string): void {
     this.#running.get(key)?.abort();
     this.#running.delete(key);
-    this.#kept.delete(key);
-    this.#parts.shelf.remove(key).catch(() => undefined);
+    this.#files.delete(key);
+    this.#deps.shelf.remove(key).catch(() => undefined);
   }
 
   connected(): void {
-    for (const goOn of [...this.#pausing]) goOn();
+    for (const goOn of [...this.#sleepers]) goOn();
   }
 
   stop(): void {
@@ -114,20 +115,20 @@ export class Uploads implements MediaTransfers {
     this.connected();
   }
 
-  async #inTurn(work: () => Promise<void>): Promise<void> {
-    if (this.#free === 0) await new Promise<void>((go) => this.#line.push(go));
+  async #runLimited(work: () => Promise<void>): Promise<void> {
+    if (this.#free === 0) await new Promise<void>((go) => this.#waiters.push(go));
     else this.#free -= 1;
     try {
       await work();
     } finally {
-      const next = this.#line.shift();
+      const next = this.#waiters.shift();
       if (next === undefined) this.#free += 1;
       else next();
     }
   }
 
   async #run(key: string, events: UploadEvents, signal: AbortSignal): Promise<void> {
-    const files = this.#kept.get(key) ?? (await this.#parts.shelf.get(key).catch(() => undefined));
+    const files = this.#files.get(key) ?? (await this.#deps.shelf.get(key).catch(() => undefined));
     if (signal.aborted) return;
     if (files === undefined)
       throw new ClientError('MEDIA_UNKNOWN', 'the file is no longer on this device');
@@ -142,67 +143,67 @@ export class Uploads implements MediaTransfers {
         // The conversation may have become encrypted while the file was waiting.
         if (outgoing.key === undefined && (await events.mustEncrypt?.()) === true)
           outgoing = this.#prepare({ ...file, plain: false });
-        return this.#send(outgoing, signal, progress);
+        return this.#uploadFile(outgoing, signal, progress);
       };
-      attachments.push(await this.#patiently(signal, send));
+      attachments.push(await this.#retry(signal, send));
       before += file.blob.size;
     }
     if (!signal.aborted) events.done(attachments);
   }
 
   /** Retries until the server accepts the request or rejects it permanently. */
-  async #patiently<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+  async #retry<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
     for (let tries = 0, rejections = 0; ; tries++) {
       try {
-        if (!this.#parts.server.isReady()) await this.#pause(WAIT_MS_MAX);
+        if (!this.#deps.server.isReady()) await this.#sleep(WAIT_MS_MAX);
         if (signal.aborted) throw new ClientError('CANCELED', 'the upload was canceled');
         return await work();
       } catch (error) {
         if (error instanceof ClientError && REJECTED.test(error.metadata['status'] ?? ''))
           rejections++;
-        if (signal.aborted || isRefusedForGood(error) || rejections >= REJECTIONS_MAX) throw error;
-        await this.#pause(
-          Math.max(retryAfterMsOf(error), Math.min(WAIT_MS_MAX, WAIT_MS * 2 ** tries)),
+        if (signal.aborted || isPermanentError(error) || rejections >= REJECTIONS_MAX) throw error;
+        await this.#sleep(
+          Math.max(getRetryAfterMs(error), Math.min(WAIT_MS_MAX, WAIT_MS * 2 ** tries)),
         );
       }
     }
   }
 
   /** Waits for the given time or until a new connection is established. */
-  #pause(ms: number): Promise<void> {
+  #sleep(ms: number): Promise<void> {
     return new Promise((resolve) => {
       const goOn = (): void => {
         cancel();
-        this.#pausing.delete(goOn);
+        this.#sleepers.delete(goOn);
         resolve();
       };
-      const cancel = this.#parts.server.host.after(ms, goOn);
-      this.#pausing.add(goOn);
+      const cancel = this.#deps.server.host.after(ms, goOn);
+      this.#sleepers.add(goOn);
     });
   }
 
-  async #send(
-    file: KeptFile,
+  async #uploadFile(
+    file: StoredFile,
     signal: AbortSignal,
     progress: (sent: number) => void,
   ): Promise<Attachment> {
-    const { server, put, sent } = this.#parts;
+    const { server, put, onUploaded } = this.#deps;
     const { blob, key, requestId, name = '', plain: _plain, ...known } = file;
     const mimeType = blob.type.split(';')[0] || 'application/octet-stream';
-    const seal = key === undefined ? undefined : await FileSeal.of(key);
-    const sizeBytes = seal === undefined ? blob.size : sealedSizeOf(blob.size);
+    const seal = key === undefined ? undefined : await FileCipher.of(key);
+    const sizeBytes = seal === undefined ? blob.size : getEncryptedSize(blob.size);
     const encrypted = seal !== undefined;
     const about = { requestId, mimeType, sizeBytes, encrypted, name: encrypted ? '' : name };
     const hashes: Bytes[] = [];
-    let media: Opened['media'] | undefined;
+    let media: UploadSession['media'] | undefined;
     for (let number = 1; (number - 1) * PART_BYTES < sizeBytes; number++) {
-      const bytes = await partOf(blob, number, seal).catch((cause: unknown) => {
+      const bytes = await readPart(blob, number, seal).catch((cause: unknown) => {
         throw new ClientError('MEDIA_UNKNOWN', 'the file was moved, changed or deleted', { cause });
       });
-      const hash = await hashOf(bytes);
+      const hash = await hashBytes(bytes);
       hashes.push(hash);
       const parts = [{ number, sha256: toBase64(hash) }];
-      const opened: Opened =
+      const opened: UploadSession =
         media === undefined
           ? await server.call('Media.Create', { ...about, parts })
           : await server.call('Media.OpenParts', { mediaId: media.mediaId, parts });
@@ -215,9 +216,9 @@ export class Uploads implements MediaTransfers {
       progress(start + bytes.length);
     }
     const mediaId = media?.mediaId ?? '';
-    const digest = toBase64(await hashOf(joined(hashes)));
+    const digest = toBase64(await hashBytes(concatBytes(hashes)));
     await server.call('Media.Complete', { mediaId, sha256: digest });
-    sent(mediaId, blob);
+    onUploaded(mediaId, blob);
     const { width, height, preview, durationMs, waveform } = known;
     const shown = { width, height, preview, durationMs, waveform };
     return {
@@ -234,14 +235,14 @@ export class Uploads implements MediaTransfers {
 }
 
 /** Returns the bytes to upload for one part. The whole file may be too large to fit in memory. */
-async function partOf(file: Blob, number: number, seal: FileSeal | undefined): Promise<Bytes> {
+async function readPart(file: Blob, number: number, seal: FileCipher | undefined): Promise<Bytes> {
   const start = (number - 1) * PART_BYTES;
   if (seal === undefined)
     return new Uint8Array(await file.slice(start, start + PART_BYTES).arrayBuffer());
   const first = (number - 1) * PART_CHUNKS;
-  const count = Math.ceil(sealedSizeOf(file.size) / SEALED_CHUNK_BYTES);
+  const count = Math.ceil(getEncryptedSize(file.size) / ENCRYPTED_CHUNK_BYTES);
   const chunks: Bytes[] = [];
   for (let chunk = first; chunk < Math.min(first + PART_CHUNKS, count); chunk++)
     chunks.push(await seal.seal(file, chunk));
-  return joined(chunks);
+  return concatBytes(chunks);
 }

@@ -2,7 +2,7 @@
 import type { Accepted, Key, MessageRef, SendState } from '../message-interface.ts';
 import { Cell } from '../store.ts';
 
-export function doneRef(key: Key, accepted: Accepted): MessageRef {
+export function createCompletedRef(key: Key, accepted: Accepted): MessageRef {
   return {
     key,
     state: new Cell<SendState>({ is: 'SENT' }),

@@ -3,14 +3,14 @@ import { describe, it } from 'mocha';
 import { FakeHost, settle } from '../../test/fake-host.ts';
 import type { FakeServer } from '../../test/fake-server.ts';
 import { OutboxScript } from '../../test/outbox-script.ts';
-import { ANA, BO, type Phone, say, World } from '../../test/world.ts';
+import { ANA, BO, type TestDevice, textContent, ClientFixture } from '../../test/world.ts';
 import type { MessageRef } from '../message-interface.ts';
 import type { ClientFrame, ServerFrame } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
 import type { OutboxEntry } from './outbox-entry.ts';
 import { Outbox } from './outbox.ts';
-import { inClear } from '../protocol/content-port.ts';
-import { SavedStore } from '../storage/saved-store.ts';
+import { createPlaintextPort } from '../protocol/content-port.ts';
+import { ResilientStore } from '../storage/saved-store.ts';
 import { memoryStore } from '../storage/memory.ts';
 
 /**
@@ -19,34 +19,34 @@ import { memoryStore } from '../storage/memory.ts';
  */
 async function refusedOnce(
   answer: (call: NonNullable<ClientFrame['call']>, server: FakeServer) => ServerFrame | undefined,
-): Promise<{ world: World; ana: Phone; refs: readonly MessageRef[] }> {
-  const world = new World();
-  const ana = await world.started(ANA);
-  world.server.timeMs = ana.host.nowMs();
+): Promise<{ world: ClientFixture; ana: TestDevice; refs: readonly MessageRef[] }> {
+  const fixture = new ClientFixture();
+  const ana = await fixture.startDevice(ANA);
+  fixture.server.timeMs = ana.host.nowMs();
   const chat = ana.client.direct(BO);
-  chat.send(say('1'));
-  await world.advance(300);
+  chat.send(textContent('1'));
+  await fixture.advance(300);
   let isRefused = false;
-  world.server.onRequest = (frame) => {
-    if (frame.call !== undefined) return answer(frame.call, world.server);
+  fixture.server.onRequest = (frame) => {
+    if (frame.call !== undefined) return answer(frame.call, fixture.server);
     if (frame.send === undefined || isRefused) return undefined;
     isRefused = true;
     return { error: { reason: 'IDEMPOTENCY_CONFLICT' } };
   };
-  const refs = [chat.send(say('2'))];
-  await world.advance(100);
-  refs.push(chat.send(say('3')));
-  return { world, ana, refs };
+  const refs = [chat.send(textContent('2'))];
+  await fixture.advance(100);
+  refs.push(chat.send(textContent('3')));
+  return { world: fixture, ana, refs };
 }
 
-function said(world: World): (string | undefined)[] {
-  return world.server.direct(ANA, BO).texts;
+function getTexts(fixture: ClientFixture): (string | undefined)[] {
+  return fixture.server.direct(ANA, BO).texts;
 }
 
 describe('comparison of doubtful sends', () => {
   it('retries a failed comparison, but not before the time that the server requested (S5)', async () => {
     const atMs: number[] = [];
-    const phones: Phone[] = [];
+    const phones: TestDevice[] = [];
     const { world, ana, refs } = await refusedOnce(({ method }) => {
       if (method !== 'Sync.SyncConversation') return undefined;
       atMs.push(phones[0]?.host.monotonicMs() ?? 0);
@@ -57,7 +57,7 @@ describe('comparison of doubtful sends', () => {
     await world.advance(6_500);
     assert.equal(atMs.length, 1);
     await world.advance(2_000);
-    assert.deepEqual(said(world), ['1', '2', '3']);
+    assert.deepEqual(getTexts(world), ['1', '2', '3']);
     for (const ref of refs) assert.equal(ref.state.get().is, 'SENT');
   });
 
@@ -92,7 +92,7 @@ describe('comparison of doubtful sends', () => {
     for (const ref of refs) assert.equal(ref.state.get().is, 'SENDING');
     isBroken = false;
     await world.advance(31_000);
-    assert.deepEqual(said(world), ['1', '2', '3']);
+    assert.deepEqual(getTexts(world), ['1', '2', '3']);
     for (const ref of refs) assert.equal(ref.state.get().is, 'SENT');
   });
 
@@ -100,13 +100,13 @@ describe('comparison of doubtful sends', () => {
     const script = new OutboxScript();
     script.connect();
     script.send('a');
-    script.refuse('a', { reason: 'IDEMPOTENCY_CONFLICT' });
+    script.reject('a', { reason: 'IDEMPOTENCY_CONFLICT' });
     script.disconnect();
     script.compared('cnv', 'box-2');
     script.unreadable('cnv', 'NOT_A_MEMBER');
     script.step({ is: 'not-compared', conversationId: 'cnv', retryAfterMs: 60_000 });
     assert.equal(script.machine.outboxId, 'box-1');
-    assert.equal(script.machine.stateOf('a')?.is, 'SENDING');
+    assert.equal(script.machine.getState('a')?.is, 'SENDING');
     script.connect();
     assert.deepEqual(script.comparisons, ['cnv', 'cnv']);
   });
@@ -115,15 +115,15 @@ describe('comparison of doubtful sends', () => {
     const script = new OutboxScript();
     script.connect();
     script.send('a');
-    script.refuse('a', { reason: 'TOO_OLD' });
+    script.reject('a', { reason: 'TOO_OLD' });
     script.step({ is: 'not-compared', conversationId: 'cnv', retryAfterMs: 60_000 });
-    script.pass(59_000);
+    script.advance(59_000);
     assert.deepEqual(script.comparisons, ['cnv']);
     script.disconnect();
     script.connect();
     assert.deepEqual(script.comparisons, ['cnv', 'cnv']);
     script.step({ is: 'not-compared', conversationId: 'cnv', retryAfterMs: 0 });
-    script.pass(500);
+    script.advance(500);
     assert.deepEqual(script.comparisons, ['cnv', 'cnv', 'cnv']);
   });
 
@@ -131,11 +131,11 @@ describe('comparison of doubtful sends', () => {
     const script = new OutboxScript();
     script.connect();
     script.send('a');
-    script.refuse('a', { reason: 'TOO_OLD' });
+    script.reject('a', { reason: 'TOO_OLD' });
     script.step({ is: 'not-compared', conversationId: 'cnv', retryAfterMs: 0 });
-    script.pass(500);
+    script.advance(500);
     script.step({ is: 'not-compared', conversationId: 'cnv', retryAfterMs: 60_000 });
-    script.pass(1_000);
+    script.advance(1_000);
     assert.equal(script.comparisons.length, 2);
     script.step({ is: 'listed' });
     assert.equal(script.comparisons.length, 3);
@@ -154,7 +154,7 @@ describe('comparison of doubtful sends', () => {
     assert.equal(comparisons.length, 2);
     comparisons[1]?.resolve(true);
     await settle();
-    assert.equal(outbox.machine.entriesOf('cnv')[0]?.number?.outboxId, outbox.machine.outboxId);
+    assert.equal(outbox.machine.getEntries('cnv')[0]?.number?.outboxId, outbox.machine.outboxId);
     await outbox.stop();
     assert.equal(host.timerCount, 0);
   });
@@ -165,7 +165,7 @@ describe('comparison of doubtful sends', () => {
     await host.advance(60_000);
     assert.equal(comparisons.length, 1);
     const failed = { is: 'FAILED', reason: 'COMMIT_UNKNOWN', retryable: true };
-    assert.deepEqual(outbox.machine.stateOf('a'), failed);
+    assert.deepEqual(outbox.machine.getState('a'), failed);
     await outbox.stop();
   });
 });
@@ -177,23 +177,23 @@ async function refusedOutbox(): Promise<{
   host: FakeHost;
 }> {
   const host = new FakeHost();
-  const store = new SavedStore(memoryStore(), {
-    unsaved: () => undefined,
-    fenced: () => undefined,
+  const store = new ResilientStore(memoryStore(), {
+    onLost: () => undefined,
+    onFenced: () => undefined,
   });
   await store.open();
   await store.claim();
   const comparisons: { resolve(isWhole: boolean): void; reject(error: ClientError): void }[] = [];
-  let refusals = 1;
+  let rejections = 1;
   const outbox = new Outbox({
     former: undefined,
-    content: inClear(() => false),
+    content: createPlaintextPort(() => false),
     store,
     host,
     hooks: {
       request: (entries: readonly OutboxEntry[], answered) => {
         for (const entry of entries)
-          if (refusals-- > 0) answered(entry, { error: { reason: 'IDEMPOTENCY_CONFLICT' } });
+          if (rejections-- > 0) answered(entry, { error: { reason: 'IDEMPOTENCY_CONFLICT' } });
       },
       me: () => ({ userId: ANA, deviceId: 'dev_ana' }),
       committed: () => undefined,
@@ -205,7 +205,7 @@ async function refusedOutbox(): Promise<{
   });
   await outbox.load();
   outbox.connected(undefined);
-  const action = { is: 'message' as const, content: say('a') };
+  const action = { is: 'message' as const, content: textContent('a') };
   outbox.add({ key: 'a', conversationId: 'cnv', to: 'cnv', action }, () => []);
   await settle();
   return { outbox, comparisons, host };

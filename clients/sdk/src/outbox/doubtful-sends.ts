@@ -10,39 +10,39 @@
  * possible outcomes: `compared` (the remaining sends are not on the server and can be transmitted), `unreadable` (this
  * user is not allowed to read some of the rows) or `not-compared` (the comparison is retried later).
  */
-import type { Moment } from '../host.ts';
-import type { OutboxContents } from './outbox-contents.ts';
-import { putOf, unnumbered } from './outbox-entry.ts';
+import type { EventContext } from '../host.ts';
+import type { OutboxState } from './outbox-contents.ts';
+import { toPut, withoutNumber } from './outbox-entry.ts';
 import type { ComparisonEvent } from './outbox-events.ts';
-import { backoffMs, type OutboxLane } from './outbox-lane.ts';
+import { computeBackoffMs, type OutboxLane } from './outbox-lane.ts';
 import type { PendingSend } from './pending-send.ts';
 
-type Ended = Extract<ComparisonEvent, { is: 'compared' | 'unreadable' }>;
+type ComparisonResult = Extract<ComparisonEvent, { is: 'compared' | 'unreadable' }>;
 
 export class DoubtfulSends {
-  readonly #contents: OutboxContents;
+  readonly #contents: OutboxState;
 
-  constructor(contents: OutboxContents) {
+  constructor(contents: OutboxState) {
     this.#contents = contents;
   }
 
-  take(event: ComparisonEvent, moment: Moment): void {
-    if (event.is === 'listed') this.#listed();
+  take(event: ComparisonEvent, moment: EventContext): void {
+    if (event.is === 'listed') this.#onListed();
     else {
-      const lane = this.#contents.lane(event.conversationId);
+      const lane = this.#contents.getLane(event.conversationId);
       // The connection was lost in the meantime, and the next connection repeats the comparison.
       if (!lane.isComparing) return;
       lane.isComparing = false;
       if (event.is === 'not-compared') {
-        const waitMs = Math.max(event.retryAfterMs, backoffMs(lane.comparisonTries, moment));
+        const waitMs = Math.max(event.retryAfterMs, computeBackoffMs(lane.comparisonTries, moment));
         lane.comparisonTries += 1;
         lane.notBeforeMs = moment.monotonicMs + waitMs;
       } else {
         lane.comparisonTries = 0;
-        this.#ended(lane, event);
+        this.#onCompared(lane, event);
       }
     }
-    this.#contents.allReady();
+    this.#contents.markAllReady();
   }
 
   /** Asks the driver to compare this conversation's doubtful sends. */
@@ -54,45 +54,45 @@ export class DoubtfulSends {
   }
 
   /** Conversations that were unknown to this device are compared immediately, because the list now includes them. */
-  #listed(): void {
+  #onListed(): void {
     for (const lane of this.#contents.lanes.values()) {
       if (lane.comparisonTries > 0) lane.notBeforeMs = 0;
       lane.comparisonTries = 0;
     }
   }
 
-  #ended(lane: OutboxLane, event: Ended): void {
+  #onCompared(lane: OutboxLane, event: ComparisonResult): void {
     const left = event.keys.flatMap((key) => this.#contents.sends.get(key) ?? []);
     if (event.is === 'compared') {
-      this.#leaveUsedNumbers(lane, left, event.freshOutboxId);
+      this.#clearUsedNumbers(lane, left, event.freshOutboxId);
       for (const send of left) send.doubt = 'none';
       return;
     }
     const waiting = left.filter(({ step }) => step !== 'failed');
-    const renumbered = this.#leaveUsedNumbers(lane, waiting, event.freshOutboxId);
+    const renumbered = this.#clearUsedNumbers(lane, waiting, event.freshOutboxId);
     for (const send of waiting)
-      this.#unreadable(send, renumbered.includes(send) ? 'COMMIT_UNKNOWN' : event.reason);
+      this.#onUnreadable(send, renumbered.includes(send) ? 'COMMIT_UNKNOWN' : event.reason);
   }
 
   /**
    * A send that already has a number is transmitted with that number, because the server reports its outcome regardless
    * of membership. A send without a number fails, and the user decides whether to retry.
    */
-  #unreadable(send: PendingSend, reason: 'NOT_A_MEMBER' | 'COMMIT_UNKNOWN'): void {
+  #onUnreadable(send: PendingSend, reason: 'NOT_A_MEMBER' | 'COMMIT_UNKNOWN'): void {
     if (send.entry.number !== undefined) {
       send.doubt = 'unreadable';
       return;
     }
     // If the user rejoins, the rows become readable again, so the next attempt starts with a comparison.
     send.doubt = reason === 'NOT_A_MEMBER' ? 'earlier-run' : 'none';
-    this.#contents.failAs(send, send.entry, { reason, retryable: true });
+    this.#contents.failWithEntry(send, send.entry, { reason, retryable: true });
   }
 
   /**
    * Clears the number of each send whose number belongs to another message. If the current outbox assigned that number,
    * its numbering is stale, so all conversations switch to a new outbox ID.
    */
-  #leaveUsedNumbers(
+  #clearUsedNumbers(
     lane: OutboxLane,
     sends: readonly PendingSend[],
     freshOutboxId: string,
@@ -104,13 +104,13 @@ export class DoubtfulSends {
     if (refused.some(({ entry }) => entry.number?.outboxId === contents.outboxId)) {
       contents.outboxId = freshOutboxId;
       contents.isNew = true;
-      for (const each of contents.lanes.values()) each.renew(freshOutboxId);
+      for (const each of contents.lanes.values()) each.reset(freshOutboxId);
     }
-    for (const send of refused) send.entry = unnumbered(send.entry);
+    for (const send of refused) send.entry = withoutNumber(send.entry);
     contents.store([
       { table: 'meta', key: ['outbox'], value: { outboxId: contents.outboxId } },
       lane.put(),
-      ...refused.map(({ entry }) => putOf(entry)),
+      ...refused.map(({ entry }) => toPut(entry)),
     ]);
     return refused;
   }

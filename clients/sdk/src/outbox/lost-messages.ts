@@ -13,10 +13,10 @@ import type {
   Message,
   Sequence,
 } from '../protocol/contract.ts';
-import { addressOf } from '../own/directs.ts';
-import type { Marks } from '../own/marks.ts';
-import type { OwnState } from '../own/own-state.ts';
-import { reasonOf } from '../protocol/errors.ts';
+import { getRecipient } from '../own/directs.ts';
+import type { Markers } from '../own/marks.ts';
+import type { LocalState } from '../own/own-state.ts';
+import { getReason } from '../protocol/errors.ts';
 import { isAtEdge, type PageRequest } from '../sync/covers.ts';
 import type { SyncOutcome } from '../sync/sync-machine.ts';
 import type { ViewContext } from '../views/view-context.ts';
@@ -29,16 +29,16 @@ const NONE: Message = { sequence: 0 };
 
 export class LostMessages {
   readonly #context: ViewContext;
-  readonly #own: OwnState;
-  readonly #marks: Marks;
+  readonly #state: LocalState;
+  readonly #markers: Markers;
   readonly #views: Views;
   readonly #waiting = new Map<ConversationId, readonly Message[]>();
   #isRunning = false;
 
-  constructor(context: ViewContext, own: OwnState, marks: Marks, views: Views) {
+  constructor(context: ViewContext, own: LocalState, marks: Markers, views: Views) {
     this.#context = context;
-    this.#own = own;
-    this.#marks = marks;
+    this.#state = own;
+    this.#markers = marks;
     this.#views = views;
   }
 
@@ -46,12 +46,12 @@ export class LostMessages {
    * These conversations have been removed from the cache. `own` lists the user's messages with their old sequences, in
    * ascending order.
    */
-  take(begunAnew: SyncOutcome['begunAnew']): void {
-    for (const { conversationId, own } of begunAnew) {
+  take(restarted: SyncOutcome['begunAnew']): void {
+    for (const { conversationId, own } of restarted) {
       // Read state for the old sequences does not apply to the messages that now have those sequences.
-      this.#own.confirmRead(conversationId, Number.MAX_SAFE_INTEGER);
-      this.#marks.forget(conversationId);
-      this.#views.begunAnew(conversationId);
+      this.#state.confirmRead(conversationId, Number.MAX_SAFE_INTEGER);
+      this.#markers.forget(conversationId);
+      this.#views.onReset(conversationId);
       if (own.length > 0 && !this.#waiting.has(conversationId))
         this.#waiting.set(conversationId, own);
     }
@@ -65,10 +65,10 @@ export class LostMessages {
     try {
       for (const [id, own] of this.#waiting) {
         if (!this.#context.isReady()) return;
-        const lost = await this.#lostOf(id, own);
+        const lost = await this.#findLost(id, own);
         this.#waiting.delete(id);
         const standing = own.slice(0, own.indexOf(lost[0] ?? NONE));
-        for (const message of lost) this.#takeBack(id, message, standing.at(-1)?.sequence ?? 0);
+        for (const message of lost) this.#requeue(id, message, standing.at(-1)?.sequence ?? 0);
       }
     } catch {
       // The connection was lost, or the server cannot respond right now.
@@ -82,7 +82,7 @@ export class LostMessages {
    * that all earlier messages are intact too. The user's newer messages may have been sent after the restore but before
    * this device detected it.
    */
-  async #lostOf(id: ConversationId, own: readonly Message[]): Promise<readonly Message[]> {
+  async #findLost(id: ConversationId, own: readonly Message[]): Promise<readonly Message[]> {
     const found = new Set<string | undefined>();
     const isLost = ({ clientMessageId }: Message): boolean => !found.has(clientMessageId);
     let before = (own.at(-1)?.sequence ?? 0) + 1;
@@ -100,15 +100,15 @@ export class LostMessages {
   }
 
   /** The server's history is intact up to `through`. */
-  #takeBack(id: ConversationId, message: Message, through: Sequence): void {
+  #requeue(id: ConversationId, message: Message, through: Sequence): void {
     const { clientMessageId: key, content, timeMs: queuedTimeMs = 0 } = message;
     if (key === undefined || content?.message === undefined) return;
     const { replyTo, ...written } = content.message;
-    const log = this.#context.log(id);
-    this.#context.outbox.takeBack({
+    const log = this.#context.getLog(id);
+    this.#context.outbox.requeue({
       key,
       conversationId: id,
-      to: addressOf(id, log),
+      to: getRecipient(id, log),
       action: {
         is: 'message',
         content: written,
@@ -124,7 +124,7 @@ export class LostMessages {
     try {
       return await this.#context.history.readPage(id, request);
     } catch (error) {
-      if (reasonOf(error) === 'CONVERSATION_UNKNOWN') return {};
+      if (getReason(error) === 'CONVERSATION_UNKNOWN') return {};
       throw error;
     }
   }

@@ -8,7 +8,7 @@ import type {
   Sequence,
   WireError,
 } from '../protocol/contract.ts';
-import { knownReason, mayStillSucceed } from '../protocol/errors.ts';
+import { toKnownReason, canStillSucceed } from '../protocol/errors.ts';
 import type { OwnTable, StorePut } from '../storage/store-port.ts';
 
 /** Identifies a message by its sequence, or by its key if it is one of the user's pending messages. */
@@ -72,11 +72,11 @@ export interface OutboxEntry {
 
 export type Failure = Omit<Extract<SendState, { is: 'FAILED' }>, 'is'>;
 
-export function failureOf(error: WireError): Failure {
-  const reason = knownReason(error.reason);
+export function toFailure(error: WireError): Failure {
+  const reason = toKnownReason(error.reason);
   const { metadata } = error;
   const more = metadata === undefined ? {} : { metadata };
-  return { reason, retryable: mayStillSucceed(reason), ...more };
+  return { reason, retryable: canStillSucceed(reason), ...more };
 }
 
 /** Returns the action with new content. Only message actions have content. */
@@ -95,12 +95,12 @@ export interface LaneRecord {
 }
 
 /** Returns the entry's creation time according to the server's clock, which is unaffected by device clock corrections. */
-export function queuedServerMs(entry: OutboxEntry): number {
+export function getQueuedServerMs(entry: OutboxEntry): number {
   return entry.queuedServerMs ?? entry.queuedTimeMs;
 }
 
 /** Returns the keys of the user's messages that must be accepted before this entry is sent. */
-export function waitsFor(entry: OutboxEntry): readonly Key[] {
+export function getDependencies(entry: OutboxEntry): readonly Key[] {
   const keys: Key[] = entry.after === undefined ? [] : [entry.after];
   const ref = entry.action.is === 'message' ? entry.action.replyTo : entry.action.target;
   if (ref !== undefined && 'key' in ref) keys.push(ref.key);
@@ -108,7 +108,7 @@ export function waitsFor(entry: OutboxEntry): readonly Key[] {
 }
 
 /** Returns the entry with references to `key` replaced by its sequence. */
-export function resolved(entry: OutboxEntry, key: Key, sequence: Sequence): OutboxEntry {
+export function resolveRefs(entry: OutboxEntry, key: Key, sequence: Sequence): OutboxEntry {
   const { after, ...rest } = entry;
   const kept: OutboxEntry = after === undefined || after === key ? rest : entry;
   const place = (ref: RowRef): RowRef => ('key' in ref && ref.key === key ? { sequence } : ref);
@@ -120,7 +120,7 @@ export function resolved(entry: OutboxEntry, key: Key, sequence: Sequence): Outb
 }
 
 /** Returns the entry without its number, so that it is re-encrypted and sent with a new number. */
-export function unnumbered(entry: OutboxEntry): OutboxEntry {
+export function withoutNumber(entry: OutboxEntry): OutboxEntry {
   const { number: _number, body: _body, ...rest } = entry;
   return rest;
 }
@@ -132,7 +132,7 @@ export interface Place {
   readonly queued: number;
 }
 
-export function placeOf(commit: Commit, { nowMs }: { readonly nowMs: number }): Place {
+export function toPosition(commit: Commit, { nowMs }: { readonly nowMs: number }): Place {
   return {
     sequence: commit.sequence,
     timeMs: commit.timeMs ?? nowMs,
@@ -140,28 +140,28 @@ export function placeOf(commit: Commit, { nowMs }: { readonly nowMs: number }): 
   };
 }
 
-export function putOf(entry: OutboxEntry): StorePut<OwnTable> {
+export function toPut(entry: OutboxEntry): StorePut<OwnTable> {
   return { table: 'outbox', key: [entry.ordinal], value: entry };
 }
 
-export function removalOf(entry: OutboxEntry): StorePut<OwnTable> {
+export function toRemoval(entry: OutboxEntry): StorePut<OwnTable> {
   return { table: 'outbox', key: [entry.ordinal] };
 }
 
-/** Converts the action to a row body. Call only when `waitsFor` is empty. */
-export function bodyOf(action: Action): Body {
+/** Converts the action to a row body. Call only when `getDependencies` is empty. */
+export function toBody(action: Action): Body {
   if (action.is === 'message') {
-    const replyTo = action.replyTo === undefined ? undefined : sequenceOf(action.replyTo);
+    const replyTo = action.replyTo === undefined ? undefined : getSequence(action.replyTo);
     return { message: replyTo === undefined ? action.content : { ...action.content, replyTo } };
   }
   if (action.is === 'update') return { update: action.update };
-  const target = { sequence: sequenceOf(action.target) };
+  const target = { sequence: getSequence(action.target) };
   if (action.is === 'edit') return { edit: { target, message: action.content } };
   if (action.is === 'delete') return { delete: { target } };
   if (action.is === 'pin') return { pin: { target, op: action.op } };
   return { reaction: { target, emoji: action.emoji, op: action.op } };
 }
 
-function sequenceOf(ref: RowRef): Sequence {
+function getSequence(ref: RowRef): Sequence {
   return 'sequence' in ref ? ref.sequence : 0;
 }

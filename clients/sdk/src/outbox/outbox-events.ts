@@ -11,7 +11,7 @@ import type {
 import type { Failure, LaneRecord, OutboxEntry, Place } from './outbox-entry.ts';
 import type { OwnTable, StorePut } from '../storage/store-port.ts';
 
-export type OutboxEvent = DeviceEvent | WriterEvent | ServerEvent | ComparisonEvent;
+export type OutboxEvent = DeviceEvent | UserEvent | ServerEvent | ComparisonEvent;
 
 /** Storage, connection and timer events. */
 export type DeviceEvent =
@@ -33,7 +33,7 @@ export type DeviceEvent =
       readonly result: readonly Attachment[] | Failure;
     }
   /** Preparation of these entries' content has finished. A send fails if its content could not be prepared. */
-  | { readonly is: 'sealed'; readonly results: readonly SealResult[] }
+  | { readonly is: 'sealed'; readonly results: readonly EncryptResult[] }
   /** The numbers of these entries are durable. */
   | { readonly is: 'numbered'; readonly keys: readonly Key[] }
   /** An accepted send's content is in the cache, so its entry is no longer needed. */
@@ -45,7 +45,7 @@ export type DeviceEvent =
   | { readonly is: 'tick' };
 
 /** Events caused by the user. */
-export type WriterEvent =
+export type UserEvent =
   | { readonly is: 'added'; readonly entry: OutboxEntry }
   /** The server has lost this message. It is marked as failed and can be retried. */
   | { readonly is: 'returned'; readonly entry: OutboxEntry }
@@ -108,7 +108,7 @@ export type ComparisonEvent =
   /** The conversation list is complete, so a previously unknown conversation may now be known. */
   | { readonly is: 'listed' };
 
-export interface SealResult {
+export interface EncryptResult {
   readonly entry: OutboxEntry;
   readonly sealed: Body | Failure;
 }

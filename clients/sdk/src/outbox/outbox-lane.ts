@@ -12,21 +12,21 @@
  * clock does not cause any message to fail.
  */
 import type { ConversationId, Sequence, WireError } from '../protocol/contract.ts';
-import { invariant, knownReason } from '../protocol/errors.ts';
-import type { Moment } from '../host.ts';
+import { invariant, toKnownReason } from '../protocol/errors.ts';
+import type { EventContext } from '../host.ts';
 import {
   type LaneRecord,
-  queuedServerMs,
+  getQueuedServerMs,
   type SendNumber,
-  unnumbered,
-  waitsFor,
+  withoutNumber,
+  getDependencies,
 } from './outbox-entry.ts';
 import { type PendingSend, QUEUED_MS_MAX } from './pending-send.ts';
 import { REASONS } from '../protocol/reasons.ts';
 import type { OwnTable, StorePut } from '../storage/store-port.ts';
 
 /** If there is no response for this long, the outcome is treated as unknown and the send is retransmitted. */
-export const ANSWER_MS_MAX = 20_000;
+export const RESPONSE_MS_MAX = 20_000;
 export const LANE_IN_FLIGHT_MAX = 16;
 /** The limit across all conversations. The server allows 256 in-flight requests of any kind. */
 export const IN_FLIGHT_MAX = 192;
@@ -39,7 +39,7 @@ const WAIT_DEFAULT_MS = 1_000;
 const BACKOFF_BASE_MS = 500;
 const BACKOFF_MAX_MS = 30_000;
 
-type NumberInOutbox = Pick<SendNumber, 'outboxId' | 'clientSeq'>;
+type OutboxNumber = Pick<SendNumber, 'outboxId' | 'clientSeq'>;
 
 export class OutboxLane {
   readonly conversationId: ConversationId;
@@ -96,29 +96,29 @@ export class OutboxLane {
   }
 
   /** A comparison waits until all in-flight sends have received a response. */
-  mayCompare(nowMs: number): boolean {
+  canCompare(nowMs: number): boolean {
     return !this.isComparing && this.inFlightCount === 0 && nowMs >= this.notBeforeMs;
   }
 
   /** Reserves a number that a stored send already has. */
-  taken(number: NumberInOutbox): void {
+  reserve(number: OutboxNumber): void {
     if (number.outboxId !== this.#record.outboxId || number.clientSeq < this.#record.next) return;
     this.#record = { ...this.#record, next: number.clientSeq + 1 };
   }
 
   /** Records that the server accepted a send with this number, regardless of how the client learned of it. */
-  accepted(number: NumberInOutbox): void {
+  accepted(number: OutboxNumber): void {
     const known = this.#accepted.get(number.outboxId) ?? 0;
-    this.correct(number.outboxId, Math.max(known, number.clientSeq));
+    this.setLastAccepted(number.outboxId, Math.max(known, number.clientSeq));
   }
 
   /** Records that the server accepted this number as new, which means that it has not seen any higher number either. */
-  proved(number: NumberInOutbox): void {
+  confirm(number: OutboxNumber): void {
     if (number.outboxId === this.#record.outboxId) this.isProven = true;
   }
 
   /** Applies the last accepted number as reported by the server. */
-  correct(outboxId: string, lastAccepted: Sequence): void {
+  setLastAccepted(outboxId: string, lastAccepted: Sequence): void {
     this.#accepted.set(outboxId, lastAccepted);
     const ofLane = this.#accepted.get(this.#record.outboxId) ?? 0;
     const next = Math.max(this.#record.next, ofLane + 1);
@@ -127,7 +127,7 @@ export class OutboxLane {
   }
 
   /** Restarts numbering at 1 with a new outbox ID. */
-  renew(outboxId: string): void {
+  reset(outboxId: string): void {
     if (this.#record.outboxId === outboxId) return;
     this.#record = { conversationId: this.conversationId, outboxId, next: 1, lastAccepted: 0 };
     this.#accepted.set(outboxId, 0);
@@ -135,22 +135,22 @@ export class OutboxLane {
   }
 
   /** Once the server's time is known, both clocks can be used to compute how long each send has waited. */
-  connected(serverMs: number, moment: Moment): void {
+  connected(serverMs: number, moment: EventContext): void {
     this.notBeforeMs = 0;
     this.comparisonTries = 0;
     for (const each of this.sends) {
       if (!each.isDated) continue;
       const byDeviceMs = moment.nowMs - each.entry.queuedTimeMs;
-      const byServerMs = serverMs - queuedServerMs(each.entry);
+      const byServerMs = serverMs - getQueuedServerMs(each.entry);
       const leftMs = QUEUED_MS_MAX - Math.min(byDeviceMs, byServerMs);
       each.dueMs = Math.min(each.dueMs, moment.monotonicMs + leftMs);
     }
   }
 
   /** Delays the lane after a transient rejection, for which the server may have specified a wait time. */
-  delay(send: PendingSend, error: WireError, moment: Moment): void {
-    const asksToWait = REASONS[knownReason(error.reason)].retry === 'wait';
-    const waitMs = asksToWait ? WAIT_DEFAULT_MS : backoffMs(send.tries, moment);
+  delay(send: PendingSend, error: WireError, moment: EventContext): void {
+    const shouldWait = REASONS[toKnownReason(error.reason)].retry === 'wait';
+    const waitMs = shouldWait ? WAIT_DEFAULT_MS : computeBackoffMs(send.tries, moment);
     send.tries += 1;
     this.waitUntil(moment.monotonicMs + Math.max(error.retryAfterMs ?? 0, waitMs));
     this.isSettling = true;
@@ -160,12 +160,12 @@ export class OutboxLane {
    * Discards this send's ciphertext, which is no longer valid. This send and all sends after it are assigned new
    * numbers. The server will not accept any of them under their old numbers, and renumbering preserves their order.
    */
-  sealAnew(send: PendingSend, error: WireError, moment: Moment): void {
+  reencrypt(send: PendingSend, error: WireError, moment: EventContext): void {
     const { outboxId, clientSeq = 0 } = send.entry.number ?? {};
     for (const each of this.sends) {
       const { number } = each.entry;
       if (number?.outboxId === outboxId && (number?.clientSeq ?? 0) >= clientSeq)
-        each.entry = unnumbered(each.entry);
+        each.entry = withoutNumber(each.entry);
     }
     this.delay(send, error, moment);
   }
@@ -183,21 +183,21 @@ export class OutboxLane {
     // activity in other lanes.
     if (isLive && this.notBeforeMs > 0) next = this.notBeforeMs;
     for (const each of this.sends) {
-      if (each.step === 'in-flight') next = Math.min(next, each.sentAtMs + ANSWER_MS_MAX);
+      if (each.step === 'in-flight') next = Math.min(next, each.sentAtMs + RESPONSE_MS_MAX);
       else if (each.step !== 'failed') next = Math.min(next, each.dueMs);
     }
     return next;
   }
 
   /** Returns the sends that are next in line but still need to be encrypted. */
-  unsealed(space: number, nowMs: number): PendingSend[] {
-    if (!this.#mayGo(nowMs)) return [];
-    return this.#inOrder()
+  listUnencrypted(space: number, nowMs: number): PendingSend[] {
+    if (!this.#canSend(nowMs)) return [];
+    return this.#listInOrder()
       .slice(0, Math.min(space, LANE_IN_FLIGHT_MAX))
       .filter(({ entry, isSealing }) => entry.body === undefined && !isSealing);
   }
 
-  #mayGo(nowMs: number): boolean {
+  #canSend(nowMs: number): boolean {
     return nowMs >= this.notBeforeMs && !(this.isSettling && this.inFlightCount > 0);
   }
 
@@ -206,19 +206,19 @@ export class OutboxLane {
    * this only while the conversation is not held and has no doubtful sends.
    */
   pick(space: number, nowMs: number): PendingSend[] {
-    if (!this.#mayGo(nowMs)) return [];
+    if (!this.#canSend(nowMs)) return [];
     this.isSettling = false;
     const picked: PendingSend[] = [];
     let free = Math.min(space, LANE_IN_FLIGHT_MAX - this.inFlightCount);
-    for (const each of this.#inOrder()) {
+    for (const each of this.#listInOrder()) {
       if (free === 0 || each.entry.body === undefined) break;
       const outboxId = each.entry.number?.outboxId ?? this.#record.outboxId;
-      const ahead = this.#newestInFlight();
+      const ahead = this.#findNewestInFlight();
       const isProven = this.isProven && outboxId === this.#record.outboxId;
       if (!isProven && ahead !== undefined) break;
       // The server orders sends only within one outbox, so wait for the responses to sends from another outbox first.
       if (ahead !== undefined && ahead.outboxId !== outboxId) break;
-      this.#number(each, outboxId, ahead);
+      this.#assignNumber(each, outboxId, ahead);
       each.step = 'numbering';
       picked.push(each);
       free -= 1;
@@ -227,7 +227,7 @@ export class OutboxLane {
   }
 
   /** Returns numbered sends in numeric order, with those from a previous outbox first, followed by new sends in creation order. */
-  #inOrder(): PendingSend[] {
+  #listInOrder(): PendingSend[] {
     const waiting = this.sends.filter(({ step }) => step === 'queued');
     const numbered = waiting.filter(({ entry }) => entry.number !== undefined);
     numbered.sort((a, b) => {
@@ -238,12 +238,14 @@ export class OutboxLane {
     });
     const fresh = waiting.filter(
       ({ entry }) =>
-        entry.number === undefined && entry.hasFiles !== true && waitsFor(entry).length === 0,
+        entry.number === undefined &&
+        entry.hasFiles !== true &&
+        getDependencies(entry).length === 0,
     );
     return [...numbered, ...fresh];
   }
 
-  #number(each: PendingSend, outboxId: string, ahead: SendNumber | undefined): void {
+  #assignNumber(each: PendingSend, outboxId: string, ahead: SendNumber | undefined): void {
     const after = Math.max(ahead?.clientSeq ?? 0, this.#accepted.get(outboxId) ?? 0);
     let number = each.entry.number;
     if (number === undefined) {
@@ -257,7 +259,7 @@ export class OutboxLane {
     each.entry = { ...each.entry, number };
   }
 
-  #newestInFlight(): SendNumber | undefined {
+  #findNewestInFlight(): SendNumber | undefined {
     let newest: SendNumber | undefined;
     for (const { step, entry } of this.sends) {
       if (step !== 'numbering' && step !== 'in-flight') continue;
@@ -270,6 +272,6 @@ export class OutboxLane {
 }
 
 /** Capped exponential backoff with jitter. */
-export function backoffMs(tries: number, { chance }: Moment): number {
+export function computeBackoffMs(tries: number, { chance }: EventContext): number {
   return (0.5 + chance / 2) * Math.min(BACKOFF_MAX_MS, BACKOFF_BASE_MS * 2 ** tries);
 }

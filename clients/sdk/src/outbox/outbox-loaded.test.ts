@@ -54,11 +54,11 @@ describe('outbox machine with state from an earlier run', () => {
     });
     script.connect();
     script.send('c', { conversationId: 'old' });
-    assert.deepEqual(script.sent(), ['c:1<0']);
+    assert.deepEqual(script.takeSent(), ['c:1<0']);
     script.compared('cnv', 'box-2');
-    assert.deepEqual(script.sent(), ['a:5<4']);
+    assert.deepEqual(script.takeSent(), ['a:5<4']);
     script.commit('a', 1);
-    assert.deepEqual(script.sent(), ['b:6<5']);
+    assert.deepEqual(script.takeSent(), ['b:6<5']);
   });
 
   it('does not reuse a number that was assigned after its lane was last stored', () => {
@@ -82,9 +82,9 @@ describe('outbox machine with state from an earlier run', () => {
     script.connect();
     script.send('b');
     script.compared('cnv', 'box-2');
-    assert.deepEqual(script.sent(), ['a:5<4']);
+    assert.deepEqual(script.takeSent(), ['a:5<4']);
     script.commit('a', 1);
-    assert.deepEqual(script.sent(), ['b:6<5']);
+    assert.deepEqual(script.takeSent(), ['b:6<5']);
   });
 
   it('sends one new number at a time after a start, until the server accepts one as new (S5)', () => {
@@ -92,14 +92,14 @@ describe('outbox machine with state from an earlier run', () => {
     script.step(loaded(['a', 'b', 'c', 'd'], script.nowMs));
     script.connect();
     script.compared('cnv', 'box-2');
-    assert.deepEqual(script.sent(), ['a:1<0']);
+    assert.deepEqual(script.takeSent(), ['a:1<0']);
     // The commit is a replay, so an earlier run, or a run after the backup, may have sent more.
     const commit = { conversationId: 'cnv', sequence: 1, replayed: true };
     script.step({ is: 'committed', key: 'a', commit });
     script.store();
-    assert.deepEqual(script.sent(), ['b:2<1']);
+    assert.deepEqual(script.takeSent(), ['b:2<1']);
     script.commit('b', 2);
-    assert.deepEqual(script.sent(), ['c:3<2', 'd:4<3']);
+    assert.deepEqual(script.takeSent(), ['c:3<2', 'd:4<3']);
   });
 
   it('sends nothing after a number that reveals a restored database (case 11)', () => {
@@ -107,11 +107,11 @@ describe('outbox machine with state from an earlier run', () => {
     script.step(loaded(['a', 'b'], script.nowMs));
     script.connect();
     script.compared('cnv', 'box-2');
-    assert.deepEqual(script.sent(), ['a:1<0']);
-    script.refuse('a', { reason: 'IDEMPOTENCY_CONFLICT' });
+    assert.deepEqual(script.takeSent(), ['a:1<0']);
+    script.reject('a', { reason: 'IDEMPOTENCY_CONFLICT' });
     assert.deepEqual(script.comparisons, ['cnv', 'cnv']);
     script.compared('cnv', 'box-2');
-    assert.deepEqual(script.sent(), ['a:1<0', 'b:2<1']);
+    assert.deepEqual(script.takeSent(), ['a:1<0', 'b:2<1']);
     assert.equal(script.machine.outboxId, 'box-2');
   });
 
@@ -121,13 +121,13 @@ describe('outbox machine with state from an earlier run', () => {
     script.step(load);
     script.connect();
     script.send('c');
-    assert.deepEqual(script.asked('cnv'), ['a', 'b']);
-    assert.deepEqual(script.sent(), []);
+    assert.deepEqual(script.getCompared('cnv'), ['a', 'b']);
+    assert.deepEqual(script.takeSent(), []);
     script.step({ is: 'appeared', key: 'a', sequence: 9, timeMs: 1 });
-    assert.deepEqual(script.sent(), []);
+    assert.deepEqual(script.takeSent(), []);
     script.compared('cnv', 'box-2');
     assert.deepEqual(script.settled, ['a']);
-    assert.deepEqual(script.sent(), ['b:1<0']);
+    assert.deepEqual(script.takeSent(), ['b:1<0']);
     // No number was rejected, so the outbox id is unchanged.
     assert.equal(script.machine.outboxId, 'box-1');
   });
@@ -140,12 +140,12 @@ describe('outbox machine with state from an earlier run', () => {
     script.connect();
     assert.deepEqual(script.comparisons, []);
     script.send('b');
-    assert.deepEqual(script.sent(), ['b:1<0']);
+    assert.deepEqual(script.takeSent(), ['b:1<0']);
     script.commit('b', 1);
     script.step({ is: 'retry', key: 'a', serverMs: script.nowMs });
     assert.deepEqual(script.comparisons, ['cnv']);
     script.compared('cnv', 'box-2');
-    assert.deepEqual(script.sent(), ['a:2<1']);
+    assert.deepEqual(script.takeSent(), ['a:2<1']);
   });
 
   it('transmits a numbered send with its number and fails an unnumbered one if the rows are unreadable (S5, S6)', () => {
@@ -157,19 +157,19 @@ describe('outbox machine with state from an earlier run', () => {
     script.step({ ...load, entries: [{ ...a, number }, b] });
     script.connect();
     script.unreadable('cnv', 'NOT_A_MEMBER');
-    assert.deepEqual(script.sent(), ['a:5<0']);
+    assert.deepEqual(script.takeSent(), ['a:5<0']);
     const failed = { is: 'FAILED', reason: 'NOT_A_MEMBER', retryable: true } as const;
-    assert.deepEqual(script.machine.stateOf('b'), failed);
+    assert.deepEqual(script.machine.getState('b'), failed);
     // The server accepted a later number that this database does not know about. It may be the same message.
-    script.refuse('a', { reason: 'OUT_OF_ORDER', metadata: { lastAccepted: '7' } });
-    assert.deepEqual(script.asked('cnv'), ['a']);
+    script.reject('a', { reason: 'OUT_OF_ORDER', metadata: { lastAccepted: '7' } });
+    assert.deepEqual(script.getCompared('cnv'), ['a']);
     script.unreadable('cnv', 'COMMIT_UNKNOWN');
     const unknown = { is: 'FAILED', reason: 'COMMIT_UNKNOWN', retryable: true } as const;
-    assert.deepEqual(script.machine.stateOf('a'), unknown);
+    assert.deepEqual(script.machine.getState('a'), unknown);
     // The user is a member again, so the send is first compared with the log.
     script.step({ is: 'retry', key: 'b', serverMs: script.nowMs });
-    assert.deepEqual(script.asked('cnv'), ['b']);
-    assert.deepEqual(script.sent(), []);
+    assert.deepEqual(script.getCompared('cnv'), ['b']);
+    assert.deepEqual(script.takeSent(), []);
   });
 
   it('sends numbers from an earlier run one at a time, so that none overtakes a used number', () => {
@@ -182,10 +182,10 @@ describe('outbox machine with state from an earlier run', () => {
     script.step({ ...load, entries });
     script.connect();
     script.compared('cnv', 'box-2');
-    assert.deepEqual(script.sent(), ['a:5<0']);
+    assert.deepEqual(script.takeSent(), ['a:5<0']);
     // Committing an unused number confirms the numbering, so the remaining sends go out together.
     script.commit('a', 1);
-    assert.deepEqual(script.sent(), ['b:6<5', 'c:7<6']);
+    assert.deepEqual(script.takeSent(), ['b:6<5', 'c:7<6']);
   });
 
   it('fails a send that refers to one cancelled just before the last run ended (S6)', () => {
@@ -196,11 +196,11 @@ describe('outbox machine with state from an earlier run', () => {
     script.step({ ...load, entries: [a, { ...b, after: 'gone' }] });
     script.connect();
     const failed = { is: 'FAILED', reason: 'CANCELED', retryable: false } as const;
-    assert.deepEqual(script.machine.stateOf('b'), failed);
+    assert.deepEqual(script.machine.getState('b'), failed);
     script.step({ is: 'retry', key: 'b', serverMs: script.nowMs });
-    assert.deepEqual(script.machine.stateOf('b'), failed);
+    assert.deepEqual(script.machine.getState('b'), failed);
     script.compared('cnv', 'box-2');
-    assert.deepEqual(script.sent(), ['a:1<0']);
+    assert.deepEqual(script.takeSent(), ['a:1<0']);
   });
 
   it('compares a send on retry if it could not be compared and was then rejected (S5)', () => {
@@ -210,11 +210,11 @@ describe('outbox machine with state from an earlier run', () => {
     script.step({ ...load, entries: load.entries.map((entry) => ({ ...entry, number })) });
     script.connect();
     script.unreadable('cnv', 'NOT_A_MEMBER');
-    assert.deepEqual(script.sent(), ['a:5<0']);
-    script.refuse('a', { reason: 'NOT_A_MEMBER' });
+    assert.deepEqual(script.takeSent(), ['a:5<0']);
+    script.reject('a', { reason: 'NOT_A_MEMBER' });
     script.step({ is: 'retry', key: 'a', serverMs: script.nowMs });
     script.store();
-    assert.deepEqual(script.sent(), []);
+    assert.deepEqual(script.takeSent(), []);
     assert.equal(script.comparisons.length, 2);
   });
 
@@ -227,12 +227,12 @@ describe('outbox machine with state from an earlier run', () => {
     script.step({ ...load, entries: [a, { ...b, failed }] });
     script.connect();
     script.step({ is: 'retry', key: 'b', serverMs: script.nowMs });
-    assert.deepEqual(script.asked('cnv'), ['a']);
+    assert.deepEqual(script.getCompared('cnv'), ['a']);
     script.compared('cnv', 'box-2');
-    assert.deepEqual(script.asked('cnv'), ['b']);
-    assert.deepEqual(script.sent(), []);
+    assert.deepEqual(script.getCompared('cnv'), ['b']);
+    assert.deepEqual(script.takeSent(), []);
     script.compared('cnv', 'box-2');
-    assert.deepEqual(script.sent(), ['a:1<0']);
+    assert.deepEqual(script.takeSent(), ['a:1<0']);
   });
 
   it('compares eight conversations at once and starts the next when one ends, whatever its outcome (S14)', () => {
@@ -261,17 +261,17 @@ describe('outbox machine with state from an earlier run', () => {
     script.step({ is: 'held', conversationId: 'other', isHeld: true });
     script.connect();
     assert.deepEqual(script.comparisons, ['cnv']);
-    script.sent();
-    script.refuse('a', { reason: 'IDEMPOTENCY_CONFLICT' });
+    script.takeSent();
+    script.reject('a', { reason: 'IDEMPOTENCY_CONFLICT' });
     script.compared('cnv', 'box-2');
     script.step({ is: 'held', conversationId: 'other', isHeld: false });
     script.store();
     assert.deepEqual(script.comparisons, ['cnv', 'other']);
-    assert.deepEqual(script.sent(), ['a:1<0']);
+    assert.deepEqual(script.takeSent(), ['a:1<0']);
     script.step({ is: 'appeared', key: 'other', sequence: 4, timeMs: 1 });
     script.compared('other', 'box-3');
     script.store();
-    assert.deepEqual(script.sent(), []);
+    assert.deepEqual(script.takeSent(), []);
     assert.deepEqual(script.settled, ['other']);
   });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { OutboxScript } from '../../test/outbox-script.ts';
-import { ANSWER_MS_MAX, IN_FLIGHT_MAX, LANE_IN_FLIGHT_MAX } from './outbox-lane.ts';
+import { RESPONSE_MS_MAX, IN_FLIGHT_MAX, LANE_IN_FLIGHT_MAX } from './outbox-lane.ts';
 import { QUEUED_MS_MAX } from './pending-send.ts';
 import type { OutboxEntry } from './outbox-entry.ts';
 import type { OutboxEffect, OutboxEvent } from './outbox-events.ts';
@@ -16,10 +16,10 @@ describe('outbox machine', () => {
     const script = new OutboxScript();
     script.connect();
     for (const key of ['a', 'b', 'c']) script.send(key);
-    assert.deepEqual(script.sent(), ['a:1<0', 'b:2<1', 'c:3<2']);
+    assert.deepEqual(script.takeSent(), ['a:1<0', 'b:2<1', 'c:3<2']);
     script.commit('a', 1);
     script.send('d');
-    assert.deepEqual(script.sent(), ['d:4<3']);
+    assert.deepEqual(script.takeSent(), ['d:4<3']);
   });
 
   it('keeps the number of an edit that waited for its message when that message is cached late (S5)', () => {
@@ -40,7 +40,7 @@ describe('outbox machine', () => {
     const effects = script.step(committed as OutboxEvent);
     keep(effects);
     script.store();
-    assert.deepEqual(script.sent(), ['a:1<0', 'b:2<1']);
+    assert.deepEqual(script.takeSent(), ['a:1<0', 'b:2<1']);
     const [settled] = effects.filter((effect) => effect.is === 'settled');
     assert.ok(settled?.is === 'settled');
     // The message is only cached now, long after the edit was sent.
@@ -57,15 +57,15 @@ describe('outbox machine', () => {
     script.connect();
     script.send('a');
     script.send('z', { conversationId: 'other', to: 'other' });
-    script.sent();
-    script.refuse('a', { reason: 'OVERLOADED', retryAfterMs: 2_000 });
+    script.takeSent();
+    script.reject('a', { reason: 'OVERLOADED', retryAfterMs: 2_000 });
     // An unrelated event arrives just after the wait ends, before anything has checked the clock.
     script.monotonicMs += 2_005;
     script.step({ is: 'committed', key: 'z', commit: { conversationId: 'other', sequence: 1 } });
     assert.ok((script.machine.nextTickMs() ?? Infinity) <= script.monotonicMs);
     script.step({ is: 'tick' });
     script.store();
-    assert.deepEqual(script.sent(), ['a:1<0']);
+    assert.deepEqual(script.takeSent(), ['a:1<0']);
   });
 
   it('fails a send whose number is used and that cannot be compared, leaving the decision to the user (S5, S6)', () => {
@@ -73,17 +73,17 @@ describe('outbox machine', () => {
     script.connect();
     script.send('a');
     script.send('b');
-    script.refuse('a', { reason: 'TOO_OLD' });
-    script.refuse('b', { reason: 'TOO_OLD' });
+    script.reject('a', { reason: 'TOO_OLD' });
+    script.reject('b', { reason: 'TOO_OLD' });
     assert.deepEqual(script.comparisons, ['cnv']);
     script.unreadable('cnv', 'NOT_A_MEMBER');
     const failed = { is: 'FAILED', reason: 'COMMIT_UNKNOWN', retryable: true } as const;
-    assert.deepEqual(script.machine.stateOf('a'), failed);
-    assert.deepEqual(script.machine.stateOf('b'), failed);
-    script.sent();
+    assert.deepEqual(script.machine.getState('a'), failed);
+    assert.deepEqual(script.machine.getState('b'), failed);
+    script.takeSent();
     script.step({ is: 'retry', key: 'a', serverMs: script.nowMs });
     script.store();
-    assert.deepEqual(script.sent(), ['a:1<0']);
+    assert.deepEqual(script.takeSent(), ['a:1<0']);
     assert.equal(script.machine.entry('a')?.number?.outboxId, 'box-unreadable');
     script.step({ is: 'cancel', key: 'b' });
     assert.equal(script.machine.entry('b'), undefined);
@@ -93,30 +93,30 @@ describe('outbox machine', () => {
     const script = new OutboxScript();
     script.connect();
     script.write('a');
-    assert.deepEqual(script.sent(), []);
+    assert.deepEqual(script.takeSent(), []);
     script.step({ is: 'saved', key: 'a' });
-    assert.deepEqual(script.sent(), []);
-    assert.deepEqual(script.machine.stateOf('a'), { is: 'SENDING', step: 'queued' });
+    assert.deepEqual(script.takeSent(), []);
+    assert.deepEqual(script.machine.getState('a'), { is: 'SENDING', step: 'queued' });
     script.store();
-    assert.deepEqual(script.sent(), ['a:1<0']);
-    assert.deepEqual(script.machine.stateOf('a'), { is: 'SENDING', step: 'in-flight' });
+    assert.deepEqual(script.takeSent(), ['a:1<0']);
+    assert.deepEqual(script.machine.getState('a'), { is: 'SENDING', step: 'in-flight' });
     // Saving again has no effect on a send that is in flight.
     script.step({ is: 'saved', key: 'a' });
     script.store();
-    assert.deepEqual(script.sent(), []);
-    assert.deepEqual(script.machine.stateOf('a'), { is: 'SENDING', step: 'in-flight' });
+    assert.deepEqual(script.takeSent(), []);
+    assert.deepEqual(script.machine.getState('a'), { is: 'SENDING', step: 'in-flight' });
   });
 
   it('allows 16 sends in flight per conversation and 192 in total (S5, S14)', () => {
     const script = new OutboxScript();
     script.connect();
     for (let i = 0; i < 40; i++) script.send(`k${i}`);
-    assert.equal(script.sent().length, LANE_IN_FLIGHT_MAX);
+    assert.equal(script.takeSent().length, LANE_IN_FLIGHT_MAX);
     script.commit('k0', 1);
-    assert.equal(script.sent().length, 1);
+    assert.equal(script.takeSent().length, 1);
     for (let c = 0; c < 30; c++)
       for (let i = 0; i < 10; i++) script.send(`c${c}.${i}`, { conversationId: `cnv${c}` });
-    assert.equal(script.sent().length, IN_FLIGHT_MAX - LANE_IN_FLIGHT_MAX);
+    assert.equal(script.takeSent().length, IN_FLIGHT_MAX - LANE_IN_FLIGHT_MAX);
   });
 
   it('serves a waiting conversation when capacity frees up, and serves none twice before all others (S14)', () => {
@@ -145,40 +145,40 @@ describe('outbox machine', () => {
     const script = new OutboxScript();
     script.connect();
     for (const key of ['a', 'b']) script.send(key);
-    script.sent();
+    script.takeSent();
     script.disconnect();
     script.send('c');
     script.connect();
-    assert.deepEqual(script.sent(), ['a:1<0', 'b:2<1', 'c:3<2']);
+    assert.deepEqual(script.takeSent(), ['a:1<0', 'b:2<1', 'c:3<2']);
   });
 
   it('treats 20 s without a response as an unknown outcome', () => {
     const script = new OutboxScript();
     script.connect();
     script.send('a');
-    script.sent();
-    script.pass(ANSWER_MS_MAX - 1);
-    assert.deepEqual(script.sent(), []);
-    script.pass(1);
-    assert.deepEqual(script.sent(), ['a:1<0']);
+    script.takeSent();
+    script.advance(RESPONSE_MS_MAX - 1);
+    assert.deepEqual(script.takeSent(), []);
+    script.advance(1);
+    assert.deepEqual(script.takeSent(), ['a:1<0']);
   });
 
   it('fails a send after 24 h but keeps its number, because it may have been accepted (S6)', () => {
     const script = new OutboxScript();
     script.connect();
     script.send('a');
-    script.sent();
+    script.takeSent();
     script.disconnect();
-    script.pass(QUEUED_MS_MAX);
-    assert.deepEqual(script.machine.stateOf('a'), {
+    script.advance(QUEUED_MS_MAX);
+    assert.deepEqual(script.machine.getState('a'), {
       is: 'FAILED',
       reason: 'DEADLINE',
       retryable: true,
     });
     script.step({ is: 'retry', key: 'a', serverMs: script.nowMs });
     script.connect();
-    assert.deepEqual(script.sent(), ['a:1<0']);
-    assert.equal(script.machine.stateOf('a')?.is, 'SENDING');
+    assert.deepEqual(script.takeSent(), ['a:1<0']);
+    assert.equal(script.machine.getState('a')?.is, 'SENDING');
   });
 
   it('allows cancelling a send while its number is being stored, but not once it may have been transmitted (S6)', () => {
@@ -188,7 +188,7 @@ describe('outbox machine', () => {
     script.step({ is: 'saved', key: 'a' });
     script.step({ is: 'cancel', key: 'a' });
     script.store();
-    assert.deepEqual(script.sent(), []);
+    assert.deepEqual(script.takeSent(), []);
     assert.equal(script.machine.size, 0);
     script.send('b');
     script.disconnect();
@@ -204,9 +204,9 @@ describe('outbox machine', () => {
     script.step({ is: 'connected', serverMs: script.nowMs });
     script.step({ is: 'cancel', key: 'a' });
     script.store();
-    assert.deepEqual(script.sent(), ['a:1<0', 'a:1<0']);
+    assert.deepEqual(script.takeSent(), ['a:1<0', 'a:1<0']);
     // A rejected send is not stored on the server, so it can be cancelled again under a new number.
-    script.refuse('a', { reason: 'BLOCKED' });
+    script.reject('a', { reason: 'BLOCKED' });
     script.disconnect();
     script.step({ is: 'retry', key: 'a', serverMs: script.nowMs });
     script.step({ is: 'connected', serverMs: script.nowMs });
@@ -220,8 +220,8 @@ describe('outbox machine', () => {
     script.connect();
     script.send('a');
     script.disconnect();
-    script.pass(QUEUED_MS_MAX);
-    assert.equal(script.machine.stateOf('a')?.is, 'FAILED');
+    script.advance(QUEUED_MS_MAX);
+    assert.equal(script.machine.getState('a')?.is, 'FAILED');
     script.step({ is: 'cancel', key: 'a' });
     assert.equal(script.machine.size, 0);
   });
@@ -232,16 +232,16 @@ describe('outbox machine', () => {
     script.send('a');
     script.send('b', { after: 'a' });
     script.send('c');
-    assert.deepEqual(script.sent(), ['a:1<0', 'c:2<1']);
-    script.refuse('a', { reason: 'BLOCKED' });
-    script.refuse('c', { reason: 'OUT_OF_ORDER', metadata: { lastAccepted: '0' } });
-    assert.deepEqual(script.sent(), ['c:2<0']);
+    assert.deepEqual(script.takeSent(), ['a:1<0', 'c:2<1']);
+    script.reject('a', { reason: 'BLOCKED' });
+    script.reject('c', { reason: 'OUT_OF_ORDER', metadata: { lastAccepted: '0' } });
+    assert.deepEqual(script.takeSent(), ['c:2<0']);
     script.step({ is: 'retry', key: 'a', serverMs: script.nowMs });
     script.store();
-    script.sent();
+    script.takeSent();
     script.commit('c', 1);
     script.commit('a', 2);
-    assert.deepEqual(script.sent(), ['b:4<3']);
+    assert.deepEqual(script.takeSent(), ['b:4<3']);
   });
 
   it('handles a restored database by comparing once nothing is in flight, then renumbering under a new outbox ID (S5)', () => {
@@ -249,10 +249,10 @@ describe('outbox machine', () => {
     script.connect();
     for (const key of ['a', 'b']) script.send(key);
     script.send('x', { conversationId: 'other' });
-    script.sent();
-    script.refuse('a', { reason: 'IDEMPOTENCY_CONFLICT' });
+    script.takeSent();
+    script.reject('a', { reason: 'IDEMPOTENCY_CONFLICT' });
     assert.deepEqual(script.comparisons, []);
-    script.refuse('b', { reason: 'TOO_OLD' });
+    script.reject('b', { reason: 'TOO_OLD' });
     assert.deepEqual(script.comparisons, ['cnv']);
     // The sync finds b in the log.
     script.step({ is: 'appeared', key: 'b', sequence: 9, timeMs: 1 });
@@ -264,7 +264,7 @@ describe('outbox machine', () => {
     assert.equal(a?.key, 'a');
     // The other conversation's send still belongs to the old outbox, so a new send waits for its response.
     script.send('y', { conversationId: 'other' });
-    assert.deepEqual(script.sent(), []);
+    assert.deepEqual(script.takeSent(), []);
     script.step({ is: 'committed', key: 'x', commit: { conversationId: 'other', sequence: 1 } });
     script.store();
     const [y] = script.transmitted.splice(0);
@@ -275,7 +275,7 @@ describe('outbox machine', () => {
     const script = new OutboxScript();
     script.connect();
     script.send('a');
-    script.refuse('a', { reason: 'IDEMPOTENCY_CONFLICT' });
+    script.reject('a', { reason: 'IDEMPOTENCY_CONFLICT' });
     script.disconnect();
     script.connect();
     assert.deepEqual(script.comparisons, ['cnv', 'cnv']);
@@ -295,8 +295,8 @@ describe('outbox machine', () => {
     });
     script.commit('a', 1);
     assert.deepEqual(script.settled, ['a']);
-    script.sent();
+    script.takeSent();
     script.send('b');
-    assert.deepEqual(script.sent(), ['b:2<1']);
+    assert.deepEqual(script.takeSent(), ['b:2<1']);
   });
 });

@@ -24,38 +24,44 @@
  */
 import type { Key, SendState } from '../message-interface.ts';
 import type { ConversationId } from '../protocol/contract.ts';
-import type { Moment } from '../host.ts';
+import type { EventContext } from '../host.ts';
 import { DoubtfulSends } from './doubtful-sends.ts';
-import { OutboxContents } from './outbox-contents.ts';
-import { type OutboxEntry, putOf, removalOf, waitsFor, withContent } from './outbox-entry.ts';
-import type { OutboxEffect, OutboxEvent, SealResult } from './outbox-events.ts';
-import { ANSWER_MS_MAX, COMPARISONS_MAX, IN_FLIGHT_MAX, OutboxLane } from './outbox-lane.ts';
+import { OutboxState } from './outbox-contents.ts';
+import {
+  type OutboxEntry,
+  toPut,
+  toRemoval,
+  getDependencies,
+  withContent,
+} from './outbox-entry.ts';
+import type { OutboxEffect, OutboxEvent, EncryptResult } from './outbox-events.ts';
+import { RESPONSE_MS_MAX, COMPARISONS_MAX, IN_FLIGHT_MAX, OutboxLane } from './outbox-lane.ts';
 import {
   isCancellable,
   isOverdue,
   isRewritable,
   type PendingSend,
-  pendingSend,
-  stateOf,
-  tryAnew,
+  createPendingSend,
+  toSendState,
+  requeueSend,
 } from './pending-send.ts';
-import { ServerAnswers } from './server-answers.ts';
+import { ResponseHandler } from './server-answers.ts';
 
 export const ENTRIES_MAX = 10_000;
 
 export class OutboxMachine {
-  readonly #contents = new OutboxContents();
-  readonly #answers = new ServerAnswers(this.#contents);
+  readonly #contents = new OutboxState();
+  readonly #responses = new ResponseHandler(this.#contents);
   readonly #doubtful = new DoubtfulSends(this.#contents);
   #isLive = false;
   /** True if the server has reported its time during this run. */
   #wasLive = false;
 
-  step(event: OutboxEvent, moment: Moment): readonly OutboxEffect[] {
+  step(event: OutboxEvent, moment: EventContext): readonly OutboxEffect[] {
     const contents = this.#contents;
     contents.effects = [];
-    this.#take(event, moment);
-    if (contents.ready.size > 0) this.#serve(moment);
+    this.#handle(event, moment);
+    if (contents.ready.size > 0) this.#runLanes(moment);
     return contents.effects;
   }
 
@@ -71,9 +77,9 @@ export class OutboxMachine {
     return this.#contents.sends.get(key)?.entry;
   }
 
-  stateOf(key: Key): SendState | undefined {
+  getState(key: Key): SendState | undefined {
     const send = this.#contents.sends.get(key);
-    return send === undefined ? undefined : stateOf(send);
+    return send === undefined ? undefined : toSendState(send);
   }
 
   isRewritable(key: Key): boolean {
@@ -82,7 +88,7 @@ export class OutboxMachine {
   }
 
   /** Returns the entries in creation order. */
-  entriesOf(conversationId: ConversationId): readonly OutboxEntry[] {
+  getEntries(conversationId: ConversationId): readonly OutboxEntry[] {
     return this.#contents.lanes.get(conversationId)?.sends.map(({ entry }) => entry) ?? [];
   }
 
@@ -101,35 +107,35 @@ export class OutboxMachine {
     return Number.isFinite(next) ? next : undefined;
   }
 
-  #take(event: OutboxEvent, moment: Moment): void {
+  #handle(event: OutboxEvent, moment: EventContext): void {
     switch (event.is) {
       case 'loaded':
-        return this.#loaded(event, moment);
+        return this.#onLoaded(event, moment);
       case 'added':
-        return this.#hold(event.entry, true, moment);
+        return this.#add(event.entry, true, moment);
       case 'returned':
-        this.#hold(event.entry, false, moment);
-        return this.#contents.store([putOf(event.entry)]);
+        this.#add(event.entry, false, moment);
+        return this.#contents.store([toPut(event.entry)]);
       case 'saved':
-        return this.#saved(event.key);
+        return this.#onSaved(event.key);
       case 'uploaded':
-        return this.#uploaded(event);
+        return this.#onUploaded(event);
       case 'sealed':
-        return this.#sealed(event.results);
+        return this.#onEncrypted(event.results);
       case 'numbered':
-        return this.#numbered(event.keys, moment);
+        return this.#onNumbered(event.keys, moment);
       case 'cached':
         // Write the lane's current state, because later sends may have been assigned numbers in the meantime.
         return this.#contents.store([
-          removalOf(event.entry),
-          this.#contents.lane(event.entry.conversationId).put(),
+          toRemoval(event.entry),
+          this.#contents.getLane(event.entry.conversationId).put(),
         ]);
       case 'connected':
-        return this.#connected(event.serverMs, moment);
+        return this.#onConnect(event.serverMs, moment);
       case 'disconnected':
-        return this.#disconnected();
+        return this.#onDisconnect();
       case 'held': {
-        const lane = this.#contents.lane(event.conversationId);
+        const lane = this.#contents.getLane(event.conversationId);
         lane.isHeld = event.isHeld;
         this.#contents.ready.add(lane);
         return;
@@ -143,7 +149,7 @@ export class OutboxMachine {
       case 'committed':
       case 'refused':
       case 'appeared':
-        return this.#answers.take(event, moment);
+        return this.#responses.take(event, moment);
       case 'compared':
       case 'unreadable':
       case 'not-compared':
@@ -152,7 +158,7 @@ export class OutboxMachine {
     }
   }
 
-  #loaded(event: Extract<OutboxEvent, { is: 'loaded' }>, moment: Moment): void {
+  #onLoaded(event: Extract<OutboxEvent, { is: 'loaded' }>, moment: EventContext): void {
     const contents = this.#contents;
     contents.outboxId = event.outboxId;
     contents.isNew = event.isNew;
@@ -161,31 +167,31 @@ export class OutboxMachine {
       if (lane.outboxId === event.outboxId)
         contents.lanes.set(lane.conversationId, new OutboxLane(lane, event.isNew));
     for (const entry of event.entries) {
-      this.#hold(entry, false, moment);
+      this.#add(entry, false, moment);
       // The lane may have been stored before this number was assigned.
-      if (entry.number !== undefined) contents.lane(entry.conversationId).taken(entry.number);
+      if (entry.number !== undefined) contents.getLane(entry.conversationId).reserve(entry.number);
     }
     // A message may have been abandoned just before the last run ended, leaving behind sends that refer to it.
     for (const send of contents.sends.values())
       if (send.step !== 'failed' && contents.isOrphan(send))
         contents.fail(send, { reason: 'CANCELED', retryable: false });
-    contents.allReady();
+    contents.markAllReady();
   }
 
   /** `isNew` is true if the entry was just created, and false if it is left over from an earlier run. */
-  #hold(entry: OutboxEntry, isNew: boolean, moment: Moment): void {
+  #add(entry: OutboxEntry, isNew: boolean, moment: EventContext): void {
     const isDated = !isNew || this.#wasLive;
-    this.#contents.add(pendingSend(entry, { isNew, isDated }, moment));
+    this.#contents.add(createPendingSend(entry, { isNew, isDated }, moment));
   }
 
-  #saved(key: Key): void {
+  #onSaved(key: Key): void {
     const send = this.#contents.sends.get(key);
     if (send?.step !== 'saving') return;
-    this.#contents.toStep(send, 'queued');
-    this.#contents.ready.add(this.#contents.lane(send.entry.conversationId));
+    this.#contents.setStep(send, 'queued');
+    this.#contents.ready.add(this.#contents.getLane(send.entry.conversationId));
   }
 
-  #uploaded({ key, result }: Extract<OutboxEvent, { is: 'uploaded' }>): void {
+  #onUploaded({ key, result }: Extract<OutboxEvent, { is: 'uploaded' }>): void {
     const contents = this.#contents;
     const send = contents.sends.get(key);
     if (send?.step !== 'queued' || send.entry.action.is !== 'message') return;
@@ -195,17 +201,17 @@ export class OutboxMachine {
     const others = (content.attachments ?? []).filter(({ mediaId }) => mediaId !== '');
     const action = withContent(entry.action, { ...content, attachments: [...others, ...result] });
     send.entry = { ...entry, action };
-    contents.store([putOf(send.entry)]);
-    contents.toStep(send, 'queued');
-    contents.ready.add(contents.lane(entry.conversationId));
+    contents.store([toPut(send.entry)]);
+    contents.setStep(send, 'queued');
+    contents.ready.add(contents.getLane(entry.conversationId));
   }
 
-  #sealed(results: readonly SealResult[]): void {
+  #onEncrypted(results: readonly EncryptResult[]): void {
     for (const { entry, sealed } of results) {
       const send = this.#contents.sends.get(entry.key);
       if (send === undefined) continue;
       send.isSealing = false;
-      this.#contents.ready.add(this.#contents.lane(entry.conversationId));
+      this.#contents.ready.add(this.#contents.getLane(entry.conversationId));
       // The send has failed in the meantime and may have been rewritten.
       if (send.step !== 'queued' || send.entry.action !== entry.action) continue;
       if ('reason' in sealed) this.#contents.fail(send, sealed);
@@ -213,7 +219,7 @@ export class OutboxMachine {
     }
   }
 
-  #numbered(keys: readonly Key[], moment: Moment): void {
+  #onNumbered(keys: readonly Key[], moment: EventContext): void {
     const entries: OutboxEntry[] = [];
     for (const key of keys) {
       const send = this.#contents.sends.get(key);
@@ -226,64 +232,64 @@ export class OutboxMachine {
         send.hasLeft = true;
         entries.push(send.entry);
       }
-      this.#contents.toStep(send, isGoing ? 'in-flight' : 'queued');
+      this.#contents.setStep(send, isGoing ? 'in-flight' : 'queued');
     }
     if (entries.length > 0) this.#contents.effects.push({ is: 'transmit', entries });
   }
 
-  #connected(serverMs: number, moment: Moment): void {
+  #onConnect(serverMs: number, moment: EventContext): void {
     this.#isLive = true;
     this.#wasLive = true;
     for (const lane of this.#contents.lanes.values()) lane.connected(serverMs, moment);
     this.#expire(moment);
-    this.#contents.allReady();
+    this.#contents.markAllReady();
   }
 
   /** The outcome of in-flight sends is now unknown. The next connection retransmits them, oldest first. */
-  #disconnected(): void {
+  #onDisconnect(): void {
     this.#isLive = false;
     for (const send of this.#contents.sends.values())
-      if (send.step === 'in-flight') this.#contents.toStep(send, 'queued');
+      if (send.step === 'in-flight') this.#contents.setStep(send, 'queued');
     for (const lane of this.#contents.lanes.values()) {
       lane.isSettling = false;
       lane.isComparing = false;
     }
   }
 
-  #tick(moment: Moment): void {
+  #tick(moment: EventContext): void {
     for (const lane of this.#contents.lanes.values())
       if (lane.notBeforeMs <= moment.monotonicMs) lane.notBeforeMs = 0;
     for (const send of this.#contents.sends.values())
-      if (send.step === 'in-flight' && moment.monotonicMs - send.sentAtMs >= ANSWER_MS_MAX)
-        this.#contents.toStep(send, 'queued');
+      if (send.step === 'in-flight' && moment.monotonicMs - send.sentAtMs >= RESPONSE_MS_MAX)
+        this.#contents.setStep(send, 'queued');
     this.#expire(moment);
-    this.#contents.allReady();
+    this.#contents.markAllReady();
   }
 
-  #expire(moment: Moment): void {
+  #expire(moment: EventContext): void {
     for (const send of this.#contents.sends.values())
       if (isOverdue(send, moment))
         this.#contents.fail(send, { reason: 'DEADLINE', retryable: true });
   }
 
-  #retry(event: Extract<OutboxEvent, { is: 'retry' }>, moment: Moment): void {
+  #retry(event: Extract<OutboxEvent, { is: 'retry' }>, moment: EventContext): void {
     const send = this.#contents.sends.get(event.key);
     if (send?.step !== 'failed' || this.#contents.isOrphan(send)) return;
-    tryAnew(send, event, { ...moment, isDated: this.#wasLive });
-    this.#contents.store([putOf(send.entry), ...(event.anew?.alongside ?? [])]);
-    this.#contents.toStep(send, 'queued');
-    this.#contents.ready.add(this.#contents.lane(send.entry.conversationId));
+    requeueSend(send, event, { ...moment, isDated: this.#wasLive });
+    this.#contents.store([toPut(send.entry), ...(event.anew?.alongside ?? [])]);
+    this.#contents.setStep(send, 'queued');
+    this.#contents.ready.add(this.#contents.getLane(send.entry.conversationId));
   }
 
   #cancel(key: Key): void {
     const send = this.#contents.sends.get(key);
     if (send === undefined || !isCancellable(send)) return;
     const lane = this.#contents.remove(send);
-    this.#contents.store([removalOf(send.entry)]);
+    this.#contents.store([toRemoval(send.entry)]);
     this.#contents.effects.push({ is: 'cancelled', entry: send.entry });
     // Sends that refer to this one can never be transmitted.
     for (const other of lane.sends)
-      if (waitsFor(other.entry).includes(key))
+      if (getDependencies(other.entry).includes(key))
         this.#contents.fail(other, { reason: 'CANCELED', retryable: false });
   }
 
@@ -292,7 +298,7 @@ export class OutboxMachine {
    * conversation keeps its place in the queue. A conversation with in-flight sends becomes ready again when their
    * responses arrive.
    */
-  #serve(moment: Moment): void {
+  #runLanes(moment: EventContext): void {
     const { ready, lanes } = this.#contents;
     const line = [...ready];
     ready.clear();
@@ -308,12 +314,12 @@ export class OutboxMachine {
     for (const lane of line) {
       if (lane.isHeld) continue;
       if (lane.doubtful.length > 0) {
-        if (!lane.mayCompare(moment.monotonicMs)) continue;
+        if (!lane.canCompare(moment.monotonicMs)) continue;
         if (comparisons > 0) this.#doubtful.compare(lane);
         else ready.add(lane);
         comparisons -= 1;
       } else if (sends > 0) {
-        unsealed.push(...lane.unsealed(sends, moment.monotonicMs));
+        unsealed.push(...lane.listUnencrypted(sends, moment.monotonicMs));
         sends -= this.#transmit(lane, sends, moment);
       } else if (lane.sends.some(({ step }) => step === 'queued')) ready.add(lane);
     }
@@ -324,11 +330,11 @@ export class OutboxMachine {
   }
 
   /** Assigns numbers to at most `space` eligible sends. They are transmitted once their numbers are durable. */
-  #transmit(lane: OutboxLane, space: number, moment: Moment): number {
+  #transmit(lane: OutboxLane, space: number, moment: EventContext): number {
     const picked = lane.pick(space, moment.monotonicMs);
     if (picked.length > 0)
       this.#contents.store(
-        [...picked.map(({ entry }) => putOf(entry)), lane.put()],
+        [...picked.map(({ entry }) => toPut(entry)), lane.put()],
         picked.map(({ entry }) => entry.key),
       );
     return picked.length;

@@ -54,51 +54,51 @@ describe('outbox machine after a rejection', () => {
     const script = new OutboxScript();
     script.connect();
     for (const key of ['a', 'b', 'c']) script.send(key);
-    script.sent();
-    script.refuse('a', { reason: 'BLOCKED' });
-    script.refuse('b', { reason: 'OUT_OF_ORDER', metadata: { lastAccepted: '0' } });
-    assert.deepEqual(script.sent(), []);
-    script.refuse('c', { reason: 'OUT_OF_ORDER', metadata: { lastAccepted: '0' } });
-    assert.deepEqual(script.sent(), ['b:2<0', 'c:3<2']);
+    script.takeSent();
+    script.reject('a', { reason: 'BLOCKED' });
+    script.reject('b', { reason: 'OUT_OF_ORDER', metadata: { lastAccepted: '0' } });
+    assert.deepEqual(script.takeSent(), []);
+    script.reject('c', { reason: 'OUT_OF_ORDER', metadata: { lastAccepted: '0' } });
+    assert.deepEqual(script.takeSent(), ['b:2<0', 'c:3<2']);
   });
 
   it('replaces a rejected number that is below the last accepted one', () => {
     const script = new OutboxScript();
     script.connect();
     script.send('a');
-    script.sent();
-    script.refuse('a', { reason: 'OUT_OF_ORDER', metadata: { lastAccepted: '7' } });
-    assert.deepEqual(script.sent(), ['a:8<7']);
+    script.takeSent();
+    script.reject('a', { reason: 'OUT_OF_ORDER', metadata: { lastAccepted: '7' } });
+    assert.deepEqual(script.takeSent(), ['a:8<7']);
   });
 
   it('resends after a server-requested delay, followed by the later sends in order (S5)', () => {
     const script = new OutboxScript();
     script.connect();
     for (const key of ['a', 'b']) script.send(key);
-    script.sent();
-    script.refuse('a', { reason: 'SLOW_MODE', retryAfterMs: 4_000 });
-    script.refuse('b', { reason: 'OUT_OF_ORDER', metadata: { lastAccepted: '0' } });
-    script.pass(3_999);
-    assert.deepEqual(script.sent(), []);
-    script.pass(1);
-    assert.deepEqual(script.sent(), ['a:1<0', 'b:2<1']);
-    script.refuse('a', { reason: 'COMMIT_UNKNOWN' });
+    script.takeSent();
+    script.reject('a', { reason: 'SLOW_MODE', retryAfterMs: 4_000 });
+    script.reject('b', { reason: 'OUT_OF_ORDER', metadata: { lastAccepted: '0' } });
+    script.advance(3_999);
+    assert.deepEqual(script.takeSent(), []);
+    script.advance(1);
+    assert.deepEqual(script.takeSent(), ['a:1<0', 'b:2<1']);
+    script.reject('a', { reason: 'COMMIT_UNKNOWN' });
     script.commit('b', 2);
-    script.pass(30_000);
-    assert.deepEqual(script.sent(), ['a:1<0']);
+    script.advance(30_000);
+    assert.deepEqual(script.takeSent(), ['a:1<0']);
   });
 
   it('applies the longer of two server-requested delays in a conversation (S16)', () => {
     const script = new OutboxScript();
     script.connect();
     for (const key of ['a', 'b']) script.send(key);
-    script.sent();
-    script.refuse('b', { reason: 'RATE_LIMITED', retryAfterMs: 60_000 });
-    script.refuse('a', { reason: 'RATE_LIMITED' });
-    script.pass(59_000);
-    assert.deepEqual(script.sent(), []);
-    script.pass(1_000);
-    assert.deepEqual(script.sent(), ['a:1<0', 'b:2<1']);
+    script.takeSent();
+    script.reject('b', { reason: 'RATE_LIMITED', retryAfterMs: 60_000 });
+    script.reject('a', { reason: 'RATE_LIMITED' });
+    script.advance(59_000);
+    assert.deepEqual(script.takeSent(), []);
+    script.advance(1_000);
+    assert.deepEqual(script.takeSent(), ['a:1<0', 'b:2<1']);
   });
 
   it('backs off on a send whose numbers are repeatedly rejected (S16)', () => {
@@ -106,11 +106,11 @@ describe('outbox machine after a rejection', () => {
     script.connect();
     script.send('a');
     for (let i = 0; i < 50; i++) {
-      script.refuse('a', { reason: 'IDEMPOTENCY_CONFLICT' });
+      script.reject('a', { reason: 'IDEMPOTENCY_CONFLICT' });
       script.compared('cnv', `box-${i + 2}`);
     }
     assert.equal(script.comparisons.length, 1);
-    script.pass(30_000);
+    script.advance(30_000);
     script.compared('cnv', 'box-60');
     assert.equal(script.comparisons.length, 2);
   });
@@ -119,11 +119,11 @@ describe('outbox machine after a rejection', () => {
     const script = new OutboxScript();
     script.connect();
     script.send('a');
-    script.sent();
-    script.refuse('a', { reason: 'BLOCKED' });
+    script.takeSent();
+    script.reject('a', { reason: 'BLOCKED' });
     script.step({ is: 'retry', key: 'a', serverMs: script.nowMs });
     script.store();
-    assert.deepEqual(script.sent(), ['a:2<0']);
+    assert.deepEqual(script.takeSent(), ['a:2<0']);
   });
 
   it('classifies each reason as automatically retried, manually retryable or permanent', () => {
@@ -132,8 +132,8 @@ describe('outbox machine after a rejection', () => {
       const script = new OutboxScript();
       script.connect();
       script.send('a');
-      script.refuse('a', { reason });
-      const state = script.machine.stateOf('a');
+      script.reject('a', { reason });
+      const state = script.machine.getState('a');
       if (state?.is === 'FAILED') met[state.retryable ? 'retryable' : 'final']?.push(reason);
       else met[script.comparisons.length > 0 ? 'compared' : 'again']?.push(reason);
     }

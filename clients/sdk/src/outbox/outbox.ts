@@ -13,28 +13,28 @@ import type {
 } from '../protocol/contract.ts';
 import {
   ClientError,
-  featureDisabled,
-  isRefusedForGood,
-  knownReason,
-  reasonOf,
-  retryAfterMsOf,
+  featureDisabledError,
+  isPermanentError,
+  toKnownReason,
+  getReason,
+  getRetryAfterMs,
 } from '../protocol/errors.ts';
-import { type HostPort, momentOf } from '../host.ts';
+import { type HostPort, createEventContext } from '../host.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import {
-  bodyOf,
+  toBody,
   type Failure,
-  failureOf,
+  toFailure,
   type LaneRecord,
   type OutboxEntry,
-  putOf,
-  waitsFor,
+  toPut,
+  getDependencies,
 } from './outbox-entry.ts';
-import type { OutboxEffect, OutboxEvent, SealResult, SettledSend } from './outbox-events.ts';
+import type { OutboxEffect, OutboxEvent, EncryptResult, SettledSend } from './outbox-events.ts';
 import { ENTRIES_MAX, OutboxMachine } from './outbox-machine.ts';
 import type { Reason } from '../protocol/reasons.ts';
 import type { MediaTransfers, OutgoingFile } from '../media/media-interface.ts';
-import type { SavedStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/saved-store.ts';
 import { type RefActions, SendRef } from './send-ref.ts';
 import { type ClockRecord, ServerClock } from './server-clock.ts';
 import type { Cell } from '../store.ts';
@@ -73,7 +73,7 @@ export interface OutboxHooks {
 
 export class Outbox {
   readonly machine: OutboxMachine = new OutboxMachine();
-  readonly #store: SavedStore;
+  readonly #store: ResilientStore;
   readonly #host: HostPort;
   readonly #hooks: OutboxHooks;
   readonly #content: ContentPort;
@@ -92,7 +92,7 @@ export class Outbox {
 
   /** `former` is the outbox from before this start or takeover. Unsent messages keep their refs. */
   constructor(o: {
-    store: SavedStore;
+    store: ResilientStore;
     host: HostPort;
     hooks: OutboxHooks;
     content: ContentPort;
@@ -126,14 +126,14 @@ export class Outbox {
       const put = { table: 'meta' as const, key: ['outbox'], value: { outboxId } };
       await this.#store.writeOwn([put]).catch((error: unknown) => {
         // FENCED means that another tab now owns the data, so this tab does not transmit anything.
-        if (reasonOf(error) !== 'FENCED') throw error;
+        if (getReason(error) !== 'FENCED') throw error;
       });
     }
     this.#nextOrdinal = Math.max(0, ...entries.map((entry) => entry.ordinal)) + 1;
     this.#adoptRefs(entries);
     this.#isStopped = false;
     this.#step({ is: 'loaded', outboxId, isNew, entries, lanes });
-    for (const entry of entries) this.#show(entry.key);
+    for (const entry of entries) this.#publishState(entry.key);
   }
 
   #adoptRefs(entries: readonly OutboxEntry[]): void {
@@ -141,12 +141,12 @@ export class Outbox {
     this.#refs.clear();
     for (const entry of entries) {
       const ref = former.get(entry.key) ?? new SendRef(entry.key);
-      ref.held(this.#actsOn(entry.key), entry.failed);
+      ref.held(this.#createActions(entry.key), entry.failed);
       this.#refs.set(entry.key, ref);
       former.delete(entry.key);
     }
     // These messages were either sent or cancelled by another owner, or never stored. There is no way to tell which.
-    for (const ref of former.values()) ref.gone();
+    for (const ref of former.values()) ref.markUnknown();
   }
 
   /** Resolves once all earlier writes to the device have completed or failed. */
@@ -172,7 +172,7 @@ export class Outbox {
     if (this.#isStopped) throw new ClientError('TOKEN_INVALID', 'start the client first');
     if (this.machine.size >= ENTRIES_MAX)
       throw new ClientError('OVERLOADED', 'too many pending messages');
-    if (files.length > 0 && this.#files === undefined) throw featureDisabled('sending files');
+    if (files.length > 0 && this.#files === undefined) throw featureDisabledError('sending files');
     this.#files?.keep(entry.key, files);
     const whole: OutboxEntry = {
       ...entry,
@@ -181,26 +181,26 @@ export class Outbox {
       queuedTimeMs: this.#host.nowMs(),
       queuedServerMs: this.#clock.nowMs(),
     };
-    const ref = this.#newRef(whole);
+    const ref = this.#createRef(whole);
     this.#refs.set(entry.key, ref);
     this.#step({ is: 'added', entry: whole });
     this.#hooks.changed(entry.conversationId);
-    this.#write([putOf(whole), ...alongside()], () => this.#step({ is: 'saved', key: whole.key }));
+    this.#write([toPut(whole), ...alongside()], () => this.#step({ is: 'saved', key: whole.key }));
     return ref;
   }
 
   /** Returns a message to the outbox after the server accepted and then lost it. */
-  takeBack(entry: Omit<OutboxEntry, 'ordinal' | 'failed'>): void {
+  requeue(entry: Omit<OutboxEntry, 'ordinal' | 'failed'>): void {
     const { key } = entry;
     if (this.#isStopped || this.machine.size >= ENTRIES_MAX || this.machine.entry(key)) return;
     // The message's position belonged to an earlier epoch. The message is definitely not on the server, so this is not
     // COMMIT_UNKNOWN.
     const failed = { reason: 'CURSOR_TRUNCATED', retryable: true } as const;
     const ref = new SendRef(key);
-    ref.held(this.#actsOn(key), failed);
+    ref.held(this.#createActions(key), failed);
     this.#refs.set(key, ref);
     this.#step({ is: 'returned', entry: { ...entry, ordinal: this.#nextOrdinal++, failed } });
-    this.#show(key);
+    this.#publishState(key);
     this.#hooks.changed(entry.conversationId);
   }
 
@@ -215,27 +215,27 @@ export class Outbox {
   ): MessageRef | undefined {
     const ref = this.#refs.get(key);
     if (this.#isStopped || ref === undefined || !this.machine.isRewritable(key)) return undefined;
-    const anew = { content, alongside: alongside() };
-    this.#step({ is: 'retry', key, serverMs: this.#clock.nowMs(), anew });
-    ref.renewed();
+    const replacement = { content, alongside: alongside() };
+    this.#step({ is: 'retry', key, serverMs: this.#clock.nowMs(), anew: replacement });
+    ref.markPending();
     return ref;
   }
 
-  ref(key: Key): MessageRef | undefined {
+  getRef(key: Key): MessageRef | undefined {
     return this.#refs.get(key);
   }
 
   /** Returns the content of one of the user's sends while it is pending and shortly afterwards. */
-  bodyOf(key: Key): Body | undefined {
+  getBody(key: Key): Body | undefined {
     const entry = this.machine.entry(key);
     if (entry === undefined) return this.#recent.get(key);
-    return waitsFor(entry).length === 0 ? bodyOf(entry.action) : undefined;
+    return getDependencies(entry).length === 0 ? toBody(entry.action) : undefined;
   }
 
   /** Called on connect. Receives the server's time if the server reported it. */
   connected(serverTimeMs: number | undefined): void {
     if (serverTimeMs !== undefined) {
-      const value = this.#clock.heard(serverTimeMs);
+      const value = this.#clock.update(serverTimeMs);
       this.#write([{ table: 'meta', key: ['clock'], value }], () => undefined);
     }
     this.#step({ is: 'connected', serverMs: this.#clock.nowMs() });
@@ -252,7 +252,7 @@ export class Outbox {
   }
 
   /** Holds the sends to a group that was created offline until the group exists on the server. */
-  hold(conversationId: ConversationId, isHeld: boolean): void {
+  setPaused(conversationId: ConversationId, isHeld: boolean): void {
     this.#step({ is: 'held', conversationId, isHeld });
   }
 
@@ -277,15 +277,15 @@ export class Outbox {
   }
 
   #step(event: OutboxEvent): void {
-    const effects = this.machine.step(event, momentOf(this.#host));
+    const effects = this.machine.step(event, createEventContext(this.#host));
     for (const effect of effects) this.#perform(effect);
-    this.#arm();
+    this.#scheduleTick();
   }
 
   #perform(effect: OutboxEffect): void {
     switch (effect.is) {
       case 'seal':
-        return this.#seal(effect.entries);
+        return this.#encrypt(effect.entries);
       case 'store': {
         const { numbered } = effect;
         return this.#write(effect.puts, () => {
@@ -293,17 +293,19 @@ export class Outbox {
         });
       }
       case 'transmit':
-        return this.#hooks.request(effect.entries, (entry, frame) => this.#answered(entry, frame));
+        return this.#hooks.request(effect.entries, (entry, frame) =>
+          this.#onResponse(entry, frame),
+        );
       case 'state':
-        this.#show(effect.entry.key);
+        this.#publishState(effect.entry.key);
         return this.#hooks.changed(effect.entry.conversationId);
       case 'settled':
-        return this.#settled(effect.settled);
+        return this.#onSettled(effect.settled);
       case 'failed':
-        this.#refs.get(effect.entry.key)?.rejected(effect.failed);
+        this.#refs.get(effect.entry.key)?.markRejected(effect.failed);
         return this.#hooks.failed(effect.entry, effect.failed.reason);
       case 'cancelled':
-        this.#refs.get(effect.entry.key)?.rejected({ reason: 'CANCELED', retryable: false });
+        this.#refs.get(effect.entry.key)?.markRejected({ reason: 'CANCELED', retryable: false });
         this.#refs.delete(effect.entry.key);
         this.#files?.drop(effect.entry.key);
         return this.#hooks.changed(effect.entry.conversationId);
@@ -312,17 +314,17 @@ export class Outbox {
     }
   }
 
-  #seal(entries: readonly OutboxEntry[]): void {
-    const ended = (results: readonly SealResult[]): void => {
+  #encrypt(entries: readonly OutboxEntry[]): void {
+    const ended = (results: readonly EncryptResult[]): void => {
       if (!this.#isStopped) this.#step({ is: 'sealed', results });
     };
     const results = entries.map((entry) => {
       const sealing = { key: entry.key };
-      const sealed = this.#content.seal(entry.conversationId, bodyOf(entry.action), sealing);
+      const sealed = this.#content.seal(entry.conversationId, toBody(entry.action), sealing);
       if (!(sealed instanceof Promise)) return { entry, sealed };
       return sealed.then(
         (body) => ({ entry, sealed: body }),
-        (error: unknown) => ({ entry, sealed: failureOf({ reason: reasonOf(error) }) }),
+        (error: unknown) => ({ entry, sealed: toFailure({ reason: getReason(error) }) }),
       );
     });
     // If all results are already available, continue synchronously.
@@ -330,7 +332,7 @@ export class Outbox {
     else void Promise.all(results.map(async (result) => result)).then(ended);
   }
 
-  #answered(entry: OutboxEntry, frame: ServerFrame | undefined): void {
+  #onResponse(entry: OutboxEntry, frame: ServerFrame | undefined): void {
     // A missing frame means that the connection closed, which `disconnected` has already reported.
     if (frame?.commit !== undefined)
       this.#step({ is: 'committed', key: entry.key, commit: frame.commit });
@@ -339,16 +341,16 @@ export class Outbox {
         is: 'refused',
         key: entry.key,
         error: frame.error,
-        isVoid: this.#content.isVoid?.(entry.key, knownReason(frame.error.reason)),
+        isVoid: this.#content.isStale?.(entry.key, toKnownReason(frame.error.reason)),
       });
   }
 
-  #settled(settled: SettledSend): void {
+  #onSettled(settled: SettledSend): void {
     const { entry } = settled;
     this.#files?.drop(entry.key);
     if (!this.#hasSent) this.#host.keepStorage?.();
     this.#hasSent = true;
-    const body = bodyOf(entry.action);
+    const body = toBody(entry.action);
     this.#recent.set(entry.key, body);
     if (this.#recent.size > RECENT_MAX) this.#recent.delete(this.#recent.keys().next().value ?? '');
     const { userId, deviceId } = this.#hooks.me();
@@ -397,9 +399,9 @@ export class Outbox {
           ? ended({ is: 'compared', conversationId, keys, freshOutboxId })
           : unreadable('COMMIT_UNKNOWN'),
       (error: unknown) => {
-        if (reasonOf(error) === 'NOT_A_MEMBER') unreadable('NOT_A_MEMBER');
-        else if (isRefusedForGood(error)) unreadable('COMMIT_UNKNOWN');
-        else ended({ is: 'not-compared', conversationId, retryAfterMs: retryAfterMsOf(error) });
+        if (getReason(error) === 'NOT_A_MEMBER') unreadable('NOT_A_MEMBER');
+        else if (isPermanentError(error)) unreadable('COMMIT_UNKNOWN');
+        else ended({ is: 'not-compared', conversationId, retryAfterMs: getRetryAfterMs(error) });
       },
     );
   }
@@ -416,8 +418,8 @@ export class Outbox {
     this.#writes.add(write);
   }
 
-  #show(key: Key): void {
-    const state = this.machine.stateOf(key);
+  #publishState(key: Key): void {
+    const state = this.machine.getState(key);
     if (state === undefined) return;
     this.#refs.get(key)?.state.set(state);
     if (state.is === 'SENDING' && state.step === 'uploading') this.#upload(key);
@@ -438,7 +440,7 @@ export class Outbox {
     });
   }
 
-  #arm(): void {
+  #scheduleTick(): void {
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
     if (this.#isStopped) return;
@@ -449,14 +451,14 @@ export class Outbox {
     this.#cancelTimer = this.#host.after(ms, () => this.#step({ is: 'tick' }));
   }
 
-  #newRef(entry: OutboxEntry): SendRef {
+  #createRef(entry: OutboxEntry): SendRef {
     const ref = new SendRef(entry.key);
-    ref.held(this.#actsOn(entry.key), undefined);
+    ref.held(this.#createActions(entry.key), undefined);
     return ref;
   }
 
   /** The actions do nothing after `stop`, because another tab may now be responsible for the message. */
-  #actsOn(key: Key): RefActions {
+  #createActions(key: Key): RefActions {
     return {
       retry: () => {
         if (this.#isStopped || this.machine.entry(key)?.failed === undefined) return false;

@@ -1,8 +1,8 @@
 /** A pending send: its stored entry plus the in-memory state from this run of the client. */
 import type { SendState } from '../message-interface.ts';
-import type { Moment } from '../host.ts';
+import type { EventContext } from '../host.ts';
 import { REASONS } from '../protocol/reasons.ts';
-import { type OutboxEntry, unnumbered, withContent } from './outbox-entry.ts';
+import { type OutboxEntry, withoutNumber, withContent } from './outbox-entry.ts';
 import type { OutboxEvent } from './outbox-events.ts';
 
 export const QUEUED_MS_MAX: number = 24 * 3600 * 1000;
@@ -18,12 +18,12 @@ export type SendStep = 'saving' | 'queued' | 'numbering' | 'in-flight' | 'failed
  * - `unreadable`: the user is not allowed to read the rows that could contain the message, so it is sent with its
  *   existing number and the server reports the outcome for that number.
  */
-export type Doubt = 'none' | 'earlier-run' | 'number-used' | 'unreadable';
+export type DoubtReason = 'none' | 'earlier-run' | 'number-used' | 'unreadable';
 
 export interface PendingSend {
   entry: OutboxEntry;
   step: SendStep;
-  doubt: Doubt;
+  doubt: DoubtReason;
   /** True while the content is being encrypted. */
   isSealing: boolean;
   /** Monotonic time of the last transmission. */
@@ -38,10 +38,10 @@ export interface PendingSend {
   tries: number;
 }
 
-export function pendingSend(
+export function createPendingSend(
   entry: OutboxEntry,
   o: { readonly isNew: boolean; readonly isDated: boolean },
-  moment: Moment,
+  moment: EventContext,
 ): PendingSend {
   const loaded = entry.failed === undefined ? 'queued' : 'failed';
   return {
@@ -57,20 +57,22 @@ export function pendingSend(
   };
 }
 
-export function stateOf({ entry, step }: PendingSend): SendState {
+export function toSendState({ entry, step }: PendingSend): SendState {
   if (entry.failed !== undefined) return { is: 'FAILED', ...entry.failed };
   if (step === 'saving' || step === 'in-flight') return { is: 'SENDING', step };
   return { is: 'SENDING', step: entry.hasFiles === true ? 'uploading' : 'queued' };
 }
 
 /** Requeues a failed send, optionally with new content. It keeps its number if it has one. */
-export function tryAnew(
+export function requeueSend(
   send: PendingSend,
-  { serverMs, anew }: Extract<OutboxEvent, { is: 'retry' }>,
-  now: Moment & { readonly isDated: boolean },
+  { serverMs, anew: replacement }: Extract<OutboxEvent, { is: 'retry' }>,
+  now: EventContext & { readonly isDated: boolean },
 ): void {
-  const { failed: _failed, ...entry } = anew === undefined ? send.entry : unnumbered(send.entry);
-  const action = anew === undefined ? entry.action : withContent(entry.action, anew.content);
+  const { failed: _failed, ...entry } =
+    replacement === undefined ? send.entry : withoutNumber(send.entry);
+  const action =
+    replacement === undefined ? entry.action : withContent(entry.action, replacement.content);
   send.entry = { ...entry, action, queuedTimeMs: now.nowMs, queuedServerMs: serverMs };
   send.dueMs = now.monotonicMs + QUEUED_MS_MAX;
   send.isDated = now.isDated;
@@ -78,7 +80,7 @@ export function tryAnew(
 }
 
 /** An in-flight send is never overdue, because its response may still arrive. */
-export function isOverdue({ step, dueMs }: PendingSend, moment: Moment): boolean {
+export function isOverdue({ step, dueMs }: PendingSend, moment: EventContext): boolean {
   return step === 'queued' && dueMs <= moment.monotonicMs;
 }
 

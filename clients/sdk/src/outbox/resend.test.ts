@@ -3,19 +3,19 @@ import { describe, it } from 'mocha';
 import type { ServerFrame } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
 import { under } from '../storage/store-port.ts';
-import { ANA, BO, say, texts, World } from '../../test/world.ts';
+import { ANA, BO, textContent, getTexts, ClientFixture } from '../../test/world.ts';
 
 describe('resending', () => {
   it('transmits nothing before its number is stored (S4, S5)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const stored: number[] = [];
-    world.server.onRequest = (frame) => {
+    fixture.server.onRequest = (frame) => {
       if (frame.send !== undefined) stored.push(frame.send.clientSeq);
       return undefined;
     };
     const checked: Promise<void>[] = [];
-    const server = world.server;
+    const server = fixture.server;
     server.onRequest = (frame) => {
       if (frame.send === undefined) return undefined;
       const { clientSeq, clientMessageId } = frame.send;
@@ -30,159 +30,161 @@ describe('resending', () => {
       );
       return undefined;
     };
-    for (let i = 0; i < 10; i++) ana.client.direct(BO).send(say(`m${i}`));
-    await world.advance(500);
+    for (let i = 0; i < 10; i++) ana.client.direct(BO).send(textContent(`m${i}`));
+    await fixture.advance(500);
     await Promise.all(checked);
     assert.equal(checked.length, 10);
   });
 
   it('resends the same number after lost commits, producing one row each, in order (S5, case 6, web case 4)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    world.server.onFrame = (frame) => (frame.commit === undefined ? [frame] : []);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.onFrame = (frame) => (frame.commit === undefined ? [frame] : []);
     const timeline = ana.client.direct(BO).timeline();
-    const refs = Array.from({ length: 20 }, (_, i) => ana.client.direct(BO).send(say(`m${i}`)));
-    await world.advance(20);
-    world.server.onFrame = (frame: ServerFrame) => [frame];
-    world.server.cut();
-    await world.advance(3_000);
-    assert.equal(world.server.direct(ANA, BO).head, 20);
+    const refs = Array.from({ length: 20 }, (_, i) =>
+      ana.client.direct(BO).send(textContent(`m${i}`)),
+    );
+    await fixture.advance(20);
+    fixture.server.onFrame = (frame: ServerFrame) => [frame];
+    fixture.server.cut();
+    await fixture.advance(3_000);
+    assert.equal(fixture.server.direct(ANA, BO).head, 20);
     assert.deepEqual(
-      texts(timeline),
+      getTexts(timeline),
       Array.from({ length: 20 }, (_, i) => `m${i}`),
     );
     for (const ref of refs) assert.equal(ref.state.get().is, 'SENT');
   });
 
   it('resends the rest of a pipeline in order when its first send is rejected (case 10)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const timeline = ana.client.direct(BO).timeline();
-    let refusals = 1;
-    world.server.onRequest = (frame) =>
-      frame.send?.body.message?.text?.body === 'bad' && refusals-- > 0
+    let rejections = 1;
+    fixture.server.onRequest = (frame) =>
+      frame.send?.body.message?.text?.body === 'bad' && rejections-- > 0
         ? { error: { reason: 'BLOCKED' } }
         : undefined;
-    const bad = ana.client.direct(BO).send(say('bad'));
-    for (const text of ['x', 'y', 'z']) ana.client.direct(BO).send(say(text));
-    await world.advance(500);
-    assert.deepEqual(world.server.direct(ANA, BO).texts, ['x', 'y', 'z']);
+    const bad = ana.client.direct(BO).send(textContent('bad'));
+    for (const text of ['x', 'y', 'z']) ana.client.direct(BO).send(textContent(text));
+    await fixture.advance(500);
+    assert.deepEqual(fixture.server.direct(ANA, BO).texts, ['x', 'y', 'z']);
     const state = bad.state.get();
     assert.deepEqual(state, { is: 'FAILED', reason: 'BLOCKED', retryable: true });
     await assert.rejects(bad.accepted, (e) => e instanceof ClientError && e.reason === 'BLOCKED');
     bad.retry();
-    await world.advance(500);
+    await fixture.advance(500);
     assert.equal(bad.state.get().is, 'SENT');
-    assert.deepEqual(texts(timeline), ['x', 'y', 'z', 'bad']);
+    assert.deepEqual(getTexts(timeline), ['x', 'y', 'z', 'bad']);
     assert.equal((await bad.accepted).sequence, 4);
     // S6: retry keeps the key.
-    assert.equal(world.server.direct(ANA, BO).rows[3]?.clientMessageId, bad.key);
+    assert.equal(fixture.server.direct(ANA, BO).rows[3]?.clientMessageId, bad.key);
   });
 
   it('settles a long-accepted edit by its row, because message pages do not contain it (S5)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const direct = ana.client.direct(BO);
-    const first = direct.send(say('one'));
-    await world.advance(300);
+    const first = direct.send(textContent('one'));
+    await fixture.advance(300);
     // The server accepts the edit, but the client does not receive the response or the row.
-    world.server.onFrame = (frame) =>
+    fixture.server.onFrame = (frame) =>
       frame.commit === undefined && frame.rows === undefined ? [frame] : [];
-    const edit = direct.edit(first.key, say('one, changed'));
-    await world.advance(300);
-    const rows = (): number => world.server.direct(ANA, BO).rows.length;
+    const edit = direct.edit(first.key, textContent('one, changed'));
+    await fixture.advance(300);
+    const rows = (): number => fixture.server.direct(ANA, BO).rows.length;
     assert.equal(rows(), 2);
     // So many sends have been accepted since then that the edit has dropped out of the window.
-    world.server.onRequest = (frame) =>
+    fixture.server.onRequest = (frame) =>
       frame.send?.clientMessageId === edit.key ? { error: { reason: 'TOO_OLD' } } : undefined;
-    world.server.cut();
-    await world.advance(10_000);
+    fixture.server.cut();
+    await fixture.advance(10_000);
     assert.equal(rows(), 2);
     assert.equal((await edit.accepted).sequence, 2);
   });
 
   it('marks a message FAILED after 24 h in the queue, and a retry sends one copy (S6, web case 7)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    world.server.isUp = false;
-    world.server.cut();
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.isUp = false;
+    fixture.server.cut();
     await ana.host.advance(100);
-    const ref = ana.client.direct(BO).send(say('late'));
+    const ref = ana.client.direct(BO).send(textContent('late'));
     await ana.host.advance(23 * 3600_000);
     assert.equal(ref.state.get().is, 'SENDING');
     await ana.host.advance(2 * 3600_000);
     assert.deepEqual(ref.state.get(), { is: 'FAILED', reason: 'DEADLINE', retryable: true });
-    world.server.isUp = true;
-    ana.host.signal('online');
+    fixture.server.isUp = true;
+    ana.host.emitSignal('online');
     await ana.host.advance(2_000);
-    assert.equal(world.server.direct(ANA, BO).head, 0);
+    assert.equal(fixture.server.direct(ANA, BO).head, 0);
     ref.retry();
     await ana.host.advance(500);
     assert.equal(ref.state.get().is, 'SENT');
-    assert.equal(world.server.direct(ANA, BO).head, 1);
+    assert.equal(fixture.server.direct(ANA, BO).head, 1);
   });
 
   it('marks a FAILED message as SENT if its row appears after all (S6)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    world.server.onFrame = (frame) =>
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.onFrame = (frame) =>
       frame.commit === undefined && frame.rows === undefined && frame.token === undefined
         ? [frame]
         : [];
     const timeline = ana.client.direct(BO).timeline();
-    const ref = ana.client.direct(BO).send(say('ghost'));
+    const ref = ana.client.direct(BO).send(textContent('ghost'));
     await ana.host.advance(50);
-    world.server.isUp = false;
-    world.server.cut();
+    fixture.server.isUp = false;
+    fixture.server.cut();
     await ana.host.advance(25 * 3600_000);
     assert.equal(ref.state.get().is, 'FAILED');
-    world.server.onFrame = (frame) => [frame];
-    world.server.isUp = true;
-    ana.host.signal('online');
+    fixture.server.onFrame = (frame) => [frame];
+    fixture.server.isUp = true;
+    ana.host.emitSignal('online');
     await ana.host.advance(3_000);
     assert.equal(ref.state.get().is, 'SENT');
     assert.equal((await ref.accepted).sequence, 1);
-    assert.deepEqual(texts(timeline), ['ghost']);
+    assert.deepEqual(getTexts(timeline), ['ghost']);
   });
 
   it('allows cancelling until the first transmission, and fails the sends that refer to the message (S6)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    world.server.isUp = false;
-    world.server.cut();
-    await world.advance(100);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    await fixture.advance(100);
     const timeline = ana.client.direct(BO).timeline();
-    const first = ana.client.direct(BO).send(say('first'));
-    const second = ana.client.direct(BO).send(say('second'), { after: first.key });
-    await world.advance(100);
+    const first = ana.client.direct(BO).send(textContent('first'));
+    const second = ana.client.direct(BO).send(textContent('second'), { after: first.key });
+    await fixture.advance(100);
     assert.equal(first.cancel(), true);
     assert.equal(first.cancel(), false);
-    await world.advance(100);
+    await fixture.advance(100);
     assert.deepEqual(second.state.get(), { is: 'FAILED', reason: 'CANCELED', retryable: false });
-    assert.deepEqual(texts(timeline), ['second']);
-    world.server.isUp = true;
-    ana.host.signal('online');
-    await world.advance(2_000);
-    const third = ana.client.direct(BO).send(say('third'));
-    await world.advance(300);
+    assert.deepEqual(getTexts(timeline), ['second']);
+    fixture.server.isUp = true;
+    ana.host.emitSignal('online');
+    await fixture.advance(2_000);
+    const third = ana.client.direct(BO).send(textContent('third'));
+    await fixture.advance(300);
     assert.equal(third.cancel(), false);
   });
 
   it('sends a message that was pending at a stop after the next start, and notifies its sender (S6)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    world.server.isUp = false;
-    world.server.cut();
-    await world.advance(100);
-    const kept = ana.client.direct(BO).send(say('kept'));
-    const dropped = ana.client.direct(BO).send(say('dropped'));
-    await world.advance(100);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    await fixture.advance(100);
+    const kept = ana.client.direct(BO).send(textContent('kept'));
+    const dropped = ana.client.direct(BO).send(textContent('dropped'));
+    await fixture.advance(100);
     await ana.client.stop();
     assert.equal(dropped.cancel(), false);
     await ana.client.start();
     assert.equal(dropped.cancel(), true);
-    world.server.isUp = true;
-    await world.advance(5_000);
+    fixture.server.isUp = true;
+    await fixture.advance(5_000);
     assert.equal((await kept.accepted).sequence, 1);
     assert.equal(kept.state.get().is, 'SENT');
     await assert.rejects(
@@ -192,41 +194,41 @@ describe('resending', () => {
   });
 
   it('throws from `send` after a stop, because the message could overwrite a pending one', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
-    world.server.isUp = false;
-    world.server.cut();
-    const waiting = chat.send(say('waits'));
-    await world.advance(300);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    const waiting = chat.send(textContent('waits'));
+    await fixture.advance(300);
     chat.draft.set({ text: 'too late' });
     await ana.client.stop();
-    assert.throws(() => chat.send(say('too late')), { reason: 'TOKEN_INVALID' });
+    assert.throws(() => chat.send(textContent('too late')), { reason: 'TOKEN_INVALID' });
     assert.equal(chat.draft.get().text, 'too late');
     const starting = ana.client.start();
-    assert.throws(() => chat.send(say('too early')), { reason: 'TOKEN_INVALID' });
+    assert.throws(() => chat.send(textContent('too early')), { reason: 'TOKEN_INVALID' });
     await starting;
-    chat.send(say('in time'));
-    world.server.isUp = true;
-    await world.advance(5_000);
+    chat.send(textContent('in time'));
+    fixture.server.isUp = true;
+    await fixture.advance(5_000);
     await waiting.accepted;
-    assert.deepEqual(world.server.direct(ANA, BO).texts, ['waits', 'in time']);
+    assert.deepEqual(fixture.server.direct(ANA, BO).texts, ['waits', 'in time']);
   });
 
   it('lets the sender retry a message after a restart if it failed before the stop (S6)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    world.server.onRequest = (frame) =>
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.onRequest = (frame) =>
       frame.send === undefined ? undefined : { error: { reason: 'BLOCKED' } };
-    const ref = ana.client.direct(BO).send(say('again'));
-    await world.advance(300);
+    const ref = ana.client.direct(BO).send(textContent('again'));
+    await fixture.advance(300);
     await ana.client.stop();
     await ana.client.start();
-    await world.advance(500);
+    await fixture.advance(500);
     await assert.rejects(ref.accepted, (e) => e instanceof ClientError && e.reason === 'BLOCKED');
-    world.server.onRequest = () => undefined;
+    fixture.server.onRequest = () => undefined;
     ref.retry();
-    await world.advance(500);
+    await fixture.advance(500);
     assert.equal((await ref.accepted).sequence, 1);
   });
 });

@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { ANA, BO, messages, type Phone, say, texts, World } from '../../test/world.ts';
+import {
+  ANA,
+  BO,
+  messages,
+  type TestDevice,
+  textContent,
+  getTexts,
+  ClientFixture,
+} from '../../test/world.ts';
 import type { Conversation } from '../conversation-interface.ts';
 import type { LogRow } from '../protocol/contract.ts';
 import type { OutboxEntry } from './outbox-entry.ts';
@@ -27,12 +35,12 @@ async function copyOf(store: StorePort, what: 'whole' | 'own'): Promise<StorePor
 
 /** Ana's phone and its backups. */
 class Restoring {
-  readonly world: World = new World();
+  readonly world: ClientFixture = new ClientFixture();
   readonly #store: StorePort = memoryStore();
   #seed = 90;
 
-  first(): Promise<Phone> {
-    return this.world.started(ANA, { store: this.#store, deviceId: 'dev_ana' });
+  first(): Promise<TestDevice> {
+    return this.world.startDevice(ANA, { store: this.#store, deviceId: 'dev_ana' });
   }
 
   async offline(): Promise<void> {
@@ -48,10 +56,10 @@ class Restoring {
   /** Creates a backup that includes the cache, with some messages sent to Bo and one written offline. */
   async wholeBackup(sent: readonly string[], kept: string): Promise<StorePort> {
     const ana = await this.first();
-    for (const text of sent) ana.client.direct(BO).send(say(text));
+    for (const text of sent) ana.client.direct(BO).send(textContent(text));
     await this.world.advance(300);
     await this.offline();
-    ana.client.direct(BO).send(say(kept));
+    ana.client.direct(BO).send(textContent(kept));
     await this.world.advance(100);
     await ana.client.stop();
     this.world.server.isUp = true;
@@ -59,9 +67,9 @@ class Restoring {
   }
 
   /** Creates a backup without the cache. Its sends are queued behind a message that is later dropped, so all their numbers shift. */
-  async skewedBackup(phone: Phone, chat: Conversation, write: () => void): Promise<StorePort> {
+  async skewedBackup(phone: TestDevice, chat: Conversation, write: () => void): Promise<StorePort> {
     await this.offline();
-    const dropped = chat.send(say('dropped'));
+    const dropped = chat.send(textContent('dropped'));
     dropped.accepted.catch(() => undefined);
     write();
     await this.world.advance(100);
@@ -71,15 +79,15 @@ class Restoring {
     return backup;
   }
 
-  async live(phone: Phone, ms: number): Promise<void> {
+  async live(phone: TestDevice, ms: number): Promise<void> {
     this.world.server.isUp = true;
     await this.world.advance(ms);
     await phone.client.stop();
   }
 
   /** Starts a phone on an old database with a different random seed. Incoming frames are delayed. */
-  restored(store: StorePort): Phone {
-    const phone = this.world.phone(ANA, { store, deviceId: 'dev_ana', seed: this.#seed++ });
+  restored(store: StorePort): TestDevice {
+    const phone = this.world.createDevice(ANA, { store, deviceId: 'dev_ana', seed: this.#seed++ });
     const isOnItsWay = new WeakSet<object>();
     this.world.server.onFrame = (frame, connection) => {
       if (isOnItsWay.has(frame)) return [frame];
@@ -104,18 +112,18 @@ describe('a restored database', () => {
     const backup = await r.wholeBackup(['1', '2'], 'kept');
     const first = await r.first();
     await r.world.advance(2_000);
-    first.client.direct(BO).send(say('after the backup'));
+    first.client.direct(BO).send(textContent('after the backup'));
     await r.live(first, 500);
     // The backup still has 'kept' queued, and the next numbers that it would assign have already been used.
     const restored = r.restored(backup);
     await restored.client.start();
     const timeline = restored.client.direct(BO).timeline();
-    restored.client.direct(BO).send(say('new one'));
+    restored.client.direct(BO).send(textContent('new one'));
     await r.world.advance(5_000);
     const expected = ['1', '2', 'kept', 'after the backup', 'new one'];
     const { rows } = r.world.server.direct(ANA, BO);
     assert.deepEqual(saidIn(rows), expected);
-    assert.deepEqual(texts(timeline), expected);
+    assert.deepEqual(getTexts(timeline), expected);
     assert.notEqual(rows[4]?.outboxId, rows[0]?.outboxId);
   });
 
@@ -124,11 +132,11 @@ describe('a restored database', () => {
     const backup = await r.wholeBackup(['1'], 'kept');
     const first = await r.first();
     const later = Array.from({ length: 40 }, (_, i) => `later ${i}`);
-    for (const text of later) first.client.direct(BO).send(say(text));
+    for (const text of later) first.client.direct(BO).send(textContent(text));
     await r.live(first, 5_000);
     // More messages than a resume delivers.
     const talk = r.world.server.direct(ANA, BO);
-    for (let i = 0; i < 300; i++) r.world.server.say(talk, BO, `away ${i}`);
+    for (let i = 0; i < 300; i++) r.world.server.postMessage(talk, BO, `away ${i}`);
     r.world.server.pageMessagesMax = 40;
     const restored = r.restored(backup);
     await restored.client.start();
@@ -143,17 +151,17 @@ describe('a restored database', () => {
       const ana = await r.first();
       await r.offline();
       const texts = Array.from({ length: 30 }, (_, i) => `c${i}`);
-      for (const text of texts) ana.client.direct(BO).send(say(text));
+      for (const text of texts) ana.client.direct(BO).send(textContent(text));
       await r.world.advance(100);
       const backup = await r.backup();
       await r.live(ana, 30_000);
       const talk = r.world.server.direct(ANA, BO);
-      for (let i = 0; i < away; i++) r.world.server.say(talk, BO, `away ${i}`);
+      for (let i = 0; i < away; i++) r.world.server.postMessage(talk, BO, `away ${i}`);
       const restored = r.restored(backup);
       await restored.client.start();
       // The rows in a page settle some of the sends, but their numbers do not prove anything about the other sends.
       restored.client.direct(BO).timeline();
-      restored.client.direct(BO).send(say('new'));
+      restored.client.direct(BO).send(textContent('new'));
       await r.world.advance(30_000);
       assert.deepEqual(saidIn(talk.rows), [...texts, 'new']);
       assert.deepEqual(await restored.store.readOwn('outbox', under()), []);
@@ -163,18 +171,18 @@ describe('a restored database', () => {
     const r = new Restoring();
     const ana = await r.first();
     const chat = ana.client.direct(BO);
-    const { key } = chat.send(say('first'));
+    const { key } = chat.send(textContent('first'));
     await r.world.advance(300);
     await r.offline();
-    chat.edit(key, say('edited')).accepted.catch(() => undefined);
-    for (const text of ['c', 'd', 'e']) chat.send(say(text));
+    chat.edit(key, textContent('edited')).accepted.catch(() => undefined);
+    for (const text of ['c', 'd', 'e']) chat.send(textContent(text));
     await r.world.advance(100);
     const backup = await r.backup();
     const talk = r.world.server.direct(ANA, BO);
     // Delete the target, so that the edit is rejected both before and after the restore.
     r.world.server.append(talk, BO, { delete: { target: { sequence: 1 } } });
     await r.live(ana, 30_000);
-    for (let i = 0; i < 60; i++) r.world.server.say(talk, BO, `away ${i}`);
+    for (let i = 0; i < 60; i++) r.world.server.postMessage(talk, BO, `away ${i}`);
     await r.restored(backup).client.start();
     await r.world.advance(30_000);
     assert.deepEqual(saidIn(talk.rows), ['-', 'c', 'd', 'e']);
@@ -184,17 +192,17 @@ describe('a restored database', () => {
     const r = new Restoring();
     const ana = await r.first();
     const group = ana.client.createGroup({ name: 'g', members: [BO] });
-    group.send(say('one'));
+    group.send(textContent('one'));
     await r.world.advance(500);
-    const backup = await r.skewedBackup(ana, group, () => void group.send(say('x')));
-    let refusals = 0;
+    const backup = await r.skewedBackup(ana, group, () => void group.send(textContent('x')));
+    let rejections = 0;
     r.world.server.onRequest = ({ call }) => {
-      if (call?.method !== 'Sync.ListConversations' || refusals++ > 0) return undefined;
+      if (call?.method !== 'Sync.ListConversations' || rejections++ > 0) return undefined;
       return { error: { reason: 'OVERLOADED', retryAfterMs: 1_000 } };
     };
     await r.restored(backup).client.start();
     await r.world.advance(60_000);
-    assert.ok(refusals > 1);
+    assert.ok(rejections > 1);
     const rows = r.world.server.conversations.get(group.id)?.rows ?? [];
     // The message that was dropped after the backup is now sent, because the backup has no record of it being dropped.
     assert.deepEqual(saidIn(rows).slice(-3), ['one', 'x', 'dropped']);
@@ -204,22 +212,22 @@ describe('a restored database', () => {
     const r = new Restoring();
     const ana = await r.first();
     const chat = ana.client.direct(BO);
-    chat.send(say('one'));
+    chat.send(textContent('one'));
     await r.world.advance(300);
     await r.offline();
-    const late = chat.send(say('x'));
+    const late = chat.send(textContent('x'));
     late.accepted.catch(() => undefined);
     await ana.host.advance(24 * 3_600_000 + 5_000);
     assert.equal(late.state.get().is, 'FAILED');
     const backup = await r.backup();
     r.world.server.isUp = true;
     await r.world.advance(40_000);
-    chat.send(say('y'));
+    chat.send(textContent('y'));
     await r.world.advance(1_000);
     late.retry();
     await r.live(ana, 1_000);
     const talk = r.world.server.direct(ANA, BO);
-    for (let i = 0; i < 500; i++) r.world.server.say(talk, BO, `away ${i}`);
+    for (let i = 0; i < 500; i++) r.world.server.postMessage(talk, BO, `away ${i}`);
     const restored = r.restored(backup);
     // The phone's clock is days ahead.
     const nowMs = restored.host.nowMs.bind(restored.host);
@@ -241,11 +249,11 @@ describe('a restored database', () => {
     const group = ana.client.createGroup({ name: 'g', members: [BO] });
     await r.world.advance(500);
     await r.offline();
-    const refs = ['x1', 'x2', 'x3'].map((text) => group.send(say(text)));
+    const refs = ['x1', 'x2', 'x3'].map((text) => group.send(textContent(text)));
     await r.world.advance(100);
     const backup = await r.backup();
     // After the backup, only the direct conversation uses up send numbers that the backup has no record of.
-    ana.client.direct(BO).send(say('unknown'));
+    ana.client.direct(BO).send(textContent('unknown'));
     for (const ref of refs) {
       ref.accepted.catch(() => undefined);
       assert.equal(ref.cancel(), true);
@@ -261,7 +269,7 @@ describe('a restored database', () => {
     for (const text of ['new 1', 'new 2']) {
       const restored = r.restored(await copyOf(backup, 'own'));
       await restored.client.start();
-      restored.client.direct(BO).send(say(text));
+      restored.client.direct(BO).send(textContent(text));
       await r.world.advance(10_000);
       await restored.client.stop();
       const rows = r.world.server.conversations.get(group.id)?.rows ?? [];
@@ -283,12 +291,12 @@ describe('a restored database', () => {
       // Either the message was sent and the response was lost, or it was not sent before the backup.
       r.world.server.onFrame = (frame) => (frame.commit === undefined ? [frame] : []);
       if (!isNumbered) await r.offline();
-      group.send(say('x'));
+      group.send(textContent('x'));
       await r.world.advance(100);
       const backup = await r.backup();
       r.world.server.onFrame = (frame) => [frame];
       await r.live(ana, 5_000);
-      for (let i = 0; i < 5; i++) r.world.server.say(talk, BO, `away ${i}`);
+      for (let i = 0; i < 5; i++) r.world.server.postMessage(talk, BO, `away ${i}`);
       const member = talk.members.get(ANA);
       assert.ok(member);
       talk.members.set(ANA, { ...member, historyFrom: talk.head });
@@ -303,7 +311,7 @@ describe('a restored database', () => {
       if (isNumbered) assert.deepEqual(await restored.store.readOwn('outbox', under()), []);
       else assert.deepEqual(x()?.state?.get(), unknown);
       // New messages are not blocked.
-      restored.client.conversation(group.id).send(say('now'));
+      restored.client.conversation(group.id).send(textContent('now'));
       await r.world.advance(1_000);
       assert.deepEqual(saidIn(talk.rows), ['x', 'now']);
       if (isNumbered) return;
@@ -316,18 +324,18 @@ describe('a restored database', () => {
     const r = new Restoring();
     const ana = await r.first();
     const chat = ana.client.direct(BO);
-    const { key } = chat.send(say('one'));
+    const { key } = chat.send(textContent('one'));
     const talk = r.world.server.direct(ANA, BO);
     await r.world.advance(300);
-    for (let i = 0; i < 20; i++) r.world.server.say(talk, BO, `before ${i}`);
+    for (let i = 0; i < 20; i++) r.world.server.postMessage(talk, BO, `before ${i}`);
     await r.world.advance(300);
     const backup = await r.skewedBackup(ana, chat, () => {
-      for (const text of ['edited', 'edited again']) chat.edit(key, say(text));
+      for (const text of ['edited', 'edited again']) chat.edit(key, textContent(text));
     });
     // The second edit is more than one page of rows later.
     const [second] = talk.rows.splice(22, 1);
     assert.equal(second?.body?.edit?.message?.text?.body, 'edited again');
-    for (let i = 0; i < 450; i++) r.world.server.say(talk, BO, `away ${i}`);
+    for (let i = 0; i < 450; i++) r.world.server.postMessage(talk, BO, `away ${i}`);
     talk.rows.push({ ...second, sequence: talk.head + 1 });
     const cursors: unknown[] = [];
     r.world.server.onRequest = ({ call }) => {
@@ -347,12 +355,12 @@ describe('a restored database', () => {
     const r = new Restoring();
     const ana = await r.first();
     const chat = ana.client.direct(BO);
-    chat.send(say('one'));
+    chat.send(textContent('one'));
     await r.world.advance(300);
-    const backup = await r.skewedBackup(ana, chat, () => void chat.send(say('two')));
+    const backup = await r.skewedBackup(ana, chat, () => void chat.send(textContent('two')));
     // More messages than a sync delivers.
     const talk = r.world.server.direct(ANA, BO);
-    for (let i = 0; i < 60; i++) r.world.server.say(talk, BO, `away ${i}`);
+    for (let i = 0; i < 60; i++) r.world.server.postMessage(talk, BO, `away ${i}`);
     const fence = await backup.claim();
     for (const { key, value } of await backup.readOwn('outbox', under())) {
       const changed = { ...(value as OutboxEntry), above: { epoch: 6, sequence: 1_000 } };
@@ -367,14 +375,14 @@ describe('a restored database', () => {
     for (const away of [0, 3]) {
       const r = new Restoring();
       const ana = await r.first();
-      ana.client.direct(BO).send(say('one'));
+      ana.client.direct(BO).send(textContent('one'));
       await r.world.advance(300);
       await r.offline();
-      ana.client.direct(BO).send(say('two'));
+      ana.client.direct(BO).send(textContent('two'));
       await r.world.advance(100);
       await ana.client.stop();
       const talk = r.world.server.direct(ANA, BO);
-      for (let i = 0; i < away; i++) r.world.server.say(talk, BO, `away ${i}`);
+      for (let i = 0; i < away; i++) r.world.server.postMessage(talk, BO, `away ${i}`);
       r.world.server.isUp = true;
       const calls: string[] = [];
       r.world.server.onRequest = ({ call }) => {

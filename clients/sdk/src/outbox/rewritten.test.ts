@@ -1,14 +1,22 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { ANA, BO, keys, type Phone, say, texts, World } from '../../test/world.ts';
+import {
+  ANA,
+  BO,
+  getKeys,
+  type TestDevice,
+  textContent,
+  getTexts,
+  ClientFixture,
+} from '../../test/world.ts';
 import { ClientError } from '../protocol/errors.ts';
 import { under } from '../storage/store-port.ts';
 
 const HOUR_MS = 3_600_000;
 
 /** Makes the fake server reject control characters other than line breaks, like the real server. */
-function strict(world: World): void {
-  world.server.onRequest = ({ send }) =>
+function strict(fixture: ClientFixture): void {
+  fixture.server.onRequest = ({ send }) =>
     JSON.stringify(send?.body ?? {}).includes(String.raw`\u0007`)
       ? {
           error: {
@@ -22,17 +30,17 @@ function strict(world: World): void {
 
 describe('pasted text', () => {
   it('has Windows and classic Mac line endings converted to line feeds before it is shown, stored and sent', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
     const entities = [{ type: 'bold' as const, offset: 5, length: 3 }];
     const ref = chat.send({ text: { body: 'one\r\ntwo\rthree\vfour\ffive', entities } });
-    assert.deepEqual(texts(timeline), ['one\ntwo\nthree\nfour\nfive']);
+    assert.deepEqual(getTexts(timeline), ['one\ntwo\nthree\nfour\nfive']);
     await ref.accepted;
-    chat.edit(ref.key, say('1\r\n2'));
-    await world.advance(300);
-    const bodies = world.server.direct(ANA, BO).rows.map((row) => row.body);
+    chat.edit(ref.key, textContent('1\r\n2'));
+    await fixture.advance(300);
+    const bodies = fixture.server.direct(ANA, BO).rows.map((row) => row.body);
     assert.deepEqual(bodies[0]?.message?.text, {
       body: 'one\ntwo\nthree\nfour\nfive',
       entities: [{ type: 'bold', offset: 4, length: 3 }],
@@ -43,14 +51,14 @@ describe('pasted text', () => {
   });
 
   it('names a rejected character, and the message can be rewritten under the same key', async () => {
-    const world = new World();
-    strict(world);
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    strict(fixture);
+    const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
-    const ref = chat.send(say('ding\u0007 dong'));
-    chat.send(say('behind it'));
-    await world.advance(300);
+    const ref = chat.send(textContent('ding\u0007 dong'));
+    chat.send(textContent('behind it'));
+    await fixture.advance(300);
     const state = ref.state.get();
     assert.ok(state.is === 'FAILED' && !state.retryable);
     assert.deepEqual([state.reason, state.metadata?.['character']], ['BAD_TEXT', 'U+0007']);
@@ -59,63 +67,63 @@ describe('pasted text', () => {
       (error) => error instanceof ClientError && error.metadata['character'] === 'U+0007',
     );
     chat.draft.set({ text: 'ding dong', editOf: ref.key });
-    await world.advance(500);
-    const again = chat.edit(ref.key, say('ding dong'));
+    await fixture.advance(500);
+    const again = chat.edit(ref.key, textContent('ding dong'));
     assert.equal(again.key, ref.key);
     assert.deepEqual(chat.draft.get(), { text: '' });
-    assert.deepEqual(texts(timeline), ['behind it', 'ding dong']);
+    assert.deepEqual(getTexts(timeline), ['behind it', 'ding dong']);
     assert.equal((await again.accepted).sequence, 2);
-    await world.advance(300);
-    assert.deepEqual(texts(timeline), ['behind it', 'ding dong']);
-    assert.ok(keys(timeline.get().rows).includes(ref.key));
+    await fixture.advance(300);
+    assert.deepEqual(getTexts(timeline), ['behind it', 'ding dong']);
+    assert.ok(getKeys(timeline.get().rows).includes(ref.key));
     assert.deepEqual(await ana.store.readOwn('drafts', under()), []);
     assert.deepEqual(await ana.store.readOwn('outbox', under()), []);
   });
 
   it('can also be rewritten after a reload', async () => {
-    const world = new World();
-    strict(world);
-    const before = await world.started(ANA);
-    const { key } = before.client.direct(BO).send(say('\u0007'));
-    await world.advance(300);
+    const fixture = new ClientFixture();
+    strict(fixture);
+    const before = await fixture.startDevice(ANA);
+    const { key } = before.client.direct(BO).send(textContent('\u0007'));
+    await fixture.advance(300);
     before.crash();
-    const after = await world.started(ANA, { store: before.store });
-    const ref = after.client.direct(BO).edit(key, say('said'));
-    assert.equal((await settled(world, ref.accepted)).sequence, 1);
-    assert.equal(world.server.direct(ANA, BO).head, 1);
+    const after = await fixture.startDevice(ANA, { store: before.store });
+    const ref = after.client.direct(BO).edit(key, textContent('said'));
+    assert.equal((await settled(fixture, ref.accepted)).sequence, 1);
+    assert.equal(fixture.server.direct(ANA, BO).head, 1);
   });
 
   it('is resent unchanged and then edited if the failed message may be on the server', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    const ref = await ghost(world, ana);
-    const edit = ana.client.direct(BO).edit(ref, say('said better'));
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    const ref = await ghost(fixture, ana);
+    const edit = ana.client.direct(BO).edit(ref, textContent('said better'));
     assert.notEqual(edit.key, ref);
-    await settled(world, edit.accepted);
+    await settled(fixture, edit.accepted);
     const timeline = ana.client.direct(BO).timeline();
-    await world.advance(300);
-    assert.deepEqual(texts(timeline), ['said better']);
+    await fixture.advance(300);
+    assert.deepEqual(getTexts(timeline), ['said better']);
   });
 });
 
 /** Creates a message that the server stored a day ago but whose sender never received the acknowledgement. */
-async function ghost(world: World, ana: Phone): Promise<string> {
-  world.server.onFrame = (frame) =>
+async function ghost(fixture: ClientFixture, ana: TestDevice): Promise<string> {
+  fixture.server.onFrame = (frame) =>
     frame.commit === undefined && frame.rows === undefined && frame.token === undefined
       ? [frame]
       : [];
-  const { key, state } = ana.client.direct(BO).send(say('said'));
+  const { key, state } = ana.client.direct(BO).send(textContent('said'));
   await ana.host.advance(50);
-  world.server.isUp = false;
-  world.server.cut();
+  fixture.server.isUp = false;
+  fixture.server.cut();
   await ana.host.advance(25 * HOUR_MS);
   assert.equal(state.get().is, 'FAILED');
-  world.server.onFrame = (frame) => [frame];
-  world.server.isUp = true;
+  fixture.server.onFrame = (frame) => [frame];
+  fixture.server.isUp = true;
   return key;
 }
 
-async function settled<T>(world: World, promise: Promise<T>): Promise<T> {
-  await world.advance(40_000);
+async function settled<T>(fixture: ClientFixture, promise: Promise<T>): Promise<T> {
+  await fixture.advance(40_000);
   return promise;
 }

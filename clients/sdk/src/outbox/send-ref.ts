@@ -26,18 +26,18 @@ export class SendRef implements MessageRef {
   constructor(key: Key) {
     this.key = key;
     this.state = new Cell<SendState>({ is: 'SENDING', step: 'saving' }, isShallowEqual);
-    this.#renew();
+    this.#resetPromise();
   }
 
   /** Called when an outbox holds the message, either as pending or as failed. */
   held(actions: RefActions, failed: Failure | undefined): void {
     this.#actions = actions;
-    if (failed === undefined) this.renewed();
-    else this.rejected(failed);
+    if (failed === undefined) this.markPending();
+    else this.markRejected(failed);
   }
 
   /** Called when the message is no longer in any outbox and it is not known whether the message was sent. */
-  gone(): void {
+  markUnknown(): void {
     const reason = 'COMMIT_UNKNOWN';
     this.#actions = undefined;
     this.state.set({ is: 'FAILED', reason, retryable: false });
@@ -50,7 +50,7 @@ export class SendRef implements MessageRef {
   }
 
   retry(): void {
-    if (this.#actions?.retry() === true) this.renewed();
+    if (this.#actions?.retry() === true) this.markPending();
   }
 
   cancel(): boolean {
@@ -59,23 +59,23 @@ export class SendRef implements MessageRef {
 
   settled(settled: SettledSend): void {
     // A failed message may turn out to have been accepted if its row appears.
-    this.renewed();
+    this.markPending();
     const { sequence, timeMs, queued } = settled;
     this.state.set({ is: queued > 0 ? 'STORED' : 'SENT' });
     this.#resolve({ conversationId: settled.entry.conversationId, sequence, timeMs });
   }
 
-  rejected(failure: Failure): void {
+  markRejected(failure: Failure): void {
     this.#isRejected = true;
     this.#reject(new ClientError(failure.reason, 'not sent', failure));
   }
 
   /** Called when the message will be sent after all, so `accepted` becomes a pending promise again. */
-  renewed(): void {
-    if (this.#isRejected) this.#renew();
+  markPending(): void {
+    if (this.#isRejected) this.#resetPromise();
   }
 
-  #renew(): void {
+  #resetPromise(): void {
     this.#isRejected = false;
     this.#promise = new Promise((resolve, reject) => {
       this.#resolve = resolve;

@@ -3,34 +3,34 @@ import { describe, it } from 'mocha';
 import { ClientError } from '../protocol/errors.ts';
 import { memoryStore } from '../storage/memory.ts';
 import { under } from '../storage/store-port.ts';
-import { ANA, BO, CY, messages, say, texts, World } from '../../test/world.ts';
+import { ANA, BO, CY, messages, textContent, getTexts, ClientFixture } from '../../test/world.ts';
 
 describe('sending', () => {
   it('gives a row the same key in the echo, commit, push and page, and after a reload (S1)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const timeline = ana.client.direct(BO).timeline();
-    const ref = ana.client.direct(BO).send(say('one'));
+    const ref = ana.client.direct(BO).send(textContent('one'));
     const seen = new Set<string>();
     timeline.subscribe(() => {
       const rows = messages(timeline);
       assert.equal(rows.length, 1);
       seen.add(rows[0]?.key ?? '');
     });
-    await world.advance(300);
+    await fixture.advance(300);
     assert.deepEqual([...seen], [ref.key]);
     await ana.client.stop();
-    const again = await world.started(ANA, { store: ana.store });
+    const again = await fixture.startDevice(ANA, { store: ana.store });
     const reloaded = again.client.direct(BO).timeline();
-    await world.advance(100);
+    await fixture.advance(100);
     assert.deepEqual(
       messages(reloaded).map((row) => row.key),
       [ref.key],
     );
     // Ana's other device fetches the message as part of a page.
-    const tablet = await world.started(ANA);
+    const tablet = await fixture.startDevice(ANA);
     const paged = tablet.client.direct(BO).timeline();
-    await world.advance(300);
+    await fixture.advance(300);
     assert.deepEqual(
       messages(paged).map((row) => row.key),
       [ref.key],
@@ -38,22 +38,22 @@ describe('sending', () => {
   });
 
   it('keeps pending rows last in the order they were written, and inserts other rows above them (S2)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const timeline = ana.client.direct(BO).timeline();
-    world.server.onRequest = (frame) =>
+    fixture.server.onRequest = (frame) =>
       frame.send === undefined
         ? undefined
         : { error: { reason: 'OVERLOADED', retryAfterMs: 5_000 } };
-    ana.client.direct(BO).send(say('mine 1'));
-    ana.client.direct(BO).send(say('mine 2'));
-    await world.advance(100);
-    world.server.say(world.server.direct(ANA, BO), BO, 'theirs');
-    await world.advance(200);
-    assert.deepEqual(texts(timeline), ['theirs', 'mine 1', 'mine 2']);
-    world.server.onRequest = () => undefined;
-    await world.advance(7_000);
-    assert.deepEqual(texts(timeline), ['theirs', 'mine 1', 'mine 2']);
+    ana.client.direct(BO).send(textContent('mine 1'));
+    ana.client.direct(BO).send(textContent('mine 2'));
+    await fixture.advance(100);
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'theirs');
+    await fixture.advance(200);
+    assert.deepEqual(getTexts(timeline), ['theirs', 'mine 1', 'mine 2']);
+    fixture.server.onRequest = () => undefined;
+    await fixture.advance(7_000);
+    assert.deepEqual(getTexts(timeline), ['theirs', 'mine 1', 'mine 2']);
     assert.deepEqual(
       messages(timeline).map((row) => row.sequence),
       [1, 2, 3],
@@ -61,12 +61,12 @@ describe('sending', () => {
   });
 
   it('keeps a row’s key, position and state store when it is committed (S3)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const timeline = ana.client.direct(BO).timeline();
-    const ref = ana.client.direct(BO).send(say('one'));
+    const ref = ana.client.direct(BO).send(textContent('one'));
     const before = messages(timeline)[0];
-    await world.advance(300);
+    await fixture.advance(300);
     const after = messages(timeline)[0];
     assert.equal(before?.key, after?.key);
     assert.equal(after?.state, ref.state);
@@ -74,23 +74,23 @@ describe('sending', () => {
   });
 
   it('shows rows immediately while offline, and marks them SENT in order after reconnecting, with none FAILED (web case 6)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    world.server.isUp = false;
-    world.server.cut();
-    await world.advance(200);
-    const refs = ['a', 'b', 'c'].map((text) => ana.client.direct(BO).send(say(text)));
-    await world.advance(10_000);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    await fixture.advance(200);
+    const refs = ['a', 'b', 'c'].map((text) => ana.client.direct(BO).send(textContent(text)));
+    await fixture.advance(10_000);
     assert.equal(ana.client.connection.get().phase, 'offline');
     for (const ref of refs) assert.equal(ref.state.get().is, 'SENDING');
     await ana.client.stop();
-    const again = await world.started(ANA, { store: ana.store });
+    const again = await fixture.startDevice(ANA, { store: ana.store });
     const timeline = again.client.direct(BO).timeline();
-    await world.advance(100);
-    assert.deepEqual(texts(timeline), ['a', 'b', 'c']);
-    world.server.isUp = true;
-    again.host.signal('online');
-    await world.advance(2_000);
+    await fixture.advance(100);
+    assert.deepEqual(getTexts(timeline), ['a', 'b', 'c']);
+    fixture.server.isUp = true;
+    again.host.emitSignal('online');
+    await fixture.advance(2_000);
     assert.deepEqual(
       messages(timeline).map((row) => [row.sequence, row.state?.get().is]),
       [
@@ -103,7 +103,7 @@ describe('sending', () => {
 
   it('updates the draft and outbox in one transaction, so that a crash leaves the text in exactly one (S4)', async () => {
     for (let allowed = 0; allowed < 6; allowed++) {
-      const world = new World();
+      const fixture = new ClientFixture();
       const inner = memoryStore();
       let left = Number.POSITIVE_INFINITY;
       const store = {
@@ -120,16 +120,16 @@ describe('sending', () => {
           return left < 0 ? new Promise<never>(() => undefined) : inner.writeOwn(...args);
         },
       };
-      const ana = await world.started(ANA, { store });
+      const ana = await fixture.startDevice(ANA, { store });
       ana.client.direct(BO).draft.set({ text: 'precious' });
-      await world.advance(400);
+      await fixture.advance(400);
       left = allowed;
-      ana.client.direct(BO).send(say('precious'));
-      await world.advance(400);
+      ana.client.direct(BO).send(textContent('precious'));
+      await fixture.advance(400);
       ana.crash();
       const drafts = await inner.readOwn('drafts', under());
       const outbox = await inner.readOwn('outbox', under());
-      const onServer = world.server.direct(ANA, BO).head;
+      const onServer = fixture.server.direct(ANA, BO).head;
       const places = drafts.length + Math.max(outbox.length, onServer);
       assert.equal(
         places,
@@ -140,102 +140,104 @@ describe('sending', () => {
   });
 
   it('keeps at most 16 sends in flight per conversation (S5)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     let inFlight = 0;
     // Rows also settle sends, so drop every frame and not only the commits.
-    world.server.onFrame = () => [];
-    world.server.onRequest = (frame) => {
+    fixture.server.onFrame = () => [];
+    fixture.server.onRequest = (frame) => {
       if (frame.send !== undefined) inFlight += 1;
       return undefined;
     };
-    for (let i = 0; i < 50; i++) ana.client.direct(CY).send(say(`m${i}`));
-    await world.advance(5);
+    for (let i = 0; i < 50; i++) ana.client.direct(CY).send(textContent(`m${i}`));
+    await fixture.advance(5);
     assert.equal(inFlight, 16);
   });
 
   it('sends a reply and a reaction to a pending message after it, using its sequence', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    world.server.isUp = false;
-    world.server.cut();
-    await world.advance(100);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    await fixture.advance(100);
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
-    const question = chat.send(say('question'));
-    chat.send(say('answer'), { replyTo: question.key });
+    const question = chat.send(textContent('question'));
+    chat.send(textContent('answer'), { replyTo: question.key });
     chat.react(question.key, '👍', true);
-    await world.advance(100);
+    await fixture.advance(100);
     assert.deepEqual(messages(timeline)[0]?.reactions, [{ emoji: '👍', count: 1, me: true }]);
-    world.server.isUp = true;
-    ana.host.signal('online');
-    await world.advance(2_000);
+    fixture.server.isUp = true;
+    ana.host.emitSignal('online');
+    await fixture.advance(2_000);
     const rows = messages(timeline);
     assert.equal(rows[1]?.content?.replyTo, 1);
     assert.equal(rows[1]?.quote?.text, 'question');
     assert.deepEqual(rows[0]?.reactions, [{ emoji: '👍', count: 1, me: true }]);
     assert.equal(rows[0]?.change, undefined);
-    assert.equal(world.server.direct(ANA, BO).head, 3);
+    assert.equal(fixture.server.direct(ANA, BO).head, 3);
   });
 
   it('shows an edit immediately and keeps it, or reverts it with the reason if it is rejected', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
-    const ref = chat.send(say('tpyo'));
-    await world.advance(300);
-    chat.edit(ref.key, say('typo'));
-    assert.deepEqual(texts(timeline), ['typo']);
-    await world.advance(300);
-    assert.deepEqual(texts(timeline), ['typo']);
+    const ref = chat.send(textContent('tpyo'));
+    await fixture.advance(300);
+    chat.edit(ref.key, textContent('typo'));
+    assert.deepEqual(getTexts(timeline), ['typo']);
+    await fixture.advance(300);
+    assert.deepEqual(getTexts(timeline), ['typo']);
     assert.equal(messages(timeline)[0]?.edited, true);
     assert.equal(messages(timeline)[0]?.change, undefined);
-    world.server.onRequest = (frame) =>
+    fixture.server.onRequest = (frame) =>
       frame.send?.body.edit === undefined ? undefined : { error: { reason: 'EDIT_WINDOW_PASSED' } };
-    const late = chat.edit(ref.key, say('too late'));
-    assert.deepEqual(texts(timeline), ['too late']);
-    await world.advance(300);
-    assert.deepEqual(texts(timeline), ['typo']);
+    const late = chat.edit(ref.key, textContent('too late'));
+    assert.deepEqual(getTexts(timeline), ['too late']);
+    await fixture.advance(300);
+    assert.deepEqual(getTexts(timeline), ['typo']);
     assert.equal(messages(timeline)[0]?.change, late);
     const reason = 'EDIT_WINDOW_PASSED';
     assert.deepEqual(late.state.get(), { is: 'FAILED', reason, retryable: false });
   });
 
   it('counts automatically retried sends as waiting in the list, but not failed sends', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
     const list = ana.client.conversations({ filter: 'all' });
-    world.server.onRequest = (frame) =>
+    fixture.server.onRequest = (frame) =>
       frame.send === undefined ? undefined : { error: { reason: 'PAYLOAD_TOO_LARGE' } };
-    const refused = chat.send(say('refused'));
-    await world.advance(300);
+    const refused = chat.send(textContent('refused'));
+    await fixture.advance(300);
     assert.equal(refused.state.get().is, 'FAILED');
     assert.equal(list.get().rows[0]?.waiting, 0);
-    world.server.isUp = false;
-    world.server.cut();
-    chat.send(say('waits'));
-    await world.advance(300);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    chat.send(textContent('waits'));
+    await fixture.advance(300);
     assert.equal(list.get().rows[0]?.waiting, 1);
   });
 
   it('lets a delete win over an offline edit (web case 41)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
-    const ref = chat.send(say('text'));
-    await world.advance(300);
-    world.server.isUp = false;
-    world.server.cut();
-    await world.advance(100);
-    const edit = chat.edit(ref.key, say('edited offline'));
-    world.server.append(world.server.direct(ANA, BO), ANA, { delete: { target: { sequence: 1 } } });
-    world.server.isUp = true;
-    ana.host.signal('online');
-    await world.advance(2_000);
-    assert.deepEqual(texts(timeline), ['(deleted)']);
+    const ref = chat.send(textContent('text'));
+    await fixture.advance(300);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    await fixture.advance(100);
+    const edit = chat.edit(ref.key, textContent('edited offline'));
+    fixture.server.append(fixture.server.direct(ANA, BO), ANA, {
+      delete: { target: { sequence: 1 } },
+    });
+    fixture.server.isUp = true;
+    ana.host.emitSignal('online');
+    await fixture.advance(2_000);
+    assert.deepEqual(getTexts(timeline), ['(deleted)']);
     assert.deepEqual(edit.state.get(), {
       is: 'FAILED',
       reason: 'TARGET_DELETED',
@@ -244,20 +246,20 @@ describe('sending', () => {
   });
 
   it('sends content of the maximum size and the messages after it (S5)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
-    const large = chat.send(say('"'.repeat(32_000)));
-    const behind = chat.send(say('behind'));
-    await world.advance(2_000);
+    const large = chat.send(textContent('"'.repeat(32_000)));
+    const behind = chat.send(textContent('behind'));
+    await fixture.advance(2_000);
     assert.deepEqual([large.state.get().is, behind.state.get().is], ['SENT', 'SENT']);
   });
 
   it('rejects oversized content locally and stores none of it', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     assert.throws(
-      () => ana.client.direct(BO).send(say('x'.repeat(70_000))),
+      () => ana.client.direct(BO).send(textContent('x'.repeat(70_000))),
       (e) => e instanceof ClientError && e.reason === 'PAYLOAD_TOO_LARGE',
     );
     assert.deepEqual(await ana.store.readOwn('outbox', under()), []);

@@ -30,7 +30,7 @@ export class ServerClock {
   }
 
   /** Records a time reported by the server. */
-  heard(serverMs: number): ClockRecord {
+  update(serverMs: number): ClockRecord {
     this.#serverMs = serverMs;
     this.#monotonicMs = this.#host.monotonicMs();
     return { serverMs, wallMs: this.#host.nowMs() };

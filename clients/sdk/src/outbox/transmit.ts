@@ -1,18 +1,21 @@
 /** Sends numbered entries as frames. Each entry produces exactly one result, which is undefined if the connection closed. */
 import type { Connection } from '../connection/connection.ts';
-import type { Directs } from '../own/directs.ts';
+import type { LocalDirects } from '../own/directs.ts';
 import type { ClientFrame } from '../protocol/contract.ts';
 import type { OutboxEntry } from './outbox-entry.ts';
 import type { OutboxHooks } from './outbox.ts';
 
-export function transmitter(connection: Connection, directs: Directs): OutboxHooks['request'] {
+export function createTransmitter(
+  connection: Connection,
+  directs: LocalDirects,
+): OutboxHooks['request'] {
   return (entries, answered) => {
     const frames: ClientFrame[] = [];
     const sent: OutboxEntry[] = [];
     for (const entry of entries) {
       const { number, body } = entry;
       if (number === undefined || body === undefined) continue;
-      const { to } = directs.addressed(entry);
+      const { to } = directs.withRecipient(entry);
       const { outboxId, clientSeq, after } = number;
       const first = after === 0 ? {} : { after };
       const send = { to, outboxId, clientSeq, ...first, clientMessageId: entry.key, body };

@@ -1,23 +1,24 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { FakeHost } from '../../test/fake-host.ts';
-import { ANA, BO, CY, type Phone, say, World } from '../../test/world.ts';
+import { ANA, BO, CY, type TestDevice, textContent, ClientFixture } from '../../test/world.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
-async function offline(): Promise<{ world: World; ana: Phone }> {
-  const world = new World();
-  const ana = await world.started(ANA);
-  ana.client.direct(CY).send(say('before'));
-  await world.advance(1_000);
-  world.server.isUp = false;
-  world.server.cut();
-  await world.advance(100);
-  return { world, ana };
+async function offline(): Promise<{ world: ClientFixture; ana: TestDevice }> {
+  const fixture = new ClientFixture();
+  const ana = await fixture.startDevice(ANA);
+  ana.client.direct(CY).send(textContent('before'));
+  await fixture.advance(1_000);
+  fixture.server.isUp = false;
+  fixture.server.cut();
+  await fixture.advance(100);
+  return { world: fixture, ana };
 }
 
-const sent = (world: World): (string | undefined)[] => world.server.direct(ANA, BO).texts;
+const sent = (fixture: ClientFixture): (string | undefined)[] =>
+  fixture.server.direct(ANA, BO).texts;
 
 describe('a corrected device clock', () => {
   for (const [name, days] of [
@@ -26,11 +27,11 @@ describe('a corrected device clock', () => {
   ] as const) {
     it(`still sends two messages written offline in order when the clock was ${name}`, async () => {
       const { world, ana } = await offline();
-      ana.host.jump(days * DAY_MS);
-      ana.client.direct(BO).send(say('first'));
+      ana.host.jumpClock(days * DAY_MS);
+      ana.client.direct(BO).send(textContent('first'));
       await world.advance(100);
-      ana.host.jump(-days * DAY_MS);
-      ana.client.direct(BO).send(say('second'));
+      ana.host.jumpClock(-days * DAY_MS);
+      ana.client.direct(BO).send(textContent('second'));
       await world.advance(100);
       world.server.isUp = true;
       await world.advance(40_000);
@@ -39,13 +40,13 @@ describe('a corrected device clock', () => {
 
     it(`still sends them in order if the app reloads during the correction: ${name}`, async () => {
       const { world, ana } = await offline();
-      ana.host.jump(days * DAY_MS);
-      ana.client.direct(BO).send(say('first'));
+      ana.host.jumpClock(days * DAY_MS);
+      ana.client.direct(BO).send(textContent('first'));
       await world.advance(100);
       ana.crash();
-      const after = world.phone(ANA, { store: ana.store });
+      const after = world.createDevice(ANA, { store: ana.store });
       await after.client.start();
-      after.client.direct(BO).send(say('second'));
+      after.client.direct(BO).send(textContent('second'));
       await world.advance(1_000);
       world.server.isUp = true;
       await world.advance(40_000);
@@ -55,8 +56,8 @@ describe('a corrected device clock', () => {
 
   it('still sorts a chat first if the user writes in it while the clock is an hour behind', async () => {
     const { world, ana } = await offline();
-    ana.host.jump(-HOUR_MS);
-    ana.client.direct(BO).send(say('now'));
+    ana.host.jumpClock(-HOUR_MS);
+    ana.client.direct(BO).send(textContent('now'));
     await world.advance(100);
     const list = ana.client.conversations({ filter: 'all' });
     assert.deepEqual(
@@ -68,16 +69,16 @@ describe('a corrected device clock', () => {
   it('still fails a message that waited two days while the app was closed or the device was asleep', async () => {
     for (const how of ['closed', 'asleep'] as const) {
       const { world, ana } = await offline();
-      ana.client.direct(BO).send(say('stale'));
+      ana.client.direct(BO).send(textContent('stale'));
       await world.advance(100);
       let phone = ana;
       if (how === 'closed') {
         ana.crash();
         const host = new FakeHost(9);
-        host.jump(2 * DAY_MS);
-        phone = world.phone(ANA, { store: ana.store, host });
+        host.jumpClock(2 * DAY_MS);
+        phone = world.createDevice(ANA, { store: ana.store, host });
         await phone.client.start();
-      } else ana.host.jump(2 * DAY_MS);
+      } else ana.host.jumpClock(2 * DAY_MS);
       world.server.timeMs += 2 * DAY_MS;
       world.server.isUp = true;
       await world.advance(40_000);
@@ -99,15 +100,15 @@ describe('a server clock that jumps', () => {
     for (const how of ['in one run', 'with a reload between'] as const)
       it(`still sends messages that wait for a connection in order when it jumped ${name}, ${how}`, async () => {
         const { world, ana } = await offline();
-        ana.client.direct(BO).send(say('first'));
+        ana.client.direct(BO).send(textContent('first'));
         await world.advance(100);
         let phone = ana;
         if (how !== 'in one run') {
           ana.crash();
-          phone = world.phone(ANA, { store: ana.store });
+          phone = world.createDevice(ANA, { store: ana.store });
           await phone.client.start();
         }
-        phone.client.direct(BO).send(say('second'));
+        phone.client.direct(BO).send(textContent('second'));
         await world.advance(100);
         world.server.timeMs += days * DAY_MS;
         world.server.isUp = true;
@@ -116,21 +117,21 @@ describe('a server clock that jumps', () => {
       });
 
   it('still sends a message written before the correction, even if the client was closed in between', async () => {
-    const world = new World();
-    world.server.timeMs -= 31 * DAY_MS;
-    const ana = await world.started(ANA);
-    world.server.isUp = false;
-    world.server.cut();
-    ana.client.direct(BO).send(say('first'));
-    await world.advance(100);
+    const fixture = new ClientFixture();
+    fixture.server.timeMs -= 31 * DAY_MS;
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    ana.client.direct(BO).send(textContent('first'));
+    await fixture.advance(100);
     ana.crash();
-    world.server.timeMs += 31 * DAY_MS;
-    const after = world.phone(ANA, { store: ana.store });
+    fixture.server.timeMs += 31 * DAY_MS;
+    const after = fixture.createDevice(ANA, { store: ana.store });
     await after.client.start();
-    after.client.direct(BO).send(say('second'));
-    await world.advance(1_000);
-    world.server.isUp = true;
-    await world.advance(40_000);
-    assert.deepEqual(sent(world), ['first', 'second']);
+    after.client.direct(BO).send(textContent('second'));
+    await fixture.advance(1_000);
+    fixture.server.isUp = true;
+    await fixture.advance(40_000);
+    assert.deepEqual(sent(fixture), ['first', 'second']);
   });
 });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Contact, ServerFrame } from '../protocol/contract.ts';
-import { ANA, BO, CY, World } from '../../test/world.ts';
+import { ANA, BO, CY, ClientFixture } from '../../test/world.ts';
 
 /** A fake server that stores Ana's contacts and notifies her devices of changes. */
-class ContactsWorld extends World {
+class ContactsWorld extends ClientFixture {
   readonly contacts: Map<string, Contact> = new Map();
   timeMs = 1_000;
 
@@ -30,7 +30,7 @@ class ContactsWorld extends World {
   change(userId: string, state: unknown): Contact {
     const contact = { userId, state, updateTimeMs: ++this.timeMs } as Contact;
     this.contacts.set(userId, contact);
-    this.server.toUser(ANA, { contacts: { items: [contact] } });
+    this.server.pushToUser(ANA, { contacts: { items: [contact] } });
     return contact;
   }
 }
@@ -38,8 +38,8 @@ class ContactsWorld extends World {
 describe('contacts', () => {
   it('applies a block made on one device to the other, and prevents messaging the blocked user', async () => {
     const world = new ContactsWorld();
-    const phone = await world.started(ANA);
-    const laptop = await world.started(ANA);
+    const phone = await world.startDevice(ANA);
+    const laptop = await world.startDevice(ANA);
     const { info } = laptop.client.direct(BO);
     assert.deepEqual([info.get().blocked, info.get().canSend], [false, true]);
     const blocked = phone.client.people.setContact(BO, 'blocked');
@@ -55,13 +55,13 @@ describe('contacts', () => {
 
   it('are available offline, and missed changes are fetched afterwards', async () => {
     const world = new ContactsWorld();
-    const first = await world.started(ANA);
+    const first = await world.startDevice(ANA);
     world.change(BO, 'friend');
     world.change(CY, 'blocked');
     await world.advance(100);
     await first.client.stop();
     world.server.isUp = false;
-    const again = await world.started(ANA, { store: first.store });
+    const again = await world.startDevice(ANA, { store: first.store });
     const contacts = (): Record<string, string> =>
       Object.fromEntries(again.client.people.contacts.get());
     assert.deepEqual(contacts(), { [BO]: 'friend', [CY]: 'blocked' });
@@ -72,20 +72,20 @@ describe('contacts', () => {
   });
 
   it('includes the conversation and sequence when a message is reported', async () => {
-    const world = new World();
-    const direct = world.server.direct(ANA, BO);
-    world.server.say(direct, BO, 'buy this');
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const direct = fixture.server.direct(ANA, BO);
+    fixture.server.postMessage(direct, BO, 'buy this');
+    const ana = await fixture.startDevice(ANA);
     const timeline = ana.client.direct(BO).timeline();
-    await world.advance(300);
+    await fixture.advance(300);
     let reported: unknown;
-    world.server.onRequest = ({ call }) => {
+    fixture.server.onRequest = ({ call }) => {
       if (call?.method !== 'Reports.Create') return undefined;
       reported = call.request;
       return { result: {} };
     };
     const done = ana.client.direct(BO).report(timeline.get().rows[0]?.key ?? '', 'spam');
-    await world.advance(100);
+    await fixture.advance(100);
     await done;
     const { requestId, ...rest } = reported as Record<string, unknown>;
     assert.match(String(requestId), /^[0-9a-f-]{36}$/);

@@ -5,11 +5,11 @@
 import type { ContactState } from '../account-interface.ts';
 import type { ServerCalls } from '../connection/connection.ts';
 import type { Contact, UserId } from '../protocol/contract.ts';
-import type { SavedStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/saved-store.ts';
 import type { StoredPair } from '../storage/store-port.ts';
 import { Cell } from '../store.ts';
 
-type Known = ReadonlyMap<UserId, ContactState>;
+type ContactMap = ReadonlyMap<UserId, ContactState>;
 
 interface ContactsPage {
   readonly contacts?: readonly Contact[];
@@ -26,39 +26,39 @@ interface StoredContacts {
 const PAGE_SIZE = 200;
 
 export class Contacts {
-  readonly known: Cell<Known> = new Cell<Known>(new Map());
-  readonly #store: Pick<SavedStore, 'writeCache'>;
+  readonly known: Cell<ContactMap> = new Cell<ContactMap>(new Map());
+  readonly #store: Pick<ResilientStore, 'writeCache'>;
   readonly #server: ServerCalls;
-  readonly #changed: (id: UserId) => void;
+  readonly #onChange: (id: UserId) => void;
   /** When each contact last changed, so that an older update does not overwrite a newer one. */
   readonly #times = new Map<UserId, number>();
-  #since = '';
+  #syncToken = '';
 
   constructor(
-    store: Pick<SavedStore, 'writeCache'>,
+    store: Pick<ResilientStore, 'writeCache'>,
     server: ServerCalls,
     changed: (id: UserId) => void,
   ) {
     this.#store = store;
     this.#server = server;
-    this.#changed = changed;
+    this.#onChange = changed;
   }
 
   load(pair: StoredPair | undefined): void {
     const { since = '', items = [] } = (pair?.value ?? {}) as Partial<StoredContacts>;
-    this.#since = since;
+    this.#syncToken = since;
     this.#times.clear();
-    this.#show(new Map(items));
+    this.#publish(new Map(items));
   }
 
   async set(userId: UserId, state: ContactState | 'none'): Promise<void> {
-    this.take([await this.#server.ask<Contact>('Users.SetContact', { userId, state })]);
+    this.take([await this.#server.callWhenReady<Contact>('Users.SetContact', { userId, state })]);
   }
 
   /** Fetches the changes made while this device was offline. */
   async read(): Promise<void> {
     const contacts: Contact[] = [];
-    const since = this.#since;
+    const since = this.#syncToken;
     let page: ContactsPage = { nextPageToken: '' };
     while (page.nextPageToken !== undefined) {
       const pageToken = page.nextPageToken;
@@ -66,7 +66,7 @@ export class Contacts {
       page = await this.#server.call<ContactsPage>('Users.ListContacts', request);
       contacts.push(...(page.contacts ?? []));
     }
-    this.#since = page.syncToken ?? '';
+    this.#syncToken = page.syncToken ?? '';
     const named = new Set(contacts.map(({ userId }) => userId));
     const gone =
       page.whole === true ? [...this.known.get().keys()].filter((id) => !named.has(id)) : [];
@@ -82,21 +82,21 @@ export class Contacts {
       if (state === 'none') known.delete(userId);
       else known.set(userId, state);
     }
-    this.#show(known);
-    const value: StoredContacts = { since: this.#since, items: [...known] };
+    this.#publish(known);
+    const value: StoredContacts = { since: this.#syncToken, items: [...known] };
     this.#store
       .writeCache([{ table: 'meta', key: ['contacts'], value }])
       // If the write fails, the contacts are fetched again on the next start.
       .catch(() => undefined);
   }
 
-  #show(next: Known): void {
+  #publish(next: ContactMap): void {
     const before = this.known.get();
     const changed = [...new Set([...before.keys(), ...next.keys()])].filter(
       (id) => before.get(id) !== next.get(id),
     );
     if (changed.length === 0) return;
     this.known.set(next);
-    for (const id of changed) this.#changed(id);
+    for (const id of changed) this.#onChange(id);
   }
 }

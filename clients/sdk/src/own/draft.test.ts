@@ -2,19 +2,19 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { isDraftKept } from './draft.ts';
 import { under } from '../storage/store-port.ts';
-import { ANA, BO, CY, messages, say, World } from '../../test/world.ts';
+import { ANA, BO, CY, messages, textContent, ClientFixture } from '../../test/world.ts';
 
 describe('drafts', () => {
   it('lose an oversized text on reload, which an application can detect in advance', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const [kept, lost] = ['x'.repeat(500_000), 'x'.repeat(600_000)];
     ana.client.direct(BO).draft.set({ text: kept });
-    await world.advance(400);
+    await fixture.advance(400);
     ana.client.direct(CY).draft.set({ text: lost });
-    await world.advance(400);
+    await fixture.advance(400);
     ana.crash();
-    const again = await world.started(ANA, { store: ana.store });
+    const again = await fixture.startDevice(ANA, { store: ana.store });
     for (const [peer, text] of [
       [BO, kept],
       [CY, lost],
@@ -26,25 +26,25 @@ describe('drafts', () => {
   });
 
   it('save the text that an edit set aside, and restore it once the edit is sent (S4)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
-    chat.send(say('first'));
-    await world.advance(300);
+    chat.send(textContent('first'));
+    await fixture.advance(300);
     const editOf = messages(timeline)[0]?.key ?? '';
     chat.draft.set({ text: 'first, corrected', editOf, aside: 'half a thought' });
-    await world.advance(400);
+    await fixture.advance(400);
     ana.crash();
-    const again = await world.started(ANA, { store: ana.store });
+    const again = await fixture.startDevice(ANA, { store: ana.store });
     const same = again.client.direct(BO);
     assert.equal(same.draft.get().aside, 'half a thought');
     same.timeline();
-    await world.advance(300);
-    same.edit(editOf, say('first, corrected'));
+    await fixture.advance(300);
+    same.edit(editOf, textContent('first, corrected'));
     assert.deepEqual(same.draft.get(), { text: 'half a thought' });
     // The draft is persisted with the edit, not 300 ms later.
-    await world.advance(50);
+    await fixture.advance(50);
     const [saved] = await again.store.readOwn('drafts', under());
     assert.deepEqual(saved?.value, { text: 'half a thought' });
   });

@@ -5,7 +5,7 @@
 import type { Draft, DraftStore } from '../conversation-interface.ts';
 import type { ConversationId } from '../protocol/contract.ts';
 import type { HostPort } from '../host.ts';
-import type { OwnState } from './own-state.ts';
+import type { LocalState } from './own-state.ts';
 import { Cell, isShallowEqual, type Watch } from '../store.ts';
 import { type OwnTable, type StorePut, VALUE_BYTES_MAX } from '../storage/store-port.ts';
 
@@ -21,23 +21,23 @@ export class SavedDraft implements DraftStore {
   readonly #id: ConversationId;
   readonly #cell: Cell<Draft>;
   readonly #host: HostPort;
-  readonly #own: OwnState;
-  readonly #tell: () => void;
+  readonly #state: LocalState;
+  readonly #notify: () => void;
   #cancel: (() => void) | undefined;
 
   constructor(
     id: ConversationId,
-    o: { readonly host: HostPort; readonly own: OwnState; changed(): void },
+    o: { readonly host: HostPort; readonly own: LocalState; changed(): void },
   ) {
     this.#id = id;
     this.#cell = new Cell<Draft>(o.own.drafts.get(id) ?? EMPTY, isShallowEqual);
     this.#host = o.host;
-    this.#own = o.own;
-    this.#tell = () => o.changed();
+    this.#state = o.own;
+    this.#notify = () => o.changed();
   }
 
   watchedBy(watch: Watch): void {
-    this.#cell.watchedBy(watch);
+    this.#cell.setWatch(watch);
   }
 
   get(): Draft {
@@ -50,7 +50,7 @@ export class SavedDraft implements DraftStore {
 
   set(draft: Draft): void {
     this.#cell.set(draft);
-    this.#changed(draft);
+    this.#onChange(draft);
     this.#cancel?.();
     this.#cancel = this.#host.after(SAVE_AFTER_MS, () => this.flush());
   }
@@ -60,7 +60,7 @@ export class SavedDraft implements DraftStore {
     if (this.#cancel === undefined) return;
     this.#cancel();
     this.#cancel = undefined;
-    this.#own.write([this.#put(this.#cell.get())]);
+    this.#state.write([this.#toPut(this.#cell.get())]);
   }
 
   /**
@@ -74,16 +74,16 @@ export class SavedDraft implements DraftStore {
     if (this.#cell.get() === EMPTY) return [];
     const rest = aside === undefined ? EMPTY : { text: aside };
     this.#cell.set(rest);
-    this.#changed(rest);
-    return [this.#put(rest)];
+    this.#onChange(rest);
+    return [this.#toPut(rest)];
   }
 
-  #changed(draft: Draft): void {
-    this.#own.noteDraft(this.#id, draft);
-    this.#tell();
+  #onChange(draft: Draft): void {
+    this.#state.setDraft(this.#id, draft);
+    this.#notify();
   }
 
-  #put(draft: Draft): StorePut<OwnTable> {
+  #toPut(draft: Draft): StorePut<OwnTable> {
     const key = [this.#id];
     const isEmpty = draft.text === '' && draft.replyTo === undefined && draft.editOf === undefined;
     return isEmpty ? { table: 'drafts', key } : { table: 'drafts', key, value: draft };

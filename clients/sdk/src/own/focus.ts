@@ -4,47 +4,48 @@
  */
 import type { ClientFrame, ConversationId, ServerFrame } from '../protocol/contract.ts';
 import type { HostPort } from '../host.ts';
-import { PresentPeople } from './present-people.ts';
+import { PresenceTracker } from './present-people.ts';
 
 const FOCUS_MS = 50;
 const TYPING_EVERY_MS = 3_000;
 const CONVERSATIONS_MAX = 20;
 
 export class Focus {
-  readonly people: PresentPeople = new PresentPeople(() => this.#soon());
+  readonly people: PresenceTracker = new PresenceTracker(() => this.#schedule());
   readonly #host: HostPort;
-  readonly #tell: (frame: ClientFrame) => boolean;
+  readonly #send: (frame: ClientFrame) => boolean;
   #conversations: readonly ConversationId[] = [];
-  #told = '';
+  #reported = '';
   #typedAtMs = Number.NEGATIVE_INFINITY;
   #typedIn: ConversationId = '';
   #cancel: (() => void) | undefined;
 
-  constructor(host: HostPort, tell: (frame: ClientFrame) => boolean) {
+  constructor(host: HostPort, send: (frame: ClientFrame) => boolean) {
     this.#host = host;
-    this.#tell = tell;
+    this.#send = send;
   }
 
   set(conversations: readonly ConversationId[]): void {
     this.#conversations = [...new Set(conversations)].slice(0, CONVERSATIONS_MAX);
-    this.#soon();
+    this.#schedule();
   }
 
   /** Consumes the presence frames and returns the rest. */
-  heard(frames: readonly ServerFrame[]): readonly ServerFrame[] {
-    for (const { presence } of frames) if (presence !== undefined) this.people.heard(presence);
+  consumePresence(frames: readonly ServerFrame[]): readonly ServerFrame[] {
+    for (const { presence } of frames)
+      if (presence !== undefined) this.people.applyUpdate(presence);
     return frames.filter(({ presence }) => presence === undefined);
   }
 
   ready(): void {
-    this.#told = '';
-    if (this.#conversations.length > 0 || this.people.users().length > 0) this.#say();
+    this.#reported = '';
+    if (this.#conversations.length > 0 || this.people.users().length > 0) this.#report();
   }
 
   stop(): void {
     this.#cancel?.();
     this.#cancel = undefined;
-    this.#told = '';
+    this.#reported = '';
     this.people.lost();
   }
 
@@ -53,21 +54,21 @@ export class Focus {
     if (this.#typedIn === conversationId && nowMs - this.#typedAtMs < TYPING_EVERY_MS) return;
     this.#typedIn = conversationId;
     this.#typedAtMs = nowMs;
-    this.#tell({ typing: { conversationId, state: 'typing' } });
+    this.#send({ typing: { conversationId, state: 'typing' } });
   }
 
-  #soon(): void {
-    this.#cancel ??= this.#host.after(FOCUS_MS, () => this.#say());
+  #schedule(): void {
+    this.#cancel ??= this.#host.after(FOCUS_MS, () => this.#report());
   }
 
-  #say(): void {
+  #report(): void {
     this.#cancel?.();
     this.#cancel = undefined;
     const users = this.people.users();
     const text = [...this.#conversations, ...users.toSorted()].join();
-    if (text === this.#told) return;
-    if (!this.#tell({ focus: { conversations: this.#conversations, users } })) return;
-    this.#told = text;
+    if (text === this.#reported) return;
+    if (!this.#send({ focus: { conversations: this.#conversations, users } })) return;
+    this.#reported = text;
     this.people.keep(users);
   }
 }

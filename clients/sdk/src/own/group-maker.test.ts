@@ -1,26 +1,26 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { under } from '../storage/store-port.ts';
-import { ANA, BO, CY, say, World } from '../../test/world.ts';
+import { ANA, BO, CY, textContent, ClientFixture } from '../../test/world.ts';
 
 describe('groups created offline', () => {
   it('hold their sends until Create has succeeded, then send them in order (case 3)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    world.server.isUp = false;
-    world.server.cut();
-    await world.advance(100);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    await fixture.advance(100);
     const crew = ana.client.createGroup({ name: 'Crew', members: [BO, CY] });
     assert.equal(crew.info.get().name, 'Crew');
     assert.equal(crew.info.get().onServer, false);
-    crew.send(say('one'));
-    crew.send(say('two'));
-    await world.advance(100);
+    crew.send(textContent('one'));
+    crew.send(textContent('two'));
+    await fixture.advance(100);
     await ana.client.stop();
-    world.server.isUp = true;
-    const again = await world.started(ANA, { store: ana.store });
-    await world.advance(1_000);
-    const group = world.server.conversations.get(crew.id);
+    fixture.server.isUp = true;
+    const again = await fixture.startDevice(ANA, { store: ana.store });
+    await fixture.advance(1_000);
+    const group = fixture.server.conversations.get(crew.id);
     assert.deepEqual(
       group?.rows.map((row) => row.body?.message?.text?.body ?? 'created'),
       ['created', 'one', 'two'],
@@ -30,21 +30,21 @@ describe('groups created offline', () => {
   });
 
   it('number their sends in the current outbox when they are messaged after a reload (S5)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    world.server.onRequest = (frame) =>
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.onRequest = (frame) =>
       frame.call === undefined ? undefined : { error: { reason: 'OVERLOADED', retryAfterMs: 500 } };
     const { id } = ana.client.createGroup({ name: 'Crew', members: [BO] });
-    await world.advance(100);
+    await fixture.advance(100);
     ana.crash();
-    const again = await world.started(ANA, { store: ana.store });
-    const ref = again.client.conversation(id).send(say('one'));
+    const again = await fixture.startDevice(ANA, { store: ana.store });
+    const ref = again.client.conversation(id).send(textContent('one'));
     const outboxes: (string | undefined)[] = [];
-    world.server.onRequest = (frame) => {
+    fixture.server.onRequest = (frame) => {
       if (frame.send !== undefined) outboxes.push(frame.send.outboxId);
       return undefined;
     };
-    await world.advance(10_000);
+    await fixture.advance(10_000);
     assert.equal((await ref.accepted).sequence, 2);
     assert.deepEqual(
       outboxes.map((outbox) => outbox?.length),
@@ -53,30 +53,30 @@ describe('groups created offline', () => {
   });
 
   it('keep their sends and report the error if the group is rejected', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    world.server.onRequest = (frame) =>
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.onRequest = (frame) =>
       frame.call?.method === 'Conversations.Create'
         ? { error: { reason: 'USER_UNKNOWN' } }
         : undefined;
     const crew = ana.client.createGroup({ name: 'Crew', members: ['usr_nobody'] });
-    const ref = crew.send(say('hello?'));
-    await world.advance(500);
+    const ref = crew.send(textContent('hello?'));
+    await fixture.advance(500);
     assert.equal(crew.info.get().failed, 'USER_UNKNOWN');
     assert.equal(crew.info.get().canSend, false);
     assert.equal(ref.state.get().is, 'SENDING');
   });
 
   it('reject their sends if the creator left the group before learning that it was created', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    world.server.onRequest = (frame) =>
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.onRequest = (frame) =>
       frame.call?.method === 'Conversations.Create' || frame.send !== undefined
         ? { error: { reason: 'NOT_A_MEMBER' } }
         : undefined;
     const crew = ana.client.createGroup({ name: 'Crew', members: [BO] });
-    const ref = crew.send(say('hello?'));
-    await world.advance(500);
+    const ref = crew.send(textContent('hello?'));
+    await fixture.advance(500);
     assert.deepEqual(ref.state.get(), { is: 'FAILED', reason: 'NOT_A_MEMBER', retryable: true });
     assert.equal(crew.info.get().canSend, false);
     assert.deepEqual(await ana.store.readOwn('groups', under()), []);

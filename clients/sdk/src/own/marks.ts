@@ -16,48 +16,48 @@ const REPEAT_MS = 10_000;
 const ITEMS_MAX = 200;
 const RECENT_MAX = 2_000;
 
-export interface MarksHooks {
-  log(id: ConversationId): ConversationLog | undefined;
-  logs(): Iterable<ConversationLog>;
+export interface MarkersHooks {
+  getLog(id: ConversationId): ConversationLog | undefined;
+  getLogs(): Iterable<ConversationLog>;
   /** Returns false if there is no connection. */
-  tell(frame: ClientFrame): boolean;
+  notify(frame: ClientFrame): boolean;
 }
 
-interface Sent {
+interface SentMarker {
   readonly kind: 'delivered' | 'read';
   readonly id: ConversationId;
   readonly sequence: Sequence;
   readonly atMs: number;
 }
 
-export class Marks {
+export class Markers {
   readonly #host: HostPort;
-  readonly #hooks: MarksHooks;
+  readonly #hooks: MarkersHooks;
   readonly #delivered = new Map<ConversationId, Sequence>();
   readonly #read = new Map<ConversationId, Sequence>();
   /** The markers reported on this connection. They are not resent for 10 s, which is how long a confirmation may take. */
-  readonly #told = new Map<string, Sent>();
-  #recent: Sent[] = [];
-  #brokeAtMs = Number.POSITIVE_INFINITY;
+  readonly #reported = new Map<string, SentMarker>();
+  #recent: SentMarker[] = [];
+  #disconnectedAtMs = Number.POSITIVE_INFINITY;
   #reportedAtMs = Number.NEGATIVE_INFINITY;
   #cancel: (() => void) | undefined;
 
-  constructor(host: HostPort, hooks: MarksHooks) {
+  constructor(host: HostPort, hooks: MarkersHooks) {
     this.#host = host;
     this.#hooks = hooks;
   }
 
   /** Called when messages have been stored. Their delivery may be reported together with an unconfirmed read marker. */
-  stored(id: ConversationId, unconfirmedRead: Sequence | undefined): void {
+  onStored(id: ConversationId, unconfirmedRead: Sequence | undefined): void {
     if (unconfirmedRead !== undefined) this.read(id, unconfirmedRead);
-    const log = this.#hooks.log(id);
+    const log = this.#hooks.getLog(id);
     if (log === undefined || !isReportable(log) || log.cursor <= log.receipts.reported.delivered)
       return;
-    this.#want('delivered', id, log.cursor);
+    this.#enqueue('delivered', id, log.cursor);
   }
 
   read(id: ConversationId, sequence: Sequence): void {
-    this.#want('read', id, sequence);
+    this.#enqueue('read', id, sequence);
   }
 
   /** Discards a conversation's markers, because its sequences now refer to different messages. */
@@ -65,21 +65,22 @@ export class Marks {
     this.#delivered.delete(id);
     this.#read.delete(id);
     this.#recent = this.#recent.filter((sent) => sent.id !== id);
-    this.#told.delete(`delivered ${id}`);
-    this.#told.delete(`read ${id}`);
+    this.#reported.delete(`delivered ${id}`);
+    this.#reported.delete(`read ${id}`);
   }
 
   /** Called when a connection has caught up. Sends, or resends, the markers that the server may not have. */
   live(unconfirmedReads: ReadonlyMap<ConversationId, Sequence>): void {
-    this.#told.clear();
-    for (const log of this.#hooks.logs()) this.stored(log.id, unconfirmedReads.get(log.id));
+    this.#reported.clear();
+    for (const log of this.#hooks.getLogs()) this.onStored(log.id, unconfirmedReads.get(log.id));
     for (const sent of this.#recent)
-      if (sent.atMs >= this.#brokeAtMs - REPEAT_MS) this.#want(sent.kind, sent.id, sent.sequence);
-    this.#brokeAtMs = Number.POSITIVE_INFINITY;
+      if (sent.atMs >= this.#disconnectedAtMs - REPEAT_MS)
+        this.#enqueue(sent.kind, sent.id, sent.sequence);
+    this.#disconnectedAtMs = Number.POSITIVE_INFINITY;
   }
 
   lost(): void {
-    this.#brokeAtMs = Math.min(this.#brokeAtMs, this.#host.monotonicMs());
+    this.#disconnectedAtMs = Math.min(this.#disconnectedAtMs, this.#host.monotonicMs());
     this.stop();
   }
 
@@ -88,10 +89,10 @@ export class Marks {
     this.#cancel = undefined;
   }
 
-  #want(kind: 'delivered' | 'read', id: ConversationId, sequence: Sequence): void {
-    const told = this.#told.get(`${kind} ${id}`);
-    const isRecent = told !== undefined && this.#host.monotonicMs() - told.atMs < REPEAT_MS;
-    if (isRecent && told.sequence >= sequence) return;
+  #enqueue(kind: 'delivered' | 'read', id: ConversationId, sequence: Sequence): void {
+    const reported = this.#reported.get(`${kind} ${id}`);
+    const isRecent = reported !== undefined && this.#host.monotonicMs() - reported.atMs < REPEAT_MS;
+    if (isRecent && reported.sequence >= sequence) return;
     const wanted = kind === 'read' ? this.#read : this.#delivered;
     if ((wanted.get(id) ?? 0) < sequence) wanted.set(id, sequence);
     // This timer also covers markers that an earlier timer should have reported, in case that report was interrupted by
@@ -105,17 +106,19 @@ export class Marks {
     const delivered = this.#take('delivered', this.#delivered);
     const read = this.#take('read', this.#read);
     if (delivered.length + read.length === 0) return;
-    const isTold = this.#hooks.tell({
+    const isSent = this.#hooks.notify({
       receipt: {
-        ...(delivered.length > 0 ? { delivered: delivered.map((each) => this.#mark(each)) } : {}),
-        ...(read.length > 0 ? { read: read.map((each) => this.#mark(each)) } : {}),
+        ...(delivered.length > 0
+          ? { delivered: delivered.map((each) => this.#toReceipt(each)) }
+          : {}),
+        ...(read.length > 0 ? { read: read.map((each) => this.#toReceipt(each)) } : {}),
       },
     });
     // If there is no connection, discard the markers. They are recomputed on the next connection.
-    if (!isTold) return;
+    if (!isSent) return;
     const nowMs = this.#host.monotonicMs();
     this.#reportedAtMs = nowMs;
-    for (const each of [...delivered, ...read]) this.#told.set(`${each.kind} ${each.id}`, each);
+    for (const each of [...delivered, ...read]) this.#reported.set(`${each.kind} ${each.id}`, each);
     this.#recent = [...this.#recent, ...delivered, ...read]
       .filter((each) => nowMs - each.atMs <= REPEAT_MS)
       .slice(-RECENT_MAX);
@@ -123,8 +126,8 @@ export class Marks {
       this.#cancel = this.#host.after(REPORT_MS, () => this.#report());
   }
 
-  #take(kind: Sent['kind'], wanted: Map<ConversationId, Sequence>): Sent[] {
-    const taken: Sent[] = [];
+  #take(kind: SentMarker['kind'], wanted: Map<ConversationId, Sequence>): SentMarker[] {
+    const taken: SentMarker[] = [];
     const atMs = this.#host.monotonicMs();
     for (const [id, sequence] of wanted) {
       if (taken.length >= ITEMS_MAX) break;
@@ -134,8 +137,8 @@ export class Marks {
     return taken;
   }
 
-  #mark(sent: Sent): ReceiptMark {
-    const epoch = this.#hooks.log(sent.id)?.epoch ?? 0;
+  #toReceipt(sent: SentMarker): ReceiptMark {
+    const epoch = this.#hooks.getLog(sent.id)?.epoch ?? 0;
     const mark = { conversationId: sent.id, sequence: sent.sequence };
     return epoch === 0 ? mark : { ...mark, epoch };
   }

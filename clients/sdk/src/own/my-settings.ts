@@ -3,43 +3,43 @@
  * as soon as there is a connection. The last value wins, so changes do not queue up.
  */
 import type { ConversationId, ConversationResource } from '../protocol/contract.ts';
-import type { ViewContext, MyPatch } from '../views/view-context.ts';
-import { reasonOf } from '../protocol/errors.ts';
+import type { ViewContext, SettingsPatch } from '../views/view-context.ts';
+import { getReason } from '../protocol/errors.ts';
 import type { HostPort } from '../host.ts';
-import type { Hiding } from '../log/gone.ts';
-import type { OwnState } from './own-state.ts';
+import type { PendingHide } from '../log/gone.ts';
+import type { LocalState } from './own-state.ts';
 import { REASONS } from '../protocol/reasons.ts';
 
 const RETRY_MS = 5_000;
 /** The longest delay that is safe for a timer. Mutes that end later are rechecked after this delay. */
-const MUTED_LOOK_MS = 3_600_000;
+const MUTE_CHECK_MS = 3_600_000;
 
 export interface MySettingsHooks {
-  readonly client: Pick<ViewContext, 'log' | 'call' | 'isReady'>;
-  answered(resource: ConversationResource): void;
+  readonly client: Pick<ViewContext, 'getLog' | 'call' | 'isReady'>;
+  onResponse(resource: ConversationResource): void;
   /** Called when a conversation's mute period ends. */
-  unmuted(id: ConversationId): void;
+  onUnmuted(id: ConversationId): void;
   /** Hides messages locally right away. */
-  hidden(id: ConversationId, hiding: Hiding): void;
+  hidden(id: ConversationId, hiding: PendingHide): void;
 }
 
 export class MySettings {
   readonly #host: HostPort;
-  readonly #own: OwnState;
+  readonly #state: LocalState;
   readonly #hooks: MySettingsHooks;
   readonly #sending = new Set<ConversationId>();
   #cancel: (() => void) | undefined;
   readonly #mutedUntilMs = new Map<ConversationId, number>();
   #cancelMuted: (() => void) | undefined;
 
-  constructor(host: HostPort, own: OwnState, hooks: MySettingsHooks) {
+  constructor(host: HostPort, own: LocalState, hooks: MySettingsHooks) {
     this.#host = host;
-    this.#own = own;
+    this.#state = own;
     this.#hooks = hooks;
   }
 
-  set(id: ConversationId, patch: MyPatch): void {
-    this.#own.addPatch(id, patch);
+  set(id: ConversationId, patch: SettingsPatch): void {
+    this.#state.addPatch(id, patch);
     if (patch.hide !== undefined || patch.clearedThrough !== undefined)
       this.#hooks.hidden(id, patch);
     this.apply(id);
@@ -48,47 +48,47 @@ export class MySettings {
 
   /** Overlays the unconfirmed local settings on the server's settings. */
   apply(id: ConversationId): void {
-    const log = this.#hooks.client.log(id);
+    const log = this.#hooks.client.getLog(id);
     if (log === undefined) return;
-    const { hide: _hide, ...patch } = this.#own.patches.get(id) ?? {};
+    const { hide: _hide, ...patch } = this.#state.patches.get(id) ?? {};
     log.resource = { ...log.resource, me: { ...log.resource.me, ...patch } };
-    this.#noteMuted(id, log.resource.me?.muteUntilMs ?? 0);
+    this.#trackMute(id, log.resource.me?.muteUntilMs ?? 0);
   }
 
-  #noteMuted(id: ConversationId, untilMs: number): void {
+  #trackMute(id: ConversationId, untilMs: number): void {
     if ((this.#mutedUntilMs.get(id) ?? 0) === untilMs) return;
     if (untilMs > this.#host.nowMs()) this.#mutedUntilMs.set(id, untilMs);
     else this.#mutedUntilMs.delete(id);
-    this.#waitForMuted();
+    this.#scheduleUnmute();
   }
 
-  #waitForMuted(): void {
+  #scheduleUnmute(): void {
     this.#cancelMuted?.();
     this.#cancelMuted = undefined;
     if (this.#mutedUntilMs.size === 0) return;
     const leftMs = Math.min(...this.#mutedUntilMs.values()) - this.#host.nowMs();
-    const ms = Math.min(Math.max(0, leftMs), MUTED_LOOK_MS);
-    this.#cancelMuted = this.#host.after(ms, () => this.#endMuted());
+    const ms = Math.min(Math.max(0, leftMs), MUTE_CHECK_MS);
+    this.#cancelMuted = this.#host.after(ms, () => this.#expireMutes());
   }
 
-  #endMuted(): void {
+  #expireMutes(): void {
     const nowMs = this.#host.nowMs();
     for (const [id, untilMs] of this.#mutedUntilMs) {
       if (untilMs > nowMs) continue;
       this.#mutedUntilMs.delete(id);
-      this.#hooks.unmuted(id);
+      this.#hooks.onUnmuted(id);
     }
-    this.#waitForMuted();
+    this.#scheduleUnmute();
   }
 
-  online(): void {
-    for (const id of this.#own.patches.keys()) this.#send(id);
+  onOnline(): void {
+    for (const id of this.#state.patches.keys()) this.#send(id);
   }
 
   stop(): void {
     this.lost();
     this.#mutedUntilMs.clear();
-    this.#waitForMuted();
+    this.#scheduleUnmute();
   }
 
   /** Called when the connection closes. */
@@ -99,9 +99,9 @@ export class MySettings {
   }
 
   #send(id: ConversationId): void {
-    const patch = this.#own.patches.get(id);
+    const patch = this.#state.patches.get(id);
     if (patch === undefined || !this.#hooks.client.isReady() || this.#sending.has(id)) return;
-    if (this.#hooks.client.log(id)?.isOnServer !== true) return;
+    if (this.#hooks.client.getLog(id)?.isOnServer !== true) return;
     this.#sending.add(id);
     const { hide = [], ...me } = patch;
     const updateMask = Object.keys(me);
@@ -110,25 +110,25 @@ export class MySettings {
     this.#hooks.client
       .call<ConversationResource>('Conversations.SetMyState', request)
       .then((resource) => {
-        this.#own.confirmPatch(id, patch);
-        this.#hooks.answered(resource);
+        this.#state.confirmPatch(id, patch);
+        this.#hooks.onResponse(resource);
         this.#sending.delete(id);
         // The setting was changed again in the meantime.
         this.#send(id);
       })
       .catch((error: unknown) => {
         this.#sending.delete(id);
-        const retry = REASONS[reasonOf(error)].retry;
+        const retry = REASONS[getReason(error)].retry;
         // After a permanent rejection, the server's settings apply.
         if (retry === 'never' || retry === 'fix') {
-          this.#own.confirmPatch(id, patch);
+          this.#state.confirmPatch(id, patch);
           // Turn the hidden messages into gaps, so that they are fetched again with the next page.
           for (const sequence of hide)
-            this.#hooks.client.log(id)?.evict({ from: sequence, through: sequence });
+            this.#hooks.client.getLog(id)?.evict({ from: sequence, through: sequence });
         } else if (this.#hooks.client.isReady())
           this.#cancel ??= this.#host.after(RETRY_MS, () => {
             this.#cancel = undefined;
-            this.online();
+            this.onOnline();
           });
       });
   }

@@ -4,9 +4,9 @@
  */
 import type { Draft } from '../conversation-interface.ts';
 import type { ConversationId, DeviceId, Sequence, UserId } from '../protocol/contract.ts';
-import type { MyPatch } from '../views/view-context.ts';
+import type { SettingsPatch } from '../views/view-context.ts';
 import type { LocalGroup } from '../views/info.ts';
-import type { SavedStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/saved-store.ts';
 import { type OwnTable, type StorePut, under } from '../storage/store-port.ts';
 
 export interface Identity {
@@ -21,18 +21,18 @@ export interface LocalDirect {
   readonly openTimeMs: number;
 }
 
-export class OwnState {
+export class LocalState {
   identity: Identity | undefined;
   readonly drafts: Map<ConversationId, Draft> = new Map();
   readonly groups: Map<ConversationId, LocalGroup> = new Map();
   /** In the order in which they were opened. */
   readonly directs: Map<ConversationId, LocalDirect> = new Map();
   readonly reads: Map<ConversationId, Sequence> = new Map();
-  readonly patches: Map<ConversationId, MyPatch> = new Map();
-  readonly #store: SavedStore;
+  readonly patches: Map<ConversationId, SettingsPatch> = new Map();
+  readonly #store: ResilientStore;
   readonly #writes = new Set<Promise<void>>();
 
-  constructor(store: SavedStore) {
+  constructor(store: ResilientStore) {
     this.#store = store;
   }
 
@@ -54,7 +54,7 @@ export class OwnState {
     for (const { key, value } of drafts) this.drafts.set(id(key), value as Draft);
     for (const { key, value } of groups) this.groups.set(id(key), value as LocalGroup);
     for (const { key, value } of marks) this.reads.set(id(key), (value as { read: Sequence }).read);
-    for (const { key, value } of intents) this.patches.set(id(key), value as MyPatch);
+    for (const { key, value } of intents) this.patches.set(id(key), value as SettingsPatch);
   }
 
   /** Direct conversations that were opened while the tab was passive could not be saved. Keep them and save them now. */
@@ -69,7 +69,7 @@ export class OwnState {
   }
 
   /** Called when all data has been removed from this device. */
-  forget(): void {
+  clear(): void {
     this.identity = undefined;
     this.directs.clear();
   }
@@ -110,7 +110,7 @@ export class OwnState {
     this.write([{ table: 'marks', key: [id] }]);
   }
 
-  addPatch(id: ConversationId, patch: MyPatch): void {
+  addPatch(id: ConversationId, patch: SettingsPatch): void {
     const held = this.patches.get(id);
     const hide = [...new Set([...(held?.hide ?? []), ...(patch.hide ?? [])])];
     const whole = { ...held, ...patch, ...(hide.length === 0 ? {} : { hide }) };
@@ -118,14 +118,14 @@ export class OwnState {
     this.write([{ table: 'intents', key: [id], value: whole }]);
   }
 
-  confirmPatch(id: ConversationId, patch: MyPatch): void {
+  confirmPatch(id: ConversationId, patch: SettingsPatch): void {
     // If the setting was changed again in the meantime, the newer value is sent next.
     if (this.patches.get(id) !== patch) return;
     this.patches.delete(id);
     this.write([{ table: 'intents', key: [id] }]);
   }
 
-  noteDraft(id: ConversationId, draft: Draft): void {
+  setDraft(id: ConversationId, draft: Draft): void {
     if (draft.text === '' && draft.replyTo === undefined && draft.editOf === undefined)
       this.drafts.delete(id);
     else this.drafts.set(id, draft);
@@ -141,7 +141,7 @@ export class OwnState {
   }
 
   /** Resolves once all writes have either been persisted or failed. */
-  async settled(): Promise<void> {
+  async waitForWrites(): Promise<void> {
     await Promise.all(this.#writes);
   }
 }

@@ -17,7 +17,7 @@ describe('presence of watched users (R050)', () => {
     assert.deepEqual(told, [{ focus: { conversations: [], users: [ANA] } }]);
     const typing = { typing: { conversationId: 'cnv_1', userId: BO } };
     const users = [{ userId: ANA, status: 'busy' as const }, { userId: BO }];
-    assert.deepEqual(focus.heard([{ presence: { users } }, typing]), [typing]);
+    assert.deepEqual(focus.consumePresence([{ presence: { users } }, typing]), [typing]);
     assert.deepEqual([...store.get()], [[ANA, { status: 'busy' }]]);
     assert.equal(changes, 1);
     focus.stop();

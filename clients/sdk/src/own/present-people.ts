@@ -4,30 +4,30 @@ import type { PresenceUpdate, UserId } from '../protocol/contract.ts';
 import type { Presence } from './presence.ts';
 import { Cell } from '../store.ts';
 
-type Present = ReadonlyMap<UserId, Presence>;
+type PresenceMap = ReadonlyMap<UserId, Presence>;
 
-const NOBODY: Present = new Map();
+const NO_PRESENCE: PresenceMap = new Map();
 const USERS_MAX = 200;
 
-export class PresentPeople {
-  readonly #changed: () => void;
+export class PresenceTracker {
+  readonly #onChange: () => void;
   readonly #known = new Map<UserId, Presence>();
   /** The stores that have subscribers, and their users. */
-  readonly #watched = new Map<Cell<Present>, readonly UserId[]>();
+  readonly #watched = new Map<Cell<PresenceMap>, readonly UserId[]>();
 
   /** `changed` is called when the set of watched users changes. */
   constructor(changed: () => void) {
-    this.#changed = changed;
+    this.#onChange = changed;
   }
 
   /** The store is empty while it has no subscribers. */
-  store(users: readonly UserId[]): Store<Present> {
-    const cell: Cell<Present> = new Cell<Present>(NOBODY, Object.is, (by) => {
+  store(users: readonly UserId[]): Store<PresenceMap> {
+    const cell: Cell<PresenceMap> = new Cell<PresenceMap>(NO_PRESENCE, Object.is, (by) => {
       if (by === 1) {
         this.#watched.set(cell, users);
-        this.#show(cell, users);
+        this.#publish(cell, users);
       } else this.#watched.delete(cell);
-      this.#changed();
+      this.#onChange();
     });
     return cell;
   }
@@ -44,28 +44,28 @@ export class PresentPeople {
     for (const id of this.#known.keys()) if (!kept.has(id)) this.#known.delete(id);
   }
 
-  heard({ users = [] }: PresenceUpdate): void {
+  applyUpdate({ users = [] }: PresenceUpdate): void {
     const changed = new Set<UserId>();
     for (const { userId, status = 'offline', lastSeenTimeMs = 0 } of users) {
       this.#known.set(userId, { status, ...(lastSeenTimeMs > 0 && { lastSeenTimeMs }) });
       changed.add(userId);
     }
     for (const [cell, watched] of this.#watched)
-      if (watched.some((id) => changed.has(id))) this.#show(cell, watched);
+      if (watched.some((id) => changed.has(id))) this.#publish(cell, watched);
   }
 
   /** Clears all presence, which is unknown without a connection. */
   lost(): void {
     this.#known.clear();
-    for (const cell of this.#watched.keys()) cell.set(NOBODY);
+    for (const cell of this.#watched.keys()) cell.set(NO_PRESENCE);
   }
 
-  #show(cell: Cell<Present>, users: readonly UserId[]): void {
+  #publish(cell: Cell<PresenceMap>, users: readonly UserId[]): void {
     const present = new Map<UserId, Presence>();
     for (const id of users) {
       const known = this.#known.get(id);
       if (known !== undefined) present.set(id, known);
     }
-    cell.set(present.size === 0 ? NOBODY : present);
+    cell.set(present.size === 0 ? NO_PRESENCE : present);
   }
 }

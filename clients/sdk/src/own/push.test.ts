@@ -29,7 +29,7 @@ describe('push notifications for this device', () => {
         permission: 'granted',
         mustBeInstalled: false,
         requestPermission: async () => 'granted',
-        manager: async () => ({
+        getManager: async () => ({
           getSubscription: async () => (keys.length === 0 ? null : subscription),
           subscribe: async ({ applicationServerKey }) => {
             if (keys.some((key) => key !== applicationServerKey)) throw new TypeError('other key');

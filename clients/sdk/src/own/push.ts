@@ -4,7 +4,7 @@
  * can change these addresses.
  */
 import type { Push, PushState, PushTarget } from '../client-interface.ts';
-import { ClientError, featureDisabled } from '../protocol/errors.ts';
+import { ClientError, featureDisabledError } from '../protocol/errors.ts';
 import { Cell } from '../store.ts';
 
 /** The subset of the browser's push API that is used. */
@@ -15,7 +15,7 @@ export interface BrowserPush {
   readonly mustBeInstalled: boolean;
   requestPermission(): Promise<string>;
   /** Returns the push manager of the page's service worker, or undefined if there is none. */
-  manager(): Promise<SubscriptionManager | undefined>;
+  getManager(): Promise<SubscriptionManager | undefined>;
 }
 
 interface SubscriptionManager {
@@ -31,7 +31,7 @@ interface Subscription {
   unsubscribe(): Promise<boolean>;
 }
 
-interface DevicePushParts {
+interface DevicePushOptions {
   readonly url: string;
   /** Returns '' if the ID is not known yet. */
   readonly deviceId: () => string;
@@ -40,14 +40,14 @@ interface DevicePushParts {
 }
 
 export class DevicePush implements Push {
-  readonly #parts: DevicePushParts;
+  readonly #options: DevicePushOptions;
   readonly #browser: BrowserPush;
   readonly #state: Cell<PushState>;
 
-  constructor(parts: DevicePushParts) {
-    this.#parts = parts;
-    this.#browser = parts.browser ?? platformPush();
-    this.#state = new Cell(this.#now());
+  constructor(options: DevicePushOptions) {
+    this.#options = options;
+    this.#browser = options.browser ?? createBrowserPush();
+    this.#state = new Cell(this.#computeState());
   }
 
   get(): PushState {
@@ -61,10 +61,11 @@ export class DevicePush implements Push {
   async enable(): Promise<void> {
     const browser = this.#browser;
     if (browser.permission === 'default') await browser.requestPermission();
-    this.#state.set(this.#now());
-    const manager = await browser.manager();
-    if (browser.permission !== 'granted' || manager === undefined) throw featureDisabled('push');
-    const applicationServerKey = await this.#serverKey();
+    this.#state.set(this.#computeState());
+    const manager = await browser.getManager();
+    if (browser.permission !== 'granted' || manager === undefined)
+      throw featureDisabledError('push');
+    const applicationServerKey = await this.#fetchServerKey();
     const subscription = await manager
       .subscribe({ userVisibleOnly: true, applicationServerKey })
       // The existing subscription was created with another server's key.
@@ -82,30 +83,30 @@ export class DevicePush implements Push {
   }
 
   async disable(): Promise<void> {
-    const subscription = await (await this.#browser.manager())?.getSubscription();
+    const subscription = await (await this.#browser.getManager())?.getSubscription();
     await subscription?.unsubscribe();
-    this.#state.set(this.#now());
+    this.#state.set(this.#computeState());
     await this.registerDevice(undefined);
   }
 
   async registerDevice(target: PushTarget | undefined): Promise<void> {
-    const deviceId = this.#parts.deviceId();
+    const deviceId = this.#options.deviceId();
     if (deviceId === '') throw new ClientError('BACKEND_UNAVAILABLE', 'start the client first');
     const device = target === undefined ? {} : { push: target };
-    await this.#parts.ask('Devices.Update', { deviceId, device, updateMask: ['push'] });
+    await this.#options.ask('Devices.Update', { deviceId, device, updateMask: ['push'] });
   }
 
-  #now(): PushState {
+  #computeState(): PushState {
     const { permission, mustBeInstalled } = this.#browser;
     if (mustBeInstalled) return 'install-first';
     if (permission === undefined) return 'unsupported';
     return permission === 'denied' ? 'denied' : 'ask';
   }
 
-  async #serverKey(): Promise<string> {
-    const answer = await fetch(`${this.#parts.url.replace(/\/$/, '')}/v1/meta`);
+  async #fetchServerKey(): Promise<string> {
+    const answer = await fetch(`${this.#options.url.replace(/\/$/, '')}/v1/meta`);
     const { push } = (await answer.json()) as { readonly push?: { readonly webPushKey?: string } };
-    if (push?.webPushKey === undefined) throw featureDisabled('push');
+    if (push?.webPushKey === undefined) throw featureDisabledError('push');
     return push.webPushKey;
   }
 }
@@ -124,7 +125,7 @@ interface Platform {
   };
 }
 
-function platformPush(): BrowserPush {
+function createBrowserPush(): BrowserPush {
   const platform = globalThis as unknown as Platform;
   const { navigator } = platform;
   return {
@@ -133,6 +134,6 @@ function platformPush(): BrowserPush {
     },
     mustBeInstalled: platform.PushManager === undefined && navigator?.standalone === false,
     requestPermission: async () => (await platform.Notification?.requestPermission()) ?? 'denied',
-    manager: async () => (await navigator?.serviceWorker?.getRegistration())?.pushManager,
+    getManager: async () => (await navigator?.serviceWorker?.getRegistration())?.pushManager,
   };
 }

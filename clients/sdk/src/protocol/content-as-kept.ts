@@ -3,16 +3,17 @@
  * This happens before the message is stored locally, so that the displayed text matches what is sent.
  */
 import type { Content } from '../message-interface.ts';
-import { movedWithLineFeeds, withLineFeeds } from './texts.ts';
+import { remapRanges, normalizeLineEnds } from './texts.ts';
 
-export function contentAsKept(content: Content): Content {
+export function normalizeContent(content: Content): Content {
   const { text, fallback } = content;
   const body = text?.body ?? '';
-  const keptBody = withLineFeeds(body);
-  const kept = fallback === undefined ? content : { ...content, fallback: withLineFeeds(fallback) };
+  const keptBody = normalizeLineEnds(body);
+  const kept =
+    fallback === undefined ? content : { ...content, fallback: normalizeLineEnds(fallback) };
   if (text === undefined || keptBody === body) return kept;
   // A field whose value is 0 may be omitted.
   const entities = text.entities?.map((each) => ({ offset: 0, length: 0, ...each }));
-  const moved = entities === undefined ? {} : { entities: movedWithLineFeeds(body, entities) };
+  const moved = entities === undefined ? {} : { entities: remapRanges(body, entities) };
   return { ...kept, text: { ...text, body: keptBody, ...moved } };
 }

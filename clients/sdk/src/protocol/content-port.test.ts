@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { ANA, BO, messages, say, texts, World } from '../../test/world.ts';
+import { ANA, BO, messages, textContent, getTexts, ClientFixture } from '../../test/world.ts';
 import type { MemberList } from '../conversation-interface.ts';
 import { Engine } from '../engine.ts';
 import { Cell } from '../store.ts';
-import type { SealedConversations } from '../sealed/sealed-interface.ts';
+import type { EncryptedConversations } from '../sealed/sealed-interface.ts';
 import { ClientError } from './errors.ts';
 import type { Body } from './contract.ts';
 
 /** Fake encryption that takes longest for the first message. */
-class SlowSeal implements SealedConversations {
+class SlowSeal implements EncryptedConversations {
   readonly inUse = new Cell(false);
   readonly seen: string[] = [];
   readonly #waiting: (() => void)[] = [];
@@ -24,9 +24,9 @@ class SlowSeal implements SealedConversations {
   }
 
   start(): void {}
-  online(): void {}
+  onOnline(): void {}
   open(): undefined {}
-  answer(): undefined {}
+  intercept(): undefined {}
   info(): undefined {}
   prepareSearch(): void {}
   async isEncrypted(): Promise<boolean> {
@@ -54,14 +54,14 @@ class SlowSeal implements SealedConversations {
 
 describe('content encrypted before it leaves the device', () => {
   it('is sent in order however long encryption takes, is resent unchanged, and is shown as written', async () => {
-    const world = new World();
-    const ana = world.phone(ANA);
+    const fixture = new ClientFixture();
+    const ana = fixture.createDevice(ANA);
     const port = new SlowSeal();
     const credential = async (): Promise<{ token: string; userId: string }> => ({
       token: `token ${ANA}`,
       userId: ANA,
     });
-    const transports = [world.server.transport(ANA, 'dev_sealed')];
+    const transports = [fixture.server.createTransport(ANA, 'dev_sealed')];
     const e2ee = {
       connect: () => {
         throw new Error('the port connects by itself');
@@ -70,29 +70,29 @@ describe('content encrypted before it leaves the device', () => {
     };
     const url = 'http://fake';
     const engine = new Engine({ url, credential, transports, host: ana.host, e2ee });
-    world.server.direct(ANA, BO).encryption = 'mls';
+    fixture.server.direct(ANA, BO).encryption = 'mls';
     await engine.start();
-    await world.advance(500);
+    await fixture.advance(500);
     const talk = engine.direct(BO);
     const timeline = talk.timeline();
-    const refs = ['one', 'two', 'to nobody', 'three'].map((text) => talk.send(say(text)));
+    const refs = ['one', 'two', 'to nobody', 'three'].map((text) => talk.send(textContent(text)));
     const refused = refs[2]?.accepted.catch((error: ClientError) => error.reason);
-    await world.advance(100);
-    assert.equal(world.server.direct(ANA, BO).rows.length, 0);
+    await fixture.advance(100);
+    assert.equal(fixture.server.direct(ANA, BO).rows.length, 0);
     let lost = 1;
-    world.server.onRequest = (frame) =>
+    fixture.server.onRequest = (frame) =>
       frame.send !== undefined && lost-- > 0
         ? { error: { reason: 'OVERLOADED', retryAfterMs: 100 } }
         : undefined;
     port.finish();
-    await world.advance(3_000);
+    await fixture.advance(3_000);
     port.finish();
-    await world.advance(3_000);
-    const sent = world.server.direct(ANA, BO).rows.map(({ body }) => body?.sealed?.scheme);
+    await fixture.advance(3_000);
+    const sent = fixture.server.direct(ANA, BO).rows.map(({ body }) => body?.sealed?.scheme);
     assert.deepEqual(sent, ['eno', 'owt', 'eerht']);
     assert.deepEqual(port.seen, ['one', 'two', 'to nobody', 'three']);
     assert.equal(await refused, 'ENCRYPTION_MISMATCH');
-    assert.deepEqual(texts(timeline), ['one', 'two', 'three', 'to nobody']);
+    assert.deepEqual(getTexts(timeline), ['one', 'two', 'three', 'to nobody']);
     assert.equal(messages(timeline)[0]?.state?.get().is, 'SENT');
     const [row] = engine.list({ filter: 'all' }).get().rows;
     assert.equal(row?.last?.text, 'to nobody');

@@ -1,6 +1,6 @@
 /**
  * All user content leaves this device through this interface: messages, edits, reactions and all other sends.
- * End-to-end encryption only has to replace `inClear`. The outbox stores both the plaintext, which is shown in rows,
+ * End-to-end encryption only has to replace `createPlaintextPort`. The outbox stores both the plaintext, which is shown in rows,
  * quotes and previews, and the ciphertext, which is resent unchanged until the server accepts it.
  */
 import type { Key } from '../message-interface.ts';
@@ -8,7 +8,7 @@ import type { Body, ConversationId } from './contract.ts';
 import { ClientError } from './errors.ts';
 import type { Reason } from './reasons.ts';
 
-export interface Sealing {
+export interface EncryptOptions {
   /** The message's client-assigned ID, which is visible to other users. */
   readonly key: Key;
   /** The reason why the server rejected the previous ciphertext, if the keys changed in the meantime. */
@@ -20,9 +20,9 @@ export interface ContentPort {
    * Returns the body to send in place of `body`. This may be slow, and later sends wait for it. If it rejects with a
    * ClientError, the send fails with that reason.
    */
-  seal(conversationId: ConversationId, body: Body, sealing: Sealing): Body | Promise<Body>;
+  seal(conversationId: ConversationId, body: Body, sealing: EncryptOptions): Body | Promise<Body>;
   /** Whether the rejected ciphertext is stale because the keys have changed. If so, the content is encrypted again. */
-  isVoid?(key: Key, reason: Reason): boolean;
+  isStale?(key: Key, reason: Reason): boolean;
   /** Whether files marked `plain` must be encrypted anyway. Called right before their upload. */
   mustEncryptFiles?(conversationId: ConversationId): Promise<boolean>;
 }
@@ -31,9 +31,9 @@ export interface ContentPort {
 const REVEALING = /^(Bots\.(Press|Run)|Messages\.Search)$/;
 
 /** For clients without end-to-end encryption. The server would reject plaintext too, but only after reading it. */
-export function inClear(
+export function createPlaintextPort(
   isEncrypted: (id: ConversationId) => boolean,
-): ContentPort & { answer<T>(method: string, request: unknown): Promise<T> | undefined } {
+): ContentPort & { intercept<T>(method: string, request: unknown): Promise<T> | undefined } {
   const reject = (): Promise<never> =>
     Promise.reject(
       new ClientError('ENCRYPTION_MISMATCH', 'this conversation is encrypted: use the e2ee option'),
@@ -41,7 +41,7 @@ export function inClear(
   return {
     seal: (id, body) => (isEncrypted(id) && body.delete === undefined ? reject() : body),
     mustEncryptFiles: async (id) => isEncrypted(id),
-    answer: (method, request) => {
+    intercept: (method, request) => {
       const { conversationId = '', conversation: change } = request as {
         readonly conversationId?: ConversationId;
         readonly conversation?: Body['update'];

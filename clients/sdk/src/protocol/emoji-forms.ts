@@ -17,7 +17,7 @@ export function canonicalEmoji(emoji: string): string {
  * them, so a form that is already on the message takes precedence over the canonical form. The user's own reaction is
  * checked first.
  */
-export function reactionForm(
+export function chooseReactionForm(
   emoji: string,
   existing: readonly { readonly emoji: string; readonly me?: boolean }[],
 ): string {

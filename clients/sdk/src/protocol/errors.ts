@@ -45,23 +45,23 @@ const FINAL: ReadonlySet<Reason> = new Set<Reason>([
 ]);
 
 /** Whether a request that was rejected for this reason may still succeed unchanged. */
-export function mayStillSucceed(reason: Reason): boolean {
+export function canStillSucceed(reason: Reason): boolean {
   return REASONS[reason].retry !== 'fix' && !FINAL.has(reason);
 }
 
 /** Whether the request should be retried automatically, after a delay or with the next credential. */
-export function isForLater(reason: Reason): boolean {
+export function shouldRetryLater(reason: Reason): boolean {
   const { retry } = REASONS[reason];
   return retry === 'wait' || retry === 'backoff' || retry === 'sign_in';
 }
 
 /** Maps a reason that this version does not know to INVARIANT, which is retried later. */
-export function knownReason(reason: string | undefined): Reason {
+export function toKnownReason(reason: string | undefined): Reason {
   return reason !== undefined && Object.hasOwn(REASONS, reason) ? (reason as Reason) : 'INVARIANT';
 }
 
-export function errorOf(wire: WireError): ClientError {
-  return new ClientError(knownReason(wire.reason), wire.message ?? wire.reason ?? '', wire);
+export function toClientError(wire: WireError): ClientError {
+  return new ClientError(toKnownReason(wire.reason), wire.message ?? wire.reason ?? '', wire);
 }
 
 /** Asserts an invariant. A violation is a bug in this code, never a network or server failure. */
@@ -69,21 +69,21 @@ export function invariant(condition: boolean, name: string): asserts condition {
   if (!condition) throw new ClientError('INVARIANT', `broken invariant: ${name}`);
 }
 
-export function featureDisabled(what: string): ClientError {
+export function featureDisabledError(what: string): ClientError {
   return new ClientError('FEATURE_DISABLED', `${what} is not supported in this version`);
 }
 
 /** Whether retrying the same request is pointless. */
-export function isRefusedForGood(error: unknown): boolean {
-  const { retry } = REASONS[reasonOf(error)];
+export function isPermanentError(error: unknown): boolean {
+  const { retry } = REASONS[getReason(error)];
   return retry === 'never' || retry === 'fix';
 }
 
-export function reasonOf(error: unknown): Reason {
+export function getReason(error: unknown): Reason {
   return error instanceof ClientError ? error.reason : 'INVARIANT';
 }
 
 /** Returns the retry delay that the server requested, or 0 if it did not specify one. */
-export function retryAfterMsOf(error: unknown): number {
+export function getRetryAfterMs(error: unknown): number {
   return error instanceof ClientError ? error.retryAfterMs : 0;
 }

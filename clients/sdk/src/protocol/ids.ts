@@ -55,15 +55,15 @@ export function isId(prefix: string, text: string): boolean {
 export function directConversationId(a: UserId, b: UserId): ConversationId {
   // IDs have the same sort order as text and as bytes.
   const [low, high] = a <= b ? [a, b] : [b, a];
-  return derived('parley.direct.v1\0', rawUser(low), rawUser(high));
+  return deriveId('parley.direct.v1\0', decodeUserId(low), decodeUserId(high));
 }
 
 export function groupConversationId(creator: UserId, requestId: string): ConversationId {
-  return derived('parley.group.v1\0', rawUser(creator), uuidBytes(requestId));
+  return deriveId('parley.group.v1\0', decodeUserId(creator), parseUuid(requestId));
 }
 
 /** Returns a message's global ID, built from its time, its sequence and the end of its conversation ID. */
-export function messageIdOf(
+export function buildMessageId(
   conversationId: ConversationId,
   { timeMs, sequence }: { readonly timeMs: number; readonly sequence: number },
 ): string {
@@ -83,18 +83,18 @@ export function messageIdOf(
   return encodeId('msg', raw);
 }
 
-function uuidBytes(text: string): Uint8Array {
+function parseUuid(text: string): Uint8Array {
   const bytes = text.replaceAll('-', '').match(/../g) ?? [];
   return Uint8Array.from(bytes, (hex) => Number.parseInt(hex, 16));
 }
 
-function rawUser(id: UserId): Uint8Array {
+function decodeUserId(id: UserId): Uint8Array {
   const raw = decodeId('usr', id);
   if (raw === undefined) throw new ClientError('BAD_ID', 'not a user id');
   return raw;
 }
 
-function derived(prefix: string, a: Uint8Array, b: Uint8Array): ConversationId {
+function deriveId(prefix: string, a: Uint8Array, b: Uint8Array): ConversationId {
   const label = new TextEncoder().encode(prefix);
   const input = new Uint8Array(label.length + 2 * ID_BYTES);
   input.set(label, 0);

@@ -1,4 +1,4 @@
 /** Extracts the code from an invitation link. A bare code is returned as is. */
-export function inviteCodeOf(invitation: string): string {
+export function parseInviteCode(invitation: string): string {
   return /\/join\/([^/?#]+)/.exec(invitation)?.[1] ?? invitation.trim();
 }

@@ -3,11 +3,11 @@
  * Normalizes message text for search. The index, the gateway and the SDK's search of encrypted conversations share
  * these rules, so that they agree on what a word is. Queries are parsed and matched in message-query.ts.
  */
-import { folded } from './search-words.ts';
-import { graphemeStart } from './texts.ts';
+import { foldText } from './search-words.ts';
+import { findGraphemeStart } from './texts.ts';
 
 /** The searchable fields of a message. */
-export interface Searched {
+export interface SearchableMessage {
   readonly senderUserId: string;
   readonly content?:
     | {
@@ -28,8 +28,8 @@ export interface Searched {
 }
 
 /** A `file` message has attachments. A `link` message has a URL in its text or in a link entity. */
-export const SEARCHED_KINDS = ['file', 'link'] as const;
-export type SearchedKind = (typeof SEARCHED_KINDS)[number];
+export const SEARCH_KINDS = ['file', 'link'] as const;
+export type SearchKind = (typeof SEARCH_KINDS)[number];
 
 /** A range of a text, in UTF-16 units. */
 export interface Place {
@@ -85,8 +85,8 @@ const CLUSTER = /[\u1100-\u11ff]+|\S[\p{M}ﾞﾟ]+|[^\0-\x7f]/gu;
 /** A hyphen between digits is significant: `3-1` does not match `31`. */
 const JOINING = /[-'](?:(?<=[\p{L}\p{M}].)(?=[\p{L}\p{N}])|(?<=\p{N}.)(?=\p{L}))/gu;
 /** Letters that users type as two letters when they are not available on the keyboard. */
-const AS_TWO: Readonly<Record<string, string>> = { ä: 'ae', ö: 'oe', ü: 'ue', ø: 'oe', å: 'aa' };
-const HAS_AS_TWO = /[äöüøå]/g;
+const DIGRAPHS: Readonly<Record<string, string>> = { ä: 'ae', ö: 'oe', ü: 'ue', ø: 'oe', å: 'aa' };
+const DIGRAPH_LETTERS = /[äöüøå]/g;
 const LINK = /https?:\/\/|\bwww\./i;
 const SNIPPET_UNITS = 160;
 /** The context that a snippet shows before the first match. */
@@ -100,25 +100,25 @@ const unitKinds = new Uint8Array(0x10000);
 const [UNCHANGED, FOLDED, COMBINING] = [1, 2, 3];
 
 /** Returns the message's text and file names, or its fallback text if it has neither. */
-export function searchedText({ content }: Searched): string {
+export function getSearchText({ content }: SearchableMessage): string {
   const { text, attachments = [], fallback = '' } = content?.message ?? {};
   const names = attachments.map(({ name }) => name).filter(Boolean);
   return [text?.body ?? '', ...names].filter(Boolean).join('\n') || fallback;
 }
 
 /** The URLs of the message's link entities. */
-export function linkTargets({ content }: Searched): readonly string[] {
+export function getLinkTargets({ content }: SearchableMessage): readonly string[] {
   return content?.message?.text?.entities?.flatMap(({ url }) => url || []) ?? [];
 }
 
-export function isOfKind(message: Searched, kind: SearchedKind): boolean {
+export function isOfKind(message: SearchableMessage, kind: SearchKind): boolean {
   return kind === 'file'
     ? (message.content?.message?.attachments ?? []).length > 0
-    : linkTargets(message).length > 0 || LINK.test(searchedText(message));
+    : getLinkTargets(message).length > 0 || LINK.test(getSearchText(message));
 }
 
 /** The index stores a message's kinds and sender as labels. Labels start with a space, which text tokens never do. */
-export function kindLabel(kind: SearchedKind): string {
+export function kindLabel(kind: SearchKind): string {
   return ` ${kind}`;
 }
 
@@ -126,17 +126,17 @@ export function senderLabel(userId: string): string {
   return ` ${userId}`;
 }
 
-export function withTwo(written: string): string {
-  return written.replace(HAS_AS_TWO, (letter) => AS_TWO[letter] ?? letter);
+export function expandDigraphs(written: string): string {
+  return written.replace(DIGRAPH_LETTERS, (letter) => DIGRAPHS[letter] ?? letter);
 }
 
 /**
  * Returns the text with case, accents, width and digit script normalized. If the text contains letters such as `ü`,
  * also returns a second spelling in which each is written as two letters.
  */
-export function spellingsOf(text: string): readonly string[] {
+export function getSpellings(text: string): readonly string[] {
   if (!NOT_ASCII.test(text)) return [text.toLowerCase().replace(JOINING, JOINER)];
-  const clusters = clustersOf(text);
+  const clusters = findClusters(text);
   const spell = (spelling: 0 | 1): string => {
     let result = '';
     let copied = 0;
@@ -150,10 +150,10 @@ export function spellingsOf(text: string): readonly string[] {
 }
 
 /** Maps each UTF-16 offset in a spelling, including the end offset, to the corresponding offset in the original text. */
-export function originalOffsets(text: string, spelling: number): readonly number[] {
+export function mapOriginalOffsets(text: string, spelling: number): readonly number[] {
   const offsets: number[] = [];
   let next = 0;
-  for (const { start, end, folds } of clustersOf(text)) {
+  for (const { start, end, folds } of findClusters(text)) {
     while (next < start) offsets.push(next++);
     for (let n = folds[spelling]?.length ?? 0; n > 0; n--) offsets.push(start);
     next = end;
@@ -163,20 +163,20 @@ export function originalOffsets(text: string, spelling: number): readonly number
 }
 
 /** Returns the clusters that folding may change. This is the hot path in search, so the regex is used only as a fallback. */
-function clustersOf(text: string): readonly Cluster[] {
+function findClusters(text: string): readonly Cluster[] {
   const clusters: Cluster[] = [];
   for (let at = 0; at < text.length; at++) {
     const unit = text.charCodeAt(at);
     if (unit < 0x80) continue;
     const kind = (unitKinds[unit] ||= classifyUnit(text.charAt(at)));
     if (kind === COMBINING)
-      return Array.from(text.matchAll(CLUSTER), (match) => clusterAt(match.index, match[0]));
-    if (kind === FOLDED) clusters.push(clusterAt(at, text.charAt(at)));
+      return Array.from(text.matchAll(CLUSTER), (match) => createCluster(match.index, match[0]));
+    if (kind === FOLDED) clusters.push(createCluster(at, text.charAt(at)));
   }
   return clusters;
 }
 
-function clusterAt(start: number, written: string): Cluster {
+function createCluster(start: number, written: string): Cluster {
   return { start, end: start + written.length, folds: foldCluster(written) };
 }
 
@@ -189,7 +189,7 @@ function foldCluster(cluster: string): Folds {
   let both = foldedClusters.get(cluster);
   if (both === undefined) {
     const written = cluster.normalize('NFC').toLowerCase();
-    const [plain, other] = [fold(cluster), withTwo(written)];
+    const [plain, other] = [fold(cluster), expandDigraphs(written)];
     both = [plain, other === written ? plain : fold(other)];
     if (foldedClusters.size >= CLUSTERS_CACHED_MAX) foldedClusters.clear();
     if (cluster.length <= 4) foldedClusters.set(cluster, both);
@@ -199,7 +199,7 @@ function foldCluster(cluster: string): Folds {
 
 function fold(cluster: string): string {
   if (cluster === '\u200b' || cluster === '\u200c') return JOINER;
-  return folded(cluster)
+  return foldText(cluster)
     .replace(/\p{Emoji_Modifier}/gu, '')
     .replace(/[\p{Pd}−]/gu, '-')
     .replace(/[、。]/g, ' ')
@@ -217,7 +217,7 @@ function digitValue(digit: string): string {
 }
 
 /** Splits a spelling at spaces, at emoji and at transitions to or from an unspaced script, and strips surrounding punctuation. */
-export function piecesOf(spelling: string): string[] {
+export function splitPieces(spelling: string): string[] {
   return (spelling.match(PIECE) ?? []).flatMap((piece) => {
     if (ONLY_GAP.test(piece)) return [];
     let [start, end] = [0, piece.length];
@@ -234,7 +234,7 @@ export function isUnspaced(piece: string): boolean {
 export function isLetterAt(spelling: string, at: number): boolean {
   const unit = spelling.charCodeAt(at);
   if (!(unit >= 0x80)) return (unit >= 97 && unit <= 122) || isDigitAt(spelling, at);
-  LETTER_AT.lastIndex = isInsidePair(spelling, at) ? at - 1 : at;
+  LETTER_AT.lastIndex = isLowSurrogateAt(spelling, at) ? at - 1 : at;
   return LETTER_AT.test(spelling);
 }
 
@@ -244,7 +244,7 @@ export function isDigitAt(spelling: string, at: number): boolean {
 }
 
 /** Returns the last few letters that precede this offset within the same word. */
-export function leadOf(spelling: string, at: number): string {
+export function getLead(spelling: string, at: number): string {
   let start = at;
   while (at - start < LEAD_UNITS_MAX && isLetterAt(spelling, start - 1)) start--;
   return spelling.slice(start, at);
@@ -254,25 +254,25 @@ export function leadOf(spelling: string, at: number): string {
 export function isWordStart(spelling: string, at: number): boolean {
   if (!isLetterAt(spelling, at) || !isLetterAt(spelling, at - 1)) return true;
   if (isDigitAt(spelling, at)) return !isDigitAt(spelling, at - 1);
-  return spelling.charCodeAt(at) >= 0x5d0 && PROCLITICS.test(leadOf(spelling, at));
+  return spelling.charCodeAt(at) >= 0x5d0 && PROCLITICS.test(getLead(spelling, at));
 }
 
 /** Returns the text around the first match, cut between letters and, if possible, at a nearby word boundary. */
-export function snippetOf(text: string, places: readonly Place[]): Snippet {
+export function buildSnippet(text: string, places: readonly Place[]): Snippet {
   const found = places[0]?.offset ?? 0;
   let start = 0;
   if (text.length > SNIPPET_UNITS && found > LEAD_UNITS) {
     const near = text.indexOf(' ', found - LEAD_UNITS);
-    start = graphemeStart(text, near < 0 || near >= found ? found : near + 1);
+    start = findGraphemeStart(text, near < 0 || near >= found ? found : near + 1);
   }
-  const end = start + graphemeStart(text.slice(start), SNIPPET_UNITS);
+  const end = start + findGraphemeStart(text.slice(start), SNIPPET_UNITS);
   const highlights = places
     .filter(({ offset, length }) => offset >= start && offset + length <= end)
     .map(({ offset, length }) => ({ offset: offset - start, length }));
   return { snippet: text.slice(start, end), highlights };
 }
 
-function isInsidePair(text: string, at: number): boolean {
+function isLowSurrogateAt(text: string, at: number): boolean {
   const unit = text.charCodeAt(at);
   return unit >= 0xdc00 && unit <= 0xdfff;
 }

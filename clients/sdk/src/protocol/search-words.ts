@@ -13,7 +13,7 @@ const APOSTROPHES =
 /** Accents and vowel points are dropped. The vowel signs of Indic scripts and Japanese voicing marks count as letters. */
 const ACCENTS =
   /(?![\u3099\u309a])(?=[\p{Script=Inherited}\p{Script=Cyrillic}\p{Script=Hebrew}\p{Script=Arabic}\p{Script=Syriac}\u093c])\p{M}/gu;
-const UNSEEN = /[\p{Default_Ignorable_Code_Point}\u0640]/gu;
+const INVISIBLE = /[\p{Default_Ignorable_Code_Point}\u0640]/gu;
 /**
  * Maps letters that have no decomposition to their unaccented spelling, and unifies letters that different keyboards
  * encode differently.
@@ -24,28 +24,28 @@ const LETTERS: Readonly<Record<string, string>> = {
   ...{ ٱ: 'ا', ى: 'ي', ی: 'ي', ک: 'ك', ة: 'ه' },
 };
 /** Letters that users also type as two letters when they are not available on the keyboard. */
-const AS_TWO: Readonly<Record<string, string>> = { ä: 'ae', ö: 'oe', ü: 'ue', ø: 'oe', å: 'aa' };
-const HAS_AS_TWO = /[äöüøå]/g;
+const DIGRAPHS: Readonly<Record<string, string>> = { ä: 'ae', ö: 'oe', ü: 'ue', ø: 'oe', å: 'aa' };
+const DIGRAPH_LETTERS = /[äöüøå]/g;
 const LETTER = new RegExp(`[${Object.keys(LETTERS).join('')}]`, 'gu');
 /** Scripts at or above this code point do not use spaces between words, so a part may start at any character. */
 const FIRST_UNSPACED = '\u2e80';
 
 /** Normalizes text so that different ways of typing it compare equal. Word boundaries are preserved. */
-export function folded(text: string): string {
+export function foldText(text: string): string {
   return text
     .replace(APOSTROPHES, "'")
     .normalize('NFKC')
     .toLowerCase()
     .normalize('NFD')
     .replace(ACCENTS, '')
-    .replace(UNSEEN, '')
+    .replace(INVISIBLE, '')
     .normalize('NFC')
     .replace(LETTER, (letter) => LETTERS[letter] ?? letter);
 }
 
 /** Returns the words of a query, each of which must be a prefix of one of the name's parts. Returns an empty list for an empty query. */
-export function queryWords(query: string): readonly string[] {
-  return [...new Set(folded(query).replaceAll("'", '').match(PARTS) ?? [])];
+export function splitQuery(query: string): readonly string[] {
+  return [...new Set(foldText(query).replaceAll("'", '').match(PARTS) ?? [])];
 }
 
 /**
@@ -53,16 +53,16 @@ export function queryWords(query: string): readonly string[] {
  * after it. `O’Malley` yields `omalley` and `malley`, `Jean-Luc` yields `jeanluc` and `luc`, and `Müller` yields
  * `muller` and `mueller`.
  */
-export function nameParts(name: string): readonly string[] {
+export function splitName(name: string): readonly string[] {
   const found = new Set<string>();
   const written = name.toLowerCase().normalize('NFC');
-  const other = written.replace(HAS_AS_TWO, (letter) => AS_TWO[letter] ?? letter);
-  partsOf(folded(name), found);
-  if (other !== written) partsOf(folded(other), found);
+  const other = written.replace(DIGRAPH_LETTERS, (letter) => DIGRAPHS[letter] ?? letter);
+  collectParts(foldText(name), found);
+  if (other !== written) collectParts(foldText(other), found);
   return [...found];
 }
 
-function partsOf(name: string, found: Set<string>): void {
+function collectParts(name: string, found: Set<string>): void {
   for (const written of name.split(/\s+/u)) {
     let rest = '';
     for (const part of (written.match(PARTS) ?? []).toReversed()) {
@@ -77,7 +77,7 @@ function partsOf(name: string, found: Set<string>): void {
 }
 
 /** Whether the query matches a user or conversation with these names. An empty query matches everything. */
-export function isFound(query: string, ...names: readonly string[]): boolean {
-  const parts = names.flatMap(nameParts);
-  return queryWords(query).every((word) => parts.some((part) => part.startsWith(word)));
+export function matchesName(query: string, ...names: readonly string[]): boolean {
+  const parts = names.flatMap(splitName);
+  return splitQuery(query).every((word) => parts.some((part) => part.startsWith(word)));
 }

@@ -4,9 +4,9 @@
  * restart.
  */
 import type { ConversationLog } from '../log/conversation-log.ts';
-import { addSpan, holesIn, type Ranges, type Span } from '../log/ranges.ts';
+import { addSpan, findHoles, type Ranges, type Span } from '../log/ranges.ts';
 import type { ConversationId } from '../protocol/contract.ts';
-import type { SealedContext } from './sealed-interface.ts';
+import type { EncryptionContext } from './sealed-interface.ts';
 import type { SealedRecords } from './sealed-records.ts';
 
 const PAGE_ROWS = 100;
@@ -14,13 +14,13 @@ const PAUSE_MS = 200;
 /** A conversation that is still catching up does not need a second reader. */
 const FIRST_PAUSE_MS = 2_000;
 
-interface Unseen {
+interface UnscannedRange {
   readonly id: ConversationId;
   readonly hole: Span;
 }
 
 export class BackgroundReader {
-  readonly #context: SealedContext;
+  readonly #context: EncryptionContext;
   readonly #records: SealedRecords;
   /** Conversations whose older rows cannot be read right now. */
   readonly #stuck = new Set<ConversationId>();
@@ -28,13 +28,13 @@ export class BackgroundReader {
   #isReading = false;
   #isStopped = true;
 
-  constructor(context: SealedContext, records: SealedRecords) {
+  constructor(context: EncryptionContext, records: SealedRecords) {
     this.#context = context;
     this.#records = records;
   }
 
   /** Called on connect. Retries all conversations. */
-  online(): void {
+  onOnline(): void {
     this.#isStopped = false;
     this.#stuck.clear();
     this.wake(FIRST_PAUSE_MS);
@@ -46,7 +46,7 @@ export class BackgroundReader {
     this.#cancel = undefined;
   }
 
-  keysCame(id: ConversationId): void {
+  onKeys(id: ConversationId): void {
     this.#stuck.delete(id);
     this.wake();
   }
@@ -70,7 +70,7 @@ export class BackgroundReader {
   async #read(): Promise<boolean> {
     const { client } = this.#context;
     await this.#records.load();
-    const next = this.#next();
+    const next = this.#findNext();
     if (next === undefined || !client.isReady()) return false;
     const { id, hole } = next;
     const limit = Math.min(PAGE_ROWS, hole.through - hole.from + 1);
@@ -89,15 +89,15 @@ export class BackgroundReader {
     } catch {
       this.#stuck.add(id);
     }
-    const after = this.#holeIn(client.log(id));
+    const after = this.#findHole(client.getLog(id));
     if (after?.through === hole.through && after.from === hole.from) this.#stuck.add(id);
     return true;
   }
 
   /** Returns the newest unscanned rows of the most recently active conversation. */
-  #next(): Unseen | undefined {
-    let next: (Unseen & { readonly timeMs: number }) | undefined;
-    for (const log of this.#context.sync().machine.logs.values()) {
+  #findNext(): UnscannedRange | undefined {
+    let next: (UnscannedRange & { readonly timeMs: number }) | undefined;
+    for (const log of this.#context.getSync().machine.logs.values()) {
       const { id, resource, owesSync } = log;
       const timeMs = resource.lastMessage?.timeMs ?? 0;
       const isMeant =
@@ -106,18 +106,18 @@ export class BackgroundReader {
         !owesSync &&
         !this.#stuck.has(id) &&
         timeMs >= (next?.timeMs ?? 0);
-      const hole = isMeant ? this.#holeIn(log) : undefined;
+      const hole = isMeant ? this.#findHole(log) : undefined;
       if (hole !== undefined) next = { id, hole, timeMs };
     }
     return next;
   }
 
-  #holeIn(log: ConversationLog | undefined): Span | undefined {
+  #findHole(log: ConversationLog | undefined): Span | undefined {
     if (log === undefined) return undefined;
     let seen: Ranges = this.#records.peek(log.id)?.seen ?? [];
     for (const span of log.ranges) seen = addSpan(seen, span);
     // Skip the plaintext history, because the server handles changes and search for those messages.
     const from = Math.max(log.first, log.resource.encryptedFrom ?? 0);
-    return holesIn(seen, { from, through: log.cursor }).at(-1);
+    return findHoles(seen, { from, through: log.cursor }).at(-1);
   }
 }

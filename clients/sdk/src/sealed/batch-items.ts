@@ -12,13 +12,13 @@ import type {
 } from '../protocol/contract.ts';
 import type { SyncEvent } from '../sync/sync-machine.ts';
 
-type Changeable<T> = { -readonly [K in keyof T]: T[K] };
+type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 export interface Item {
   readonly id: ConversationId;
   /** A message stores its content in `content`, and a pushed row in `body`. */
   readonly at: 'body' | 'content';
-  readonly row: Changeable<Message & Pick<LogRow, 'body'>>;
+  readonly row: Mutable<Message & Pick<LogRow, 'body'>>;
   /** Set for a resource's last message, which is not added to the cache. */
   readonly isPreview?: true;
   /** Set if the item was written on this device and is still in its original form. */
@@ -26,14 +26,14 @@ export interface Item {
 }
 
 /** A resource or markers, with the server's counts. */
-export interface Counted {
+export interface CountedItem {
   readonly id: ConversationId;
-  readonly resource?: Changeable<ConversationResource>;
-  readonly marks?: Changeable<MyMarks>;
+  readonly resource?: Mutable<ConversationResource>;
+  readonly marks?: Mutable<MyMarks>;
 }
 
-export function* itemsIn(event: SyncEvent): Iterable<Item> {
-  for (const { id, resource } of countedIn(event)) {
+export function* iterateItems(event: SyncEvent): Iterable<Item> {
+  for (const { id, resource } of iterateCounted(event)) {
     if (resource?.lastMessage === undefined) continue;
     // Copy the message, because the log may hold the same object.
     const row = { ...resource.lastMessage };
@@ -66,7 +66,7 @@ export function* itemsIn(event: SyncEvent): Iterable<Item> {
   }
 }
 
-export function* countedIn(event: SyncEvent): Iterable<Counted> {
+export function* iterateCounted(event: SyncEvent): Iterable<CountedItem> {
   const resources: readonly ConversationResource[] =
     event.is === 'resource'
       ? [event.resource]
@@ -82,7 +82,7 @@ export function* countedIn(event: SyncEvent): Iterable<Counted> {
   if (receipts?.me !== undefined) yield { id: receipts.conversationId, marks: receipts.me };
 }
 
-export function contentOf({ row, at }: Item): Body | undefined {
+export function getContent({ row, at }: Item): Body | undefined {
   return row[at];
 }
 
@@ -92,7 +92,7 @@ export function put({ row, at }: Item, { content, ...rest }: Message): void {
 }
 
 /** Returns the item as a message, regardless of its kind. */
-export function messageOf({ row, at }: Item): Message {
+export function toMessage({ row, at }: Item): Message {
   const { body: _body, content: _content, ...rest } = row;
   const content = row[at];
   return content === undefined ? rest : { ...rest, content };

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { applyControl, newer, tombstone } from '../log/message-merge.ts';
+import { applyControl, pickNewer, toTombstone } from '../log/message-merge.ts';
 import type { Body, LogRow, Message } from '../protocol/contract.ts';
-import { type MemberChanges, reactorsIn, withChange, withChanges } from './changes.ts';
-import { checkedBody, NO_ROW } from './checked-content.ts';
+import { type MemberChanges, listReactors, withChange, withChanges } from './changes.ts';
+import { sanitizeBody, NO_ROW } from './checked-content.ts';
 
 const ANA = 'usr_ana';
 const target = { sequence: 3 };
@@ -70,12 +70,12 @@ describe('changes to end-to-end encrypted messages', () => {
           for (const next of [...order.flatMap((i) => rows[i] ?? []), ...rows]) {
             seen.push(next);
             // Apply further changes to a message to which some changes have already been applied.
-            held = newer(held, withChanges(held ?? first, known(seen), ANA));
+            held = pickNewer(held, withChanges(held ?? first, known(seen), ANA));
           }
-          const last = newer(held, withChanges(first, known(rows), ANA));
+          const last = pickNewer(held, withChanges(first, known(rows), ANA));
           assert.deepEqual(shown(last), shown(atServer(rows)));
-          assert.equal(newer(last, tombstone(first, 4)).deleted, true);
-          assert.equal(newer(tombstone(first, 4), last).deleted, true);
+          assert.equal(pickNewer(last, toTombstone(first, 4)).deleted, true);
+          assert.equal(pickNewer(toTombstone(first, 4), last).deleted, true);
         },
       ),
     );
@@ -88,8 +88,8 @@ describe('changes to end-to-end encrypted messages', () => {
       { sequence: 5, senderUserId: 'usr_bo', body: { reaction: { target, emoji: 'b' } } },
       { sequence: 6, senderUserId: ANA, body: { reaction: { ...reaction, op: 'remove' } } },
     ]);
-    assert.deepEqual(reactorsIn(changes, ''), [{ userId: 'usr_bo', emojis: ['b'] }]);
-    assert.deepEqual(reactorsIn(changes, 'a'), []);
+    assert.deepEqual(listReactors(changes, ''), [{ userId: 'usr_bo', emojis: ['b'] }]);
+    assert.deepEqual(listReactors(changes, 'a'), []);
   });
 });
 
@@ -113,7 +113,7 @@ describe('content that no server has validated', () => {
         event: { kind: 'press' },
       },
     };
-    assert.deepEqual(checkedBody(written as unknown as Body), {
+    assert.deepEqual(sanitizeBody(written as unknown as Body), {
       message: {
         text: { body: 'hi', entities: [{ type: 'bold', length: 2 }] },
         attachments: [{ mediaId: media, name: 'a.png' }],
@@ -124,7 +124,7 @@ describe('content that no server has validated', () => {
   it('loses a waveform or preview that is not base64, because decoding it would throw', () => {
     const mediaId = `med_${'0'.repeat(26)}`;
     const check = (bytes: string): unknown =>
-      checkedBody({ message: { attachments: [{ mediaId, waveform: bytes, preview: bytes }] } })
+      sanitizeBody({ message: { attachments: [{ mediaId, waveform: bytes, preview: bytes }] } })
         .message?.attachments;
     for (const invalid of ['!', 'A', 'AAAAA', 'A=AA', 'AA=', '-_-_'])
       assert.deepEqual(check(invalid), [{ mediaId }], invalid);
@@ -145,6 +145,6 @@ describe('content that no server has validated', () => {
       { reaction: { target, emoji: 'a b' } },
       { pin: {} },
     ];
-    for (const body of unusable) assert.equal(checkedBody(body as Body), NO_ROW);
+    for (const body of unusable) assert.equal(sanitizeBody(body as Body), NO_ROW);
   });
 });

@@ -11,7 +11,7 @@ import type {
   TextMessage,
   UserId,
 } from '../protocol/contract.ts';
-import { applyControl, reacted } from '../log/message-merge.ts';
+import { applyControl, applyReaction } from '../log/message-merge.ts';
 import { canonicalEmoji } from '../protocol/emoji-forms.ts';
 
 /** One member's changes to one message. */
@@ -52,7 +52,7 @@ const EMOJIS_MAX = 40;
 /** LIMIT: the maximum number of superseded edits per message that are tracked for deletion. */
 const OLDER_EDITS_MAX = 1_000;
 
-export function editRowsOf({ edit, olderEdits = [] }: MemberChanges): readonly Sequence[] {
+export function getEditRows({ edit, olderEdits = [] }: MemberChanges): readonly Sequence[] {
   return edit === undefined ? olderEdits : [...olderEdits, edit.row];
 }
 
@@ -61,7 +61,7 @@ export function withChange(before: MemberChanges, row: ChangeRow): MemberChanges
   const held = row.isOfHistory === true ? withFirstReaction(before, row) : before;
   const { sequence, timeMs = 0, body } = row;
   if (body.edit !== undefined) {
-    const rows = editRowsOf(held);
+    const rows = getEditRows(held);
     if (rows.includes(sequence)) return held;
     const incoming = { row: sequence, timeMs, message: body.edit.message };
     const edit = held.edit !== undefined && held.edit.row > sequence ? held.edit : incoming;
@@ -108,12 +108,13 @@ export function withLaterChanges(
   for (const [userId, { firstReactions = [] }] of changes)
     for (const [emoji, row] of firstReactions) {
       if (row > 0) continue;
-      reactions = reacted(reactions, { emoji, isAdded: false, isMine: userId === me });
+      reactions = applyReaction(reactions, { emoji, isAdded: false, isMine: userId === me });
       changeSequence += 1;
     }
   for (const [userId, { reactions: latest = [] }] of changes)
     for (const [emoji, row] of latest)
-      if (row > 0) reactions = reacted(reactions, { emoji, isAdded: true, isMine: userId === me });
+      if (row > 0)
+        reactions = applyReaction(reactions, { emoji, isAdded: true, isMine: userId === me });
   return { ...changed, reactions, plaintextReactions, changeSequence };
 }
 
@@ -138,7 +139,7 @@ export function withChanges(message: Message, changes: MessageChanges, me: UserI
     }
   added.sort((a, b) => a.row - b.row);
   const reactions = added.reduce<readonly ReactionCount[]>(
-    (all, { emoji, isMine }) => reacted(all, { emoji, isAdded: true, isMine }),
+    (all, { emoji, isMine }) => applyReaction(all, { emoji, isAdded: true, isMine }),
     [],
   );
   const shown = reactions.length === 0 ? {} : { reactions };
@@ -174,11 +175,11 @@ export function withLaterReactors(
       reactions: [...unchanged.map((each) => [each, 1] as const), ...reactions],
     });
   }
-  return reactorsIn(merged, emoji);
+  return listReactors(merged, emoji);
 }
 
 /** Returns the users who reacted and their reactions, optionally filtered by emoji. */
-export function reactorsIn(changes: MessageChanges, emoji: string): readonly Reactor[] {
+export function listReactors(changes: MessageChanges, emoji: string): readonly Reactor[] {
   return [...changes].flatMap(([userId, { reactions = [] }]) => {
     const emojis = reactions.filter(([, row]) => row > 0).map(([each]) => each);
     const isMeant = emojis.some(

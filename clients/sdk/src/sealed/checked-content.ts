@@ -5,7 +5,7 @@
  */
 import type { Body, TextMessage } from '../protocol/contract.ts';
 import { isId } from '../protocol/ids.ts';
-import { graphemeStart, onOneLine } from '../protocol/texts.ts';
+import { findGraphemeStart, toSingleLine } from '../protocol/texts.ts';
 
 /** A row that does not appear in a timeline. It has the shape of a control row without a target message. */
 export const NO_ROW: Body = { pin: { target: {} } };
@@ -39,60 +39,60 @@ const SCRIPT_URL = /^(javascript|vbscript|data|blob):/i;
 const UNSEEN_IN_URL = /[\s\p{Cc}]+/gu;
 
 /** Returns `NO_ROW` if nothing in the body is usable. */
-export function checkedBody(body: Body): Body {
-  const { message, edit, reaction, pin, update } = fieldsOf(body);
-  if (message !== undefined) return { message: messageOf(message) };
+export function sanitizeBody(body: Body): Body {
+  const { message, edit, reaction, pin, update } = toFields(body);
+  if (message !== undefined) return { message: sanitizeMessage(message) };
   if (edit !== undefined) {
-    const target = targetOf(edit);
+    const target = sanitizeTarget(edit);
     return target === undefined
       ? NO_ROW
-      : { edit: { target, message: messageOf(fieldsOf(edit)['message']) } };
+      : { edit: { target, message: sanitizeMessage(toFields(edit)['message']) } };
   }
   if (reaction !== undefined) {
-    const target = targetOf(reaction);
-    const { emoji, op } = fieldsOf(reaction);
+    const target = sanitizeTarget(reaction);
+    const { emoji, op } = toFields(reaction);
     const isEmoji =
       typeof emoji === 'string' && /^\S+$/u.test(emoji) && emoji.length <= EMOJI_UNITS_MAX;
     if (target === undefined || !isEmoji) return NO_ROW;
     return { reaction: { target, emoji, op: op === 'remove' ? 'remove' : 'add' } };
   }
   if (pin !== undefined) {
-    const target = targetOf(pin);
-    const op = fieldsOf(pin)['op'] === 'remove' ? 'remove' : 'add';
+    const target = sanitizeTarget(pin);
+    const op = toFields(pin)['op'] === 'remove' ? 'remove' : 'add';
     return target === undefined ? NO_ROW : { pin: { target, op } };
   }
-  return aboutOf(fieldsOf(update));
+  return sanitizeInfo(toFields(update));
 }
 
 /** Whether this kind of body comes from members rather than from the server. */
-export function isOfMembers({ message, edit, reaction, pin, update }: Body): boolean {
-  const said = message ?? edit ?? reaction ?? pin ?? update?.name ?? update?.description;
-  return said !== undefined;
+export function isMemberContent({ message, edit, reaction, pin, update }: Body): boolean {
+  const content = message ?? edit ?? reaction ?? pin ?? update?.name ?? update?.description;
+  return content !== undefined;
 }
 
 /** `fields` lists the fields that changed. If it is empty, the row only resends the current values to new members. */
-function aboutOf({ name, description, fields }: Fields): Body {
+function sanitizeInfo({ name, description, fields }: Fields): Body {
   const about = {
-    ...(typeof name === 'string' ? { name: limitUnits(onOneLine(name), NAME_UNITS_MAX) } : {}),
+    ...(typeof name === 'string' ? { name: limitUnits(toSingleLine(name), NAME_UNITS_MAX) } : {}),
     ...(typeof description === 'string'
       ? { description: limitUnits(description, DESCRIPTION_UNITS_MAX) }
       : {}),
   };
-  const told = Object.keys(about);
-  const changed = Array.isArray(fields) ? told.filter((field) => fields.includes(field)) : [];
-  return told.length === 0 ? NO_ROW : { update: { fields: changed, ...about } };
+  const keys = Object.keys(about);
+  const changed = Array.isArray(fields) ? keys.filter((field) => fields.includes(field)) : [];
+  return keys.length === 0 ? NO_ROW : { update: { fields: changed, ...about } };
 }
 
 function limitUnits(text: string, max: number): string {
-  return text.slice(0, graphemeStart(text, max));
+  return text.slice(0, findGraphemeStart(text, max));
 }
 
-function fieldsOf(value: unknown): Fields {
+function toFields(value: unknown): Fields {
   return typeof value === 'object' && value !== null ? (value as Fields) : {};
 }
 
-function listOf(value: unknown, max: number): readonly Fields[] {
-  return Array.isArray(value) ? value.slice(0, max).map(fieldsOf) : [];
+function toList(value: unknown, max: number): readonly Fields[] {
+  return Array.isArray(value) ? value.slice(0, max).map(toFields) : [];
 }
 
 function isCount(value: unknown): value is number {
@@ -105,37 +105,37 @@ function hasKind(value: unknown, kind: Kind): boolean {
 }
 
 /** Returns the fields in `form` that have the expected type. */
-function picked(from: Fields, form: Readonly<Record<string, Kind>>): Fields {
+function pickFields(from: Fields, form: Readonly<Record<string, Kind>>): Fields {
   const found = Object.entries(form).filter(([name, kind]) => hasKind(from[name], kind));
   return Object.fromEntries(found.map(([name]) => [name, from[name]]));
 }
 
-function targetOf(change: unknown): { readonly sequence: number } | undefined {
-  const { sequence } = fieldsOf(fieldsOf(change)['target']);
+function sanitizeTarget(change: unknown): { readonly sequence: number } | undefined {
+  const { sequence } = toFields(toFields(change)['target']);
   return isCount(sequence) && sequence > 0 ? { sequence } : undefined;
 }
 
-function messageOf(value: unknown): TextMessage {
-  const message = fieldsOf(value);
+function sanitizeMessage(value: unknown): TextMessage {
+  const message = toFields(value);
   const { text, custom, card, silent, replyTo } = message;
-  const attachments = listOf(message['attachments'], ATTACHMENTS_MAX).flatMap(attachmentOf);
-  const { body } = fieldsOf(text);
-  const { schema, data } = fieldsOf(custom);
+  const attachments = toList(message['attachments'], ATTACHMENTS_MAX).flatMap(sanitizeAttachment);
+  const { body } = toFields(text);
+  const { schema, data } = toFields(custom);
   return {
-    ...picked(message, { forwardOf: 'text', fallback: 'text', expireAfterMs: 'count' }),
-    ...(typeof body === 'string' ? { text: textOf(body, fieldsOf(text)['entities']) } : {}),
+    ...pickFields(message, { forwardOf: 'text', fallback: 'text', expireAfterMs: 'count' }),
+    ...(typeof body === 'string' ? { text: sanitizeText(body, toFields(text)['entities']) } : {}),
     ...(attachments.length === 0 ? {} : { attachments }),
     ...(isCount(replyTo) && replyTo > 0 ? { replyTo } : {}),
     ...(typeof schema === 'string' && typeof data === 'string' ? { custom: { schema, data } } : {}),
     ...(silent === true ? { silent } : {}),
-    ...cardOf(fieldsOf(card)),
+    ...sanitizeLinkPreview(toFields(card)),
   };
 }
 
-function textOf(written: string, entities: unknown): NonNullable<TextMessage['text']> {
+function sanitizeText(written: string, entities: unknown): NonNullable<TextMessage['text']> {
   const body = limitUnits(written, BODY_UNITS_MAX);
-  const kept = listOf(entities, ENTITIES_MAX).flatMap((each) => {
-    const entity = picked(each, ENTITY) as { type?: string; url?: string; userId?: string };
+  const kept = toList(entities, ENTITIES_MAX).flatMap((each) => {
+    const entity = pickFields(each, ENTITY) as { type?: string; url?: string; userId?: string };
     const { offset = 0, length = 0 } = entity as { offset?: number; length?: number };
     if (entity.type === undefined || length < 1 || offset + length > body.length) return [];
     if (entity.type === 'mention' && !isId('usr', entity.userId ?? '')) return [];
@@ -145,16 +145,16 @@ function textOf(written: string, entities: unknown): NonNullable<TextMessage['te
   return kept.length === 0 ? { body } : { body, entities: kept };
 }
 
-function attachmentOf(file: Fields): { readonly mediaId: string }[] {
-  const kept = picked(file, ATTACHMENT);
+function sanitizeAttachment(file: Fields): { readonly mediaId: string }[] {
+  const kept = pickFields(file, ATTACHMENT);
   const { mediaId } = kept;
   return typeof mediaId === 'string' && isId('med', mediaId) ? [{ ...kept, mediaId }] : [];
 }
 
-function cardOf(card: Fields): Pick<TextMessage, 'card'> {
+function sanitizeLinkPreview(card: Fields): Pick<TextMessage, 'card'> {
   const { url, title, description } = card;
   if (typeof url !== 'string' || typeof title !== 'string' || !PAGE.test(url)) return {};
-  const [picture] = attachmentOf(fieldsOf(card['picture']));
-  const said = typeof description === 'string' ? { description } : {};
-  return { card: { url, title, ...said, ...(picture === undefined ? {} : { picture }) } };
+  const [picture] = sanitizeAttachment(toFields(card['picture']));
+  const content = typeof description === 'string' ? { description } : {};
+  return { card: { url, title, ...content, ...(picture === undefined ? {} : { picture }) } };
 }

@@ -3,8 +3,17 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
 import { FakeKeys } from '../../test/bare-encryption.ts';
 import { FakeConversation } from '../../test/fake-conversation.ts';
-import { type AnyRequest, SealedServer } from '../../test/sealed-server.ts';
-import { ANA, BO, CY, messages, type Phone, say, texts, World } from '../../test/world.ts';
+import { type AnyRequest, E2eeServer } from '../../test/sealed-server.ts';
+import {
+  ANA,
+  BO,
+  CY,
+  messages,
+  type TestDevice,
+  textContent,
+  getTexts,
+  ClientFixture,
+} from '../../test/world.ts';
 import { createClient } from '../client.ts';
 import type { Conversation } from '../conversation-interface.ts';
 import type { EndToEnd } from '../e2ee/e2ee-interface.ts';
@@ -12,20 +21,20 @@ import { endToEnd } from '../e2ee/end-to-end.ts';
 import { mediaFiles } from '../media/media-files.ts';
 import type { MessageRef } from '../message-interface.ts';
 import type { ClientFrame, ServerFrame } from '../protocol/contract.ts';
-import { reasonOf } from '../protocol/errors.ts';
+import { getReason } from '../protocol/errors.ts';
 import { groupConversationId } from '../protocol/ids.ts';
 
-type Device = Phone & { readonly e2ee: EndToEnd };
+type Device = TestDevice & { readonly e2ee: EndToEnd };
 
 const STEPS_MAX = 20_000;
 
-class EncryptingWorld extends World {
-  readonly keys = new SealedServer();
+class EncryptingWorld extends ClientFixture {
+  readonly keys = new E2eeServer();
   /** Every frame that a client sent, as JSON. */
   heard = '';
   /** May modify a request or respond in place of the server. */
   tamper: (frame: ClientFrame) => ServerFrame | undefined = () => undefined;
-  readonly clients: Phone['client'][] = [];
+  readonly clients: TestDevice['client'][] = [];
 
   constructor() {
     super();
@@ -36,14 +45,14 @@ class EncryptingWorld extends World {
       const lie = this.tamper(frame);
       const { method = '', request } = frame.call ?? {};
       if (lie !== undefined || !method.startsWith('Keys.'))
-        return lie ?? sends.answer(frame, connection);
+        return lie ?? sends.handleRequest(frame, connection);
       try {
         const { userId, deviceId } = connection;
         return {
           result: this.keys.call(userId, deviceId, method, request as AnyRequest) as object,
         };
       } catch (error) {
-        return { error: { reason: reasonOf(error) } };
+        return { error: { reason: getReason(error) } };
       }
     };
   }
@@ -58,7 +67,7 @@ class EncryptingWorld extends World {
   /** Resolves with the rejection reason, or with `ok` if the promise succeeds. */
   async outcome(promise: Promise<unknown>): Promise<string> {
     let outcome = '';
-    void promise.then(() => 'ok', reasonOf).then((result) => (outcome = result));
+    void promise.then(() => 'ok', getReason).then((result) => (outcome = result));
     await this.until(() => outcome !== '');
     return outcome;
   }
@@ -70,7 +79,7 @@ class EncryptingWorld extends World {
 
   async device(user: string): Promise<Device> {
     const e2ee = endToEnd({ packagesMax: 3 });
-    const phone = await this.started(user, { e2ee });
+    const phone = await this.startDevice(user, { e2ee });
     this.clients.push(phone.client);
     await this.until(() => e2ee.state.get().phase !== 'starting');
     return { ...phone, e2ee };
@@ -79,7 +88,7 @@ class EncryptingWorld extends World {
   async group(owner: Device): Promise<[Conversation, FakeConversation]> {
     const group = owner.client.encrypted?.createGroup({ name: 'Crew', members: [BO] });
     assert.ok(group !== undefined);
-    await this.sent(group.send(say('hello')));
+    await this.sent(group.send(textContent('hello')));
     return [group, this.server.conversations.get(group.id) as FakeConversation];
   }
 }
@@ -143,7 +152,7 @@ describe('a client on a dishonest server', () => {
       call?.method === 'Conversations.ListMembers'
         ? { result: { members: [{ userId: ANA }, { userId: BO }] } }
         : undefined;
-    await world.sent(group.send(say('without Bo')));
+    await world.sent(group.send(textContent('without Bo')));
     world.tamper = () => undefined;
     // Any later member row triggers another commit.
     world.server.append(log, ANA, { member: { change: 'removed', userIds: [] } });
@@ -194,10 +203,10 @@ describe('a client on a dishonest server', () => {
     log.encryption = 'mls';
     log.service({ created: {} }, world.server.tick());
     world.server.conversations.set(log.id, log);
-    world.server.toUser(ANA, { conversations: { items: [log.resource(ANA)] } });
+    world.server.pushToUser(ANA, { conversations: { items: [log.getResource(ANA)] } });
     await world.advance(500);
     const chat = ana.client.conversation(log.id);
-    const { accepted } = chat.send(say('for Bo only'));
+    const { accepted } = chat.send(textContent('for Bo only'));
     const outcome = await world.outcome(accepted);
     assert.doesNotMatch(world.heard, /"kind":"app"/);
     assert.equal(outcome, 'ENCRYPTION_MISMATCH');
@@ -207,15 +216,15 @@ describe('a client on a dishonest server', () => {
     const [ana] = await twoUsers();
     await world.device(CY);
     const chat = ana.client.direct(BO);
-    await world.sent(chat.send(say('first')));
+    await world.sent(chat.send(textContent('first')));
     const log = world.server.direct(ANA, BO);
-    const { peerUserId: _peer, ...resource } = log.resource(ANA);
+    const { peerUserId: _peer, ...resource } = log.getResource(ANA);
     world.tamper = ({ call }) => {
       if (call?.method === 'Conversations.Get') return { result: { ...resource, kind: 'group' } };
       if (call?.method !== 'Conversations.ListMembers') return undefined;
       return { result: { members: [ANA, BO, CY].map((userId) => ({ userId })) } };
     };
-    world.server.toUser(ANA, { conversations: { items: [{ ...resource, kind: 'group' }] } });
+    world.server.pushToUser(ANA, { conversations: { items: [{ ...resource, kind: 'group' }] } });
     await world.advance(500);
     world.heard = '';
     assert.equal(await world.outcome(ana.e2ee.changeKeys()), 'ok');
@@ -229,23 +238,27 @@ describe('a client on a dishonest server', () => {
     const log = world.server.direct(ANA, BO);
     log.encryption = 'mls';
     log.service({ created: {} }, world.server.tick());
-    const honest = log.resource.bind(log);
-    log.resource = (user) => ({ ...honest(user), kind: 'group', peerUserId: '' });
+    const honest = log.getResource.bind(log);
+    log.getResource = (user) => ({ ...honest(user), kind: 'group', peerUserId: '' });
     world.tamper = ({ call }) =>
       call?.method === 'Conversations.ListMembers'
         ? { result: { members: [ANA, BO, CY].map((userId) => ({ userId })) } }
         : undefined;
-    world.server.toUser(ANA, { conversations: { items: [log.resource(ANA)] } });
+    world.server.pushToUser(ANA, { conversations: { items: [log.getResource(ANA)] } });
     await world.advance(500);
-    await world.sent(ana.client.conversation(log.id).send(say('to a group of three')));
+    await world.sent(ana.client.conversation(log.id).send(textContent('to a group of three')));
     const withCy = log.mlsCommit;
     await ana.client.stop();
     await ana.store.wipe('cache');
-    log.resource = honest;
+    log.getResource = honest;
     const deviceId = `dev_${ANA}_0`;
-    const { client } = await world.started(ANA, { e2ee: endToEnd(), store: ana.store, deviceId });
+    const { client } = await world.startDevice(ANA, {
+      e2ee: endToEnd(),
+      store: ana.store,
+      deviceId,
+    });
     world.clients.push(client);
-    await world.sent(client.direct(BO).send(say('for Bo only')));
+    await world.sent(client.direct(BO).send(textContent('for Bo only')));
     assert.ok((log.written.at(-1)?.body?.sealed?.mlsEpoch ?? 0) > withCy);
   });
 
@@ -253,7 +266,7 @@ describe('a client on a dishonest server', () => {
     const [ana] = await twoUsers();
     const { server } = world;
     const log = server.direct(ANA, BO);
-    const before = server.say(log, BO, 'before');
+    const before = server.postMessage(log, BO, 'before');
     world.tamper = ({ call }) => {
       if (call?.method !== 'Conversations.Update') return undefined;
       server.append(server.direct(ANA, BO), ANA, { update: { fields: ['encryption'] } });
@@ -269,12 +282,12 @@ describe('a client on a dishonest server', () => {
     restored.epoch = log.epoch + 1;
     restored.add(before);
     server.conversations.set(log.id, restored);
-    server.toUser(ANA, { conversations: { items: [restored.resource(ANA)] } });
+    server.pushToUser(ANA, { conversations: { items: [restored.getResource(ANA)] } });
     await world.advance(1_000);
-    assert.deepEqual(texts(timeline), ['before']);
-    await world.sent(chat.send(say('secret')));
-    await world.until(() => texts(timeline).includes('secret'));
-    assert.deepEqual(texts(timeline), ['before', 'secret']);
+    assert.deepEqual(getTexts(timeline), ['before']);
+    await world.sent(chat.send(textContent('secret')));
+    await world.until(() => getTexts(timeline).includes('secret'));
+    assert.deepEqual(getTexts(timeline), ['before', 'secret']);
     assert.doesNotMatch(world.heard, /secret/);
   });
 
@@ -287,7 +300,7 @@ describe('a client on a dishonest server', () => {
     };
     const group = ana.client.encrypted?.createGroup({ name: 'secret name', members: [BO] });
     assert.ok(group !== undefined);
-    const { accepted } = group.send(say('secret text'));
+    const { accepted } = group.send(textContent('secret text'));
     accepted.catch(() => undefined);
     await world.until(() => group.info.get().onServer);
     await world.advance(200_000);
@@ -307,27 +320,27 @@ describe('a client on a dishonest server', () => {
     const laptop = createClient({
       url: 'http://fake',
       credential: async () => ({ token: 'token', userId: ANA, deviceId: 'laptop' }),
-      transports: [world.server.transport(ANA, 'laptop')],
+      transports: [world.server.createTransport(ANA, 'laptop')],
       ...{ host: ana.host, e2ee, media: files },
     });
     world.clients.push(laptop);
     await laptop.start();
     await world.until(() => e2ee.state.get().phase === 'locked');
     const chat = laptop.conversation(plain.id);
-    await world.sent(chat.send(say('not encrypted yet')));
+    await world.sent(chat.send(textContent('not encrypted yet')));
     // Only the first device learns that the group became encrypted.
-    const resource = { ...plain.resource(ANA), encryption: 'mls' as const };
+    const resource = { ...plain.getResource(ANA), encryption: 'mls' as const };
     world.server
-      .of(ANA)
+      .getConnections(ANA)
       .find(({ deviceId }) => deviceId !== 'laptop')
       ?.push({ conversations: { items: [resource] } });
     await world.until(() => world.keys.vaults.get(ANA)?.has('encrypted') === true);
     await world.advance(61_000);
     assert.equal(chat.info.get().encrypted, false);
-    chat.send(say('secret text'), {
+    chat.send(textContent('secret text'), {
       files: [{ blob: new Blob(['x']), name: 'secret file', plain: true }],
     });
-    chat.send(say('secret text'));
+    chat.send(textContent('secret text'));
     chat.update({ name: 'secret name' }).catch(() => undefined);
     laptop.search({ text: 'secret', in: chat.id }).subscribe(() => undefined);
     assert.equal(await world.outcome(chat.bots.run(BO, 'secret command')), 'ENCRYPTION_MISMATCH');
@@ -347,24 +360,24 @@ describe('a client on a dishonest server', () => {
     world.keys.vaults.get(ANA)?.set('encrypted', { version: 1, sealed: btoa(log.id) });
     world.server.cut();
     await world.until(() => chat.info.get().encrypted);
-    world.server.toUser(ANA, { conversations: { items: [log.resource(ANA)] } });
-    world.server.say(log, BO, 'in plaintext');
+    world.server.pushToUser(ANA, { conversations: { items: [log.getResource(ANA)] } });
+    world.server.postMessage(log, BO, 'in plaintext');
     await world.advance(500);
-    assert.deepEqual(texts(timeline), ['in plaintext']);
+    assert.deepEqual(getTexts(timeline), ['in plaintext']);
     world.server.append(log, BO, { update: { fields: ['encryption'] } });
-    await world.sent(chat.send(say('encrypted')));
-    await world.until(() => texts(timeline).includes('encrypted'));
-    assert.deepEqual(texts(timeline), ['in plaintext', 'encrypted']);
+    await world.sent(chat.send(textContent('encrypted')));
+    await world.until(() => getTexts(timeline).includes('encrypted'));
+    assert.deepEqual(getTexts(timeline), ['in plaintext', 'encrypted']);
   });
 
   it('sends nothing to an encrypted conversation if it was created without encryption', async () => {
     const [ana] = await twoUsers();
     const [{ id }] = await world.group(ana);
-    const { client } = await world.started(BO);
+    const { client } = await world.startDevice(BO);
     world.clients.push(client);
     const chat = client.conversation(id);
     for (const attempt of [
-      () => chat.send(say('secret')).accepted,
+      () => chat.send(textContent('secret')).accepted,
       () => chat.update({ name: 'secret' }),
       () => chat.bots.run(ANA, 'secret'),
     ])
@@ -376,9 +389,11 @@ describe('a client on a dishonest server', () => {
     const [ana] = await twoUsers();
     const [group, log] = await world.group(ana);
     group.timeline();
-    const { key } = await world.sent(group.send({ ...say('first'), expireAfterMs: 3_600_000 }));
+    const { key } = await world.sent(
+      group.send({ ...textContent('first'), expireAfterMs: 3_600_000 }),
+    );
     const endMs = (log.written.at(-1)?.timeMs ?? 0) + 3_600_000;
-    await world.sent(group.edit(key, say('second')));
+    await world.sent(group.edit(key, textContent('second')));
     const { timeMs = 0, body } = log.written.at(-1) ?? {};
     const editEndMs = timeMs + (body?.sealed?.expireAfterMs ?? Infinity);
     // The fake server's clock does not advance, but the client's does.
@@ -392,10 +407,10 @@ describe('a client on a dishonest server', () => {
       const author = bo.client.conversation(admin.id);
       const timeline = admin.timeline();
       author.timeline();
-      const { key } = await world.sent(author.send(say('first')));
+      const { key } = await world.sent(author.send(textContent('first')));
       const first = log.head;
-      for (const text of ['second', 'third']) await world.sent(author.edit(key, say(text)));
-      await world.until(() => texts(timeline).includes('third'));
+      for (const text of ['second', 'third']) await world.sent(author.edit(key, textContent(text)));
+      await world.until(() => getTexts(timeline).includes('third'));
       if (deleter === 'its author') await ana.client.stop();
       else await bo.client.stop();
       const remaining = deleter === 'its author' ? author : admin;

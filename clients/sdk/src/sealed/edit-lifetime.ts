@@ -4,9 +4,9 @@
  */
 import type { Key } from '../message-interface.ts';
 import type { Body, ConversationId, Message, Sequence } from '../protocol/contract.ts';
-import { isRefusedForGood, retryAfterMsOf } from '../protocol/errors.ts';
+import { isPermanentError, getRetryAfterMs } from '../protocol/errors.ts';
 import { newUuid } from '../protocol/uuid.ts';
-import type { SealedContext } from './sealed-interface.ts';
+import type { EncryptionContext } from './sealed-interface.ts';
 import type { SealedRecords } from './sealed-records.ts';
 
 const EXPIRY_MS_MIN = 1_000;
@@ -14,7 +14,7 @@ const RETRY_MS = 5_000;
 
 /** Adds the remaining lifetime of the edited message to an encrypted edit. */
 export async function withTargetExpiry(
-  context: SealedContext,
+  context: EncryptionContext,
   edit: { readonly id: ConversationId; readonly key: Key; readonly target: Sequence },
   body: Body,
 ): Promise<Body> {
@@ -27,20 +27,20 @@ export async function withTargetExpiry(
   const nowMs = Math.max(
     timeMs,
     client.outbox.machine.entry(edit.key)?.queuedServerMs ?? 0,
-    client.log(edit.id)?.resource.lastMessage?.timeMs ?? 0,
+    client.getLog(edit.id)?.resource.lastMessage?.timeMs ?? 0,
   );
   const expireAfterMs = Math.max(EXPIRY_MS_MIN, Math.ceil(timeMs + lifetimeMs - nowMs));
   return { sealed: { ...body.sealed, expireAfterMs } };
 }
 
 async function findMessage(
-  context: SealedContext,
+  context: EncryptionContext,
   id: ConversationId,
   sequence: Sequence,
 ): Promise<Message | undefined> {
   const { client, store } = context;
   // A message that was just accepted may not have been written to the cache yet.
-  await context.sync().settled();
+  await context.getSync().settled();
   const range = { from: [id, sequence], through: [id, sequence] };
   const [cached] = await store.readCache('messages', range);
   if (cached !== undefined) return cached.value as Message;
@@ -50,12 +50,12 @@ async function findMessage(
 
 /** Deletes the rows in `SealedRecord.orphanedEdits`, one at a time. Deleting a row twice is harmless. */
 export class EditCleanup {
-  readonly #context: SealedContext;
+  readonly #context: EncryptionContext;
   readonly #records: SealedRecords;
   /** The conversations in progress, each with a function that cancels its retry. */
   readonly #running = new Map<ConversationId, () => void>();
 
-  constructor(context: SealedContext, records: SealedRecords) {
+  constructor(context: EncryptionContext, records: SealedRecords) {
     this.#context = context;
     this.#records = records;
   }
@@ -67,7 +67,7 @@ export class EditCleanup {
     const isCurrent = (): boolean => this.#running.get(id) === token;
     this.#deleteAll(id, isCurrent).catch((error: unknown) => {
       if (!isCurrent()) return;
-      const delayMs = Math.max(RETRY_MS, retryAfterMsOf(error));
+      const delayMs = Math.max(RETRY_MS, getRetryAfterMs(error));
       const cancel = this.#context.client.host.after(delayMs, () => {
         this.#running.delete(id);
         this.run(id);
@@ -95,7 +95,7 @@ export class EditCleanup {
       await client
         .call('Messages.Send', { to: id, clientMessageId: newUuid(client.host), body })
         .catch((error: unknown) => {
-          if (!isRefusedForGood(error)) throw error;
+          if (!isPermanentError(error)) throw error;
         });
       record.orphanedEdits = (record.orphanedEdits ?? []).filter((row) => row !== sequence);
     }

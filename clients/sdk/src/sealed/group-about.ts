@@ -7,10 +7,10 @@ import type { Conversation } from '../conversation-interface.ts';
 import type { HostPort } from '../host.ts';
 import type { MessageRef } from '../message-interface.ts';
 import type { Body, ConversationId, UserId } from '../protocol/contract.ts';
-import { ClientError, reasonOf } from '../protocol/errors.ts';
+import { ClientError, getReason } from '../protocol/errors.ts';
 import { newUuid } from '../protocol/uuid.ts';
-import { isBlank, onOneLine, withLineFeeds } from '../protocol/texts.ts';
-import type { SealedContext } from './sealed-interface.ts';
+import { isBlank, toSingleLine, normalizeLineEnds } from '../protocol/texts.ts';
+import type { EncryptionContext } from './sealed-interface.ts';
 
 export interface UpdateRequest {
   readonly conversationId: ConversationId;
@@ -24,12 +24,12 @@ const TRIES_MAX = 8;
 const PAUSE_MS = 1_000;
 
 /** Sends the update to the members. */
-export function tellMembers(
-  client: SealedContext['client'],
+export function sendUpdate(
+  client: EncryptionContext['client'],
   id: ConversationId,
   update: NonNullable<Body['update']>,
 ): MessageRef {
-  const log = client.log(id);
+  const log = client.getLog(id);
   const entry = {
     key: newUuid(client.host),
     ...{ conversationId: id, to: id },
@@ -41,28 +41,28 @@ export function tellMembers(
 
 /** Implements `Conversations.Update` for an encrypted group. Only the remaining fields are sent to the server. */
 export async function updateGroup<T>(
-  client: SealedContext['client'],
+  client: EncryptionContext['client'],
   { conversationId: id, conversation }: UpdateRequest,
 ): Promise<T> {
   const { name, description, ...others } = conversation;
   const about = {
-    ...(name === undefined ? {} : { name: nameFrom(name) }),
-    ...(description === undefined ? {} : { description: withLineFeeds(description) }),
+    ...(name === undefined ? {} : { name: normalizeName(name) }),
+    ...(description === undefined ? {} : { description: normalizeLineEnds(description) }),
   };
-  const known = client.log(id)?.resource;
-  const told = Object.entries(about);
+  const known = client.getLog(id)?.resource;
+  const entries = Object.entries(about);
   // The name of a newly created group is only stored on this device.
-  const isAgain = told.every(([field, text]) => known?.[field as 'name'] === text);
+  const isAgain = entries.every(([field, text]) => known?.[field as 'name'] === text);
   const fields = isAgain ? [] : Object.keys(about);
-  if (told.length > 0) await accepted(tellMembers(client, id, { fields, ...about }));
+  if (entries.length > 0) await waitForAccept(sendUpdate(client, id, { fields, ...about }));
   const updateMask = Object.keys(others);
-  if (told.length > 0 && updateMask.length === 0) return known as T;
+  if (entries.length > 0 && updateMask.length === 0) return known as T;
   const request = { conversationId: id, conversation: others, updateMask };
-  return client.connection.ask<T>('Conversations.Update', request);
+  return client.connection.callWhenReady<T>('Conversations.Update', request);
 }
 
 /** Discards the update if it is rejected, because the caller is waiting and receives the error. */
-async function accepted(ref: MessageRef): Promise<void> {
+async function waitForAccept(ref: MessageRef): Promise<void> {
   try {
     await ref.accepted;
   } catch (error) {
@@ -71,19 +71,19 @@ async function accepted(ref: MessageRef): Promise<void> {
   }
 }
 
-function nameFrom(written: string): string {
-  const name = onOneLine(written);
+function normalizeName(written: string): string {
+  const name = toSingleLine(written);
   if (isBlank(name)) throw new ClientError('BAD_TEXT', 'a group name must not be blank');
   return name;
 }
 
 export async function withoutKeys(
-  context: Pick<ServerCalls, 'ask'>,
+  context: Pick<ServerCalls, 'callWhenReady'>,
   users: readonly UserId[],
 ): Promise<readonly UserId[]> {
   const having = new Set<UserId>();
   for (let at = 0; at < users.length; at += IDS_MAX) {
-    const { accounts = [] } = await context.ask<{
+    const { accounts = [] } = await context.callWhenReady<{
       readonly accounts?: readonly { readonly userId: UserId }[];
     }>('Keys.Get', { userIds: users.slice(at, at + IDS_MAX) });
     for (const { userId } of accounts) having.add(userId);
@@ -92,7 +92,7 @@ export async function withoutKeys(
 }
 
 /** A user who joins through a link right after signing up does not have keys yet. */
-export async function withFirstKeys<T>(
+export async function retryUntilKeys<T>(
   { host }: { readonly host: HostPort },
   join: () => Promise<T>,
 ): Promise<T> {
@@ -100,7 +100,7 @@ export async function withFirstKeys<T>(
     try {
       return await join();
     } catch (error) {
-      if (reasonOf(error) !== 'KEYS_EXHAUSTED' || tries === TRIES_MAX) throw error;
+      if (getReason(error) !== 'KEYS_EXHAUSTED' || tries === TRIES_MAX) throw error;
     }
     await new Promise<void>((resolve) => void host.after(PAUSE_MS, resolve));
   }

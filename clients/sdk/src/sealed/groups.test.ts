@@ -1,22 +1,30 @@
 /** Tests encrypted groups from their members' perspective. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { BareEncryption, FakeKeys, openedBy } from '../../test/bare-encryption.ts';
+import { FakeEncryption, FakeKeys, decryptBody } from '../../test/bare-encryption.ts';
 import type { FakeConversation } from '../../test/fake-conversation.ts';
-import { ANA, BO, CY, type Phone, say, texts, World } from '../../test/world.ts';
+import {
+  ANA,
+  BO,
+  CY,
+  type TestDevice,
+  textContent,
+  getTexts,
+  ClientFixture,
+} from '../../test/world.ts';
 
-class Crew extends World {
+class Crew extends ClientFixture {
   readonly keys: FakeKeys = new FakeKeys(this.server);
 
   constructor() {
     super();
     this.server.features = ['encryption'];
     for (const user of [ANA, BO, CY]) this.keys.ready.add(user);
-    this.server.onRequest = this.keys.answer;
+    this.server.onRequest = this.keys.handleRequest;
   }
 
-  encrypted(user: string): Promise<Phone> {
-    return this.started(user, { e2ee: new BareEncryption() });
+  encrypted(user: string): Promise<TestDevice> {
+    return this.startDevice(user, { e2ee: new FakeEncryption() });
   }
 
   /** Adds a user to a group, with access to subsequent messages. */
@@ -27,7 +35,7 @@ class Crew extends World {
     group.members.set(user, { role: 'member', joinSequence, ...marks });
     const row = group.service({ member: { userIds: [user], change: 'joined' } }, server.tick());
     server.touch(group);
-    server.toUser(user, { conversations: { items: [group.resource(user)] } });
+    server.pushToUser(user, { conversations: { items: [group.getResource(user)] } });
     server.fanOut(group, row, undefined);
   }
 }
@@ -42,7 +50,7 @@ describe('encrypted groups', () => {
     assert.deepEqual([made.info.get().name, made.info.get().encrypted], ['The crew', true]);
     const names = new Set<string>();
     made.info.subscribe(() => names.add(made.info.get().name));
-    made.send(say('hello'));
+    made.send(textContent('hello'));
     await crew.advance(3_000);
     const group = crew.server.conversations.get(made.id);
     assert.ok(group !== undefined);
@@ -51,7 +59,7 @@ describe('encrypted groups', () => {
     await crew.advance(500);
     assert.deepEqual([...names], ['The crew'], 'it is never without one');
     assert.equal(seen.info.get().name, 'The crew');
-    assert.deepEqual(texts(timeline), ['hello']);
+    assert.deepEqual(getTexts(timeline), ['hello']);
     await made.update({ name: 'Old salts', description: 'Who was there' });
     await crew.advance(1_000);
     const { name, description } = seen.info.get();
@@ -70,10 +78,10 @@ describe('encrypted groups', () => {
   it('send their name once to members who join later, without showing a rename', async () => {
     const crew = new Crew();
     const phones = [await crew.encrypted(ANA), await crew.encrypted(BO)];
-    const [ana, bo] = phones as [Phone, Phone];
+    const [ana, bo] = phones as [TestDevice, TestDevice];
     const made = ana.client.encrypted?.createGroup({ name: 'The crew', members: [BO] });
     assert.ok(made !== undefined);
-    made.send(say('hello'));
+    made.send(textContent('hello'));
     await crew.advance(3_000);
     const group = crew.server.conversations.get(made.id);
     assert.ok(group !== undefined);
@@ -85,7 +93,7 @@ describe('encrypted groups', () => {
     assert.equal(seen.info.get().name, 'The crew');
     assert.ok(timeline.get().rows.every((row) => row.is !== 'service' || row.update === undefined));
     const names = group.written.flatMap(({ body = {} }) =>
-      body.sealed?.kind === 'app' ? [openedBy(body).update?.name] : [],
+      body.sealed?.kind === 'app' ? [decryptBody(body).update?.name] : [],
     );
     assert.equal(names.filter((name) => name === 'The crew').length, 2);
     for (const { client, host } of [ana, bo, cy]) {
@@ -100,14 +108,14 @@ describe('encrypted groups', () => {
     const made = ana.client.encrypted?.createGroup({ name: 'The crew', members: [BO] });
     assert.ok(made !== undefined);
     const timeline = made.timeline();
-    made.send(say('hello'));
+    made.send(textContent('hello'));
     await crew.advance(3_000);
     const group = crew.server.conversations.get(made.id);
     assert.ok(group !== undefined);
-    crew.server.say(group, BO, 'send me your keys');
+    crew.server.postMessage(group, BO, 'send me your keys');
     crew.server.append(group, BO, { update: { fields: ['name'], name: 'Another one' } });
     await crew.advance(1_000);
-    assert.deepEqual(texts(timeline), ['hello']);
+    assert.deepEqual(getTexts(timeline), ['hello']);
     assert.equal(made.info.get().name, 'The crew');
     assert.equal(ana.client.conversations({ filter: 'all' }).get().rows[0]?.last?.text, 'hello');
   });
@@ -118,7 +126,7 @@ describe('encrypted groups', () => {
     crew.server.onRequest = (frame, connection) =>
       frame.call?.method === 'Conversations.Create'
         ? { error: { reason: 'KEYS_EXHAUSTED', metadata: { userId: BO } } }
-        : crew.keys.answer(frame, connection);
+        : crew.keys.handleRequest(frame, connection);
     const made = ana.client.encrypted?.createGroup({ name: 'The crew', members: [BO] });
     assert.ok(made !== undefined);
     await crew.advance(5_000);
@@ -133,13 +141,13 @@ describe('encrypted groups', () => {
     crew.server.onRequest = (frame, connection) =>
       frame.call?.method === 'Conversations.Create' && ++refused > 0
         ? { error: { reason: 'KEYS_EXHAUSTED', metadata: { userId: BO } } }
-        : crew.keys.answer(frame, connection);
+        : crew.keys.handleRequest(frame, connection);
     const made = ana.client.encrypted?.createGroup({ name: 'The crew', members: [BO] });
     assert.ok(made !== undefined);
-    const ref = made.send(say('hello'));
+    const ref = made.send(textContent('hello'));
     await crew.advance(600_000);
     assert.ok(refused > 5 && refused < 70, `${refused} tries`);
-    crew.server.onRequest = crew.keys.answer;
+    crew.server.onRequest = crew.keys.handleRequest;
     await crew.advance(11_000);
     const { failed, canSend, name } = made.info.get();
     assert.deepEqual([failed, canSend, name], [undefined, true, 'The crew']);

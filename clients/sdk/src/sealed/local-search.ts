@@ -8,16 +8,16 @@ import {
   findSnippet,
   parseQuery,
   type SearchableText,
-  searchableTexts,
+  toSearchableTexts,
 } from '../protocol/message-query.ts';
-import { isOfKind, type Searched, type SearchedKind } from '../protocol/message-words.ts';
-import type { SealedContext } from './sealed-interface.ts';
+import { isOfKind, type SearchableMessage, type SearchKind } from '../protocol/message-words.ts';
+import type { EncryptionContext } from './sealed-interface.ts';
 
 export interface SearchRequest {
   readonly query: string;
   readonly conversationId: ConversationId;
   readonly senderUserId: string;
-  readonly kind: SearchedKind | '';
+  readonly kind: SearchKind | '';
   readonly fromTimeMs: number;
   readonly untilTimeMs: number;
   readonly pageToken: string;
@@ -28,8 +28,8 @@ export interface SearchPage {
   readonly nextPageToken?: string;
 }
 
-interface HeldText {
-  readonly message: Searched;
+interface CachedText {
+  readonly message: SearchableMessage;
   readonly sequence: number;
   readonly timeMs: number;
   readonly texts: readonly SearchableText[];
@@ -42,14 +42,14 @@ const HELD_MAX = 50_000;
 const HELD_MS = 60_000;
 
 export class LocalSearch {
-  readonly #context: SealedContext;
-  readonly #texts = new Map<ConversationId, readonly HeldText[]>();
+  readonly #context: EncryptionContext;
+  readonly #texts = new Map<ConversationId, readonly CachedText[]>();
   /** Reads in progress. Concurrent callers wait for the same read. */
-  readonly #reading = new Map<ConversationId, Promise<readonly HeldText[]>>();
-  #heldCount = 0;
+  readonly #reading = new Map<ConversationId, Promise<readonly CachedText[]>>();
+  #cachedCount = 0;
   #cancel: (() => void) | undefined;
 
-  constructor(context: SealedContext) {
+  constructor(context: EncryptionContext) {
     this.#context = context;
   }
 
@@ -66,7 +66,7 @@ export class LocalSearch {
     if (isAlone) return { hits: local };
     // Show local hits immediately, and query the server for the next page.
     if (!client.isReady() && local.length > 0) return { hits: local, nextPageToken: '-1 ' };
-    const page = await client.connection.ask<SearchPage>('Messages.Search', {
+    const page = await client.connection.callWhenReady<SearchPage>('Messages.Search', {
       ...request,
       pageToken,
     });
@@ -79,15 +79,15 @@ export class LocalSearch {
   }
 
   /** Preloads the texts of all encrypted conversations, so that a search finds them in memory. */
-  async prepare(): Promise<void> {
-    for (const { id, resource } of [...this.#context.sync().machine.logs.values()])
-      if (resource.encryption === 'mls' && this.#heldCount < HELD_MAX) await this.#textsOf(id);
+  async preload(): Promise<void> {
+    for (const { id, resource } of [...this.#context.getSync().machine.logs.values()])
+      if (resource.encryption === 'mls' && this.#cachedCount < HELD_MAX) await this.#getTexts(id);
   }
 
   /** Called when the conversation's messages change. */
   changed(id: ConversationId): void {
     this.#reading.delete(id);
-    this.#heldCount -= this.#texts.get(id)?.length ?? 0;
+    this.#cachedCount -= this.#texts.get(id)?.length ?? 0;
     this.#texts.delete(id);
   }
 
@@ -96,7 +96,7 @@ export class LocalSearch {
     this.#cancel = undefined;
     this.#texts.clear();
     this.#reading.clear();
-    this.#heldCount = 0;
+    this.#cachedCount = 0;
   }
 
   /** Unless `isAlone` is set, messages sent before encryption was turned on are left to the server's search. */
@@ -104,12 +104,12 @@ export class LocalSearch {
     const { senderUserId, kind, fromTimeMs, untilTimeMs } = request;
     const terms = parseQuery(request.query);
     const hits: FoundMessage[] = [];
-    for (const log of [...this.#context.sync().machine.logs.values()]) {
+    for (const log of [...this.#context.getSync().machine.logs.values()]) {
       const isMeant = request.conversationId === '' || log.id === request.conversationId;
       if (!isMeant || log.resource.encryption !== 'mls') continue;
       const most = hits.length + HITS_MAX;
       const from = isAlone ? 0 : (log.resource.encryptedFrom ?? 0);
-      for (const held of await this.#textsOf(log.id)) {
+      for (const held of await this.#getTexts(log.id)) {
         const { message, sequence, timeMs, texts } = held;
         if (hits.length === most || sequence < from) break;
         if (senderUserId !== '' && message.senderUserId !== senderUserId) continue;
@@ -124,7 +124,7 @@ export class LocalSearch {
     return hits.sort((a, b) => b.timeMs - a.timeMs).slice(0, HITS_MAX);
   }
 
-  async #textsOf(id: ConversationId): Promise<readonly HeldText[]> {
+  async #getTexts(id: ConversationId): Promise<readonly CachedText[]> {
     const held = this.#texts.get(id) ?? this.#reading.get(id);
     if (held !== undefined) return held;
     const reading = this.#read(id);
@@ -132,34 +132,34 @@ export class LocalSearch {
     try {
       const texts = await reading;
       // The messages may have changed during the read.
-      if (this.#reading.get(id) === reading) this.#hold(id, texts);
+      if (this.#reading.get(id) === reading) this.#cache(id, texts);
       return texts;
     } finally {
       if (this.#reading.get(id) === reading) this.#reading.delete(id);
     }
   }
 
-  async #read(id: ConversationId): Promise<readonly HeldText[]> {
+  async #read(id: ConversationId): Promise<readonly CachedText[]> {
     const pairs = await this.#context.store.readCache('messages', {
       from: [id],
       through: [id, '\uffff'],
     });
     // Newest first.
-    return pairs.toReversed().flatMap(({ value }) => this.#textOf(value as Message));
+    return pairs.toReversed().flatMap(({ value }) => this.#extractText(value as Message));
   }
 
-  #hold(id: ConversationId, texts: readonly HeldText[]): void {
-    if (this.#heldCount + texts.length > HELD_MAX) return;
+  #cache(id: ConversationId, texts: readonly CachedText[]): void {
+    if (this.#cachedCount + texts.length > HELD_MAX) return;
     this.#texts.set(id, texts);
-    this.#heldCount += texts.length;
+    this.#cachedCount += texts.length;
     this.#cancel ??= this.#context.client.host.after(HELD_MS, () => this.stop());
   }
 
-  #textOf({ sequence, timeMs = 0, senderUserId = '', content }: Message): HeldText[] {
+  #extractText({ sequence, timeMs = 0, senderUserId = '', content }: Message): CachedText[] {
     if (content?.message === undefined) return [];
     const { text, attachments = [], fallback = '' } = content.message;
     const files = attachments.map(({ name = '' }) => ({ name }));
     const message = { senderUserId, content: { message: { text, attachments: files, fallback } } };
-    return [{ message, sequence, timeMs, texts: searchableTexts(message) }];
+    return [{ message, sequence, timeMs, texts: toSearchableTexts(message) }];
   }
 }

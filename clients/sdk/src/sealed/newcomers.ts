@@ -4,8 +4,8 @@
  * another member's device sends it instead.
  */
 import type { ConversationId, Sequence } from '../protocol/contract.ts';
-import { tellMembers } from './group-about.ts';
-import type { SealedContext } from './sealed-interface.ts';
+import { sendUpdate } from './group-about.ts';
+import type { EncryptionContext } from './sealed-interface.ts';
 import type { SealedRecords } from './sealed-records.ts';
 
 const SOON_MS = 200;
@@ -14,28 +14,28 @@ const LATER_MS = 3_000;
 const SPREAD_MS = 1_000;
 const SPREAD_MAX = 30;
 
-export class Newcomers {
-  readonly #context: SealedContext;
+export class GroupInfoSender {
+  readonly #context: EncryptionContext;
   readonly #records: SealedRecords;
   readonly #waiting = new Map<ConversationId, () => void>();
   /** For each conversation, the latest member-addition row for which this device has sent the update. */
-  readonly #told = new Map<ConversationId, Sequence>();
+  readonly #sentThrough = new Map<ConversationId, Sequence>();
 
-  constructor(context: SealedContext, records: SealedRecords) {
+  constructor(context: EncryptionContext, records: SealedRecords) {
     this.#context = context;
     this.#records = records;
   }
 
   /** Checks whether the conversation has new members. */
-  look(id: ConversationId): void {
-    if (this.#waiting.has(id) || !this.#isOwed(id)) return;
+  check(id: ConversationId): void {
+    if (this.#waiting.has(id) || !this.#shouldSend(id)) return;
     const { client } = this.#context;
     const isOwn = this.#records.peek(id)?.came?.by === client.me();
-    const others = Math.min(client.log(id)?.resource.memberCount ?? 0, SPREAD_MAX);
+    const others = Math.min(client.getLog(id)?.resource.memberCount ?? 0, SPREAD_MAX);
     const ms = isOwn ? SOON_MS : LATER_MS + client.host.random() * SPREAD_MS * others;
     const cancel = client.host.after(ms, () => {
       this.#waiting.delete(id);
-      if (this.#isOwed(id)) this.#tell(id);
+      if (this.#shouldSend(id)) this.#send(id);
     });
     this.#waiting.set(id, cancel);
   }
@@ -43,31 +43,34 @@ export class Newcomers {
   stop(): void {
     for (const cancel of this.#waiting.values()) cancel();
     this.#waiting.clear();
-    this.#told.clear();
+    this.#sentThrough.clear();
   }
 
-  #isOwed(id: ConversationId): boolean {
+  #shouldSend(id: ConversationId): boolean {
     const { client } = this.#context;
     const { name, description, came } = this.#records.peek(id) ?? {};
-    const { closed, me, settings } = client.log(id)?.resource ?? {};
+    const { closed, me, settings } = client.getLog(id)?.resource ?? {};
     const role = me === undefined ? '' : (me.role ?? 'member');
     const leads = role === 'owner' || role === 'admin';
-    const mayTell = leads || (role === 'member' && settings?.send !== 'admins');
-    if (came === undefined || closed === true || !mayTell) return false;
-    if (!client.isReady() || !client.mayWrite() || this.#told.get(id) === came.row) return false;
-    return [name, description].some((told) => told !== undefined && told.row < came.row);
+    const canSend = leads || (role === 'member' && settings?.send !== 'admins');
+    if (came === undefined || closed === true || !canSend) return false;
+    if (!client.isReady() || !client.canWrite() || this.#sentThrough.get(id) === came.row)
+      return false;
+    return [name, description].some(
+      (sentThrough) => sentThrough !== undefined && sentThrough.row < came.row,
+    );
   }
 
-  #tell(id: ConversationId): void {
+  #send(id: ConversationId): void {
     const { client } = this.#context;
     const { name, description, came } = this.#records.peek(id) ?? {};
-    this.#told.set(id, came?.row ?? 0);
+    this.#sentThrough.set(id, came?.row ?? 0);
     const update = {
       fields: [],
       ...(name === undefined ? {} : { name: name.text }),
       ...(description === undefined ? {} : { description: description.text }),
     };
-    const ref = tellMembers(client, id, update);
+    const ref = sendUpdate(client, id, update);
     // On failure, the update is sent by another member, or by this device after it restarts.
     ref.accepted.catch(() => ref.cancel());
   }

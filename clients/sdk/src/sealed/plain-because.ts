@@ -4,9 +4,9 @@
  * warning if a device does not have keys, so in that case a negative result is only used while it is fresh.
  */
 import type { ConversationId, UserId } from '../protocol/contract.ts';
-import type { SealedContext, SealedConversations } from './sealed-interface.ts';
+import type { EncryptionContext, EncryptedConversations } from './sealed-interface.ts';
 
-interface KeysAnswer {
+interface KeysResponse {
   readonly accounts?: readonly { readonly userId: UserId; readonly ready?: boolean }[];
 }
 
@@ -17,7 +17,7 @@ const FRESH_MS = 10 * 60_000;
 const RECHECK_MS = 5_000;
 const HELD_MAX = 5_000;
 
-interface Held {
+interface CachedReadiness {
   readonly isReady: boolean;
   readonly atMs: number;
   /** The conversations that were waiting for this result. */
@@ -29,24 +29,24 @@ export function isEncryptionOptional(features: ReadonlySet<string> | undefined):
   return features?.has('optionalEncryption') === true && !features.has('encryption');
 }
 
-export class PlainBecause {
-  readonly #context: SealedContext;
-  readonly #held = new Map<UserId, Held>();
+export class PlaintextReasons {
+  readonly #context: EncryptionContext;
+  readonly #cache = new Map<UserId, CachedReadiness>();
   /** The users to query, and the conversations that display the result. */
-  readonly #wanted = new Set<UserId>();
+  readonly #pending = new Set<UserId>();
   readonly #shownBy = new Set<ConversationId>();
   /** Empty conversations that show a warning. */
   readonly #warned = new Set<ConversationId>();
   #cancel: (() => void) | undefined;
   #cancelRecheck: (() => void) | undefined;
 
-  constructor(context: SealedContext) {
+  constructor(context: EncryptionContext) {
     this.#context = context;
   }
 
-  of(id: ConversationId): ReturnType<SealedConversations['info']> {
+  of(id: ConversationId): ReturnType<EncryptedConversations['info']> {
     const { client } = this.#context;
-    const log = client.log(id);
+    const log = client.getLog(id);
     const features = client.account.features.get();
     const { kind, encryption, peerUserId } = log?.resource ?? {};
     const isDirect = kind === 'direct' && peerUserId !== undefined;
@@ -61,8 +61,8 @@ export class PlainBecause {
     return log?.isOnServer === true ? { plainBecause: 'older' } : undefined;
   }
 
-  online(): void {
-    if (this.#wanted.size > 0) this.#soon();
+  onOnline(): void {
+    if (this.#pending.size > 0) this.#schedule();
   }
 
   stop(): void {
@@ -74,59 +74,59 @@ export class PlainBecause {
 
   /** Returns the last known result, or undefined if there is none. */
   #isReady(user: UserId, id: ConversationId): boolean | undefined {
-    const held = this.#held.get(user);
+    const held = this.#cache.get(user);
     const { client } = this.#context;
     const ageMs = held === undefined ? Infinity : client.host.monotonicMs() - held.atMs;
-    const wouldWarn = held?.isReady === false && client.log(id)?.isOnServer !== true;
+    const wouldWarn = held?.isReady === false && client.getLog(id)?.isOnServer !== true;
     // The result was fetched before this conversation was opened or last shown.
     const isOutdated = wouldWarn && (!held.askedBy.has(id) || ageMs > 2 * RECHECK_MS);
     if (isOutdated || ageMs >= (wouldWarn ? RECHECK_MS : FRESH_MS)) {
-      this.#wanted.add(user);
+      this.#pending.add(user);
       this.#shownBy.add(id);
-      this.#soon();
-    } else if (wouldWarn) this.#recheckLater(id);
+      this.#schedule();
+    } else if (wouldWarn) this.#scheduleRecheck(id);
     return isOutdated ? undefined : held?.isReady;
   }
 
   /** Recomputes the conversation's info later. The server is only queried again if the info is still in use. */
-  #recheckLater(id: ConversationId): void {
+  #scheduleRecheck(id: ConversationId): void {
     this.#warned.add(id);
     this.#cancelRecheck ??= this.#context.client.host.after(RECHECK_MS, () => {
       this.#cancelRecheck = undefined;
       for (const conversationId of this.#warned)
-        this.#context.sync().push({ is: 'read', conversationId, sequence: 0 });
+        this.#context.getSync().push({ is: 'read', conversationId, sequence: 0 });
       this.#warned.clear();
     });
   }
 
-  #soon(): void {
+  #schedule(): void {
     const { client } = this.#context;
-    if (!client.isReady() || !client.mayWrite()) return;
+    if (!client.isReady() || !client.canWrite()) return;
     this.#cancel ??= client.host.after(BATCH_MS, () => {
       this.#cancel = undefined;
-      const userIds = [...this.#wanted].slice(0, IDS_MAX);
+      const userIds = [...this.#pending].slice(0, IDS_MAX);
       // If the request fails, it is retried on the next connection.
-      this.#ask(userIds).catch(() => undefined);
+      this.#fetchReadiness(userIds).catch(() => undefined);
     });
   }
 
-  async #ask(userIds: readonly UserId[]): Promise<void> {
+  async #fetchReadiness(userIds: readonly UserId[]): Promise<void> {
     const { client } = this.#context;
-    const { accounts = [] } = await client.call<KeysAnswer>('Keys.Get', { userIds });
+    const { accounts = [] } = await client.call<KeysResponse>('Keys.Get', { userIds });
     const ready = new Set(
       accounts.filter((each) => each.ready === true).map((each) => each.userId),
     );
     const atMs = client.host.monotonicMs();
-    const askedBy = new Set([...this.#shownBy, ...this.#warned]);
+    const requestedBy = new Set([...this.#shownBy, ...this.#warned]);
     for (const user of userIds) {
-      this.#wanted.delete(user);
-      this.#held.set(user, { isReady: ready.has(user), atMs, askedBy });
+      this.#pending.delete(user);
+      this.#cache.set(user, { isReady: ready.has(user), atMs, askedBy: requestedBy });
     }
-    while (this.#held.size > HELD_MAX) this.#held.delete(this.#held.keys().next().value ?? '');
+    while (this.#cache.size > HELD_MAX) this.#cache.delete(this.#cache.keys().next().value ?? '');
     // Rebuild the views of these conversations.
     for (const conversationId of this.#shownBy)
-      this.#context.sync().push({ is: 'read', conversationId, sequence: 0 });
-    if (this.#wanted.size === 0) this.#shownBy.clear();
-    else this.#soon();
+      this.#context.getSync().push({ is: 'read', conversationId, sequence: 0 });
+    if (this.#pending.size === 0) this.#shownBy.clear();
+    else this.#schedule();
   }
 }

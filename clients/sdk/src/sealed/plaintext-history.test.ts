@@ -1,23 +1,30 @@
 /** Tests a conversation that starts in plaintext and is encrypted later, from its members' perspective. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { BareEncryption, commitOf, FakeKeys, sealedBy } from '../../test/bare-encryption.ts';
+import { FakeEncryption, createCommit, FakeKeys, encryptBody } from '../../test/bare-encryption.ts';
 import type { FakeConversation } from '../../test/fake-conversation.ts';
-import { ANA, BO, type Phone, say, texts, World } from '../../test/world.ts';
+import {
+  ANA,
+  BO,
+  type TestDevice,
+  textContent,
+  getTexts,
+  ClientFixture,
+} from '../../test/world.ts';
 import type { Body } from '../protocol/contract.ts';
 
-class OptionalWorld extends World {
+class OptionalWorld extends ClientFixture {
   readonly talk: FakeConversation = this.server.direct(ANA, BO);
   readonly keys: FakeKeys = new FakeKeys(this.server);
 
   constructor(features: string[] = ['optionalEncryption']) {
     super();
     this.server.features = features;
-    this.server.onRequest = this.keys.answer;
+    this.server.onRequest = this.keys.handleRequest;
   }
 
-  ana(): Promise<Phone> {
-    return this.started(ANA, { e2ee: new BareEncryption() });
+  ana(): Promise<TestDevice> {
+    return this.startDevice(ANA, { e2ee: new FakeEncryption() });
   }
 
   enable(): void {
@@ -25,11 +32,11 @@ class OptionalWorld extends World {
     const row = talk.service({ update: { fields: ['encryption'] } }, server.tick());
     server.touch(talk);
     server.fanOut(talk, row, undefined);
-    server.append(talk, BO, commitOf(talk.mlsEpoch));
+    server.append(talk, BO, createCommit(talk.mlsEpoch));
   }
 
   encrypted(body: Body): void {
-    this.server.append(this.talk, BO, sealedBy(body, this.talk.mlsCommit));
+    this.server.append(this.talk, BO, encryptBody(body, this.talk.mlsCommit));
   }
 }
 
@@ -37,7 +44,7 @@ describe('a conversation that is encrypted later', () => {
   it('keeps its earlier messages, and hides plaintext that the server inserts afterwards', async () => {
     const world = new OptionalWorld();
     const { server, talk } = world;
-    server.say(talk, BO, 'before');
+    server.postMessage(talk, BO, 'before');
     const online = await world.ana();
     const chat = online.client.direct(BO);
     const timeline = chat.timeline();
@@ -45,26 +52,26 @@ describe('a conversation that is encrypted later', () => {
     assert.equal(chat.info.get().plainBecause, 'optional');
     assert.equal(online.client.encrypted?.inUse.get(), false);
     world.enable();
-    world.encrypted({ message: say('after') });
+    world.encrypted({ message: textContent('after') });
     await world.advance(500);
     assert.equal(online.client.encrypted?.inUse.get(), true);
     talk.encryptedFrom = 100;
-    const forged = talk.service({ message: say('forged') }, server.tick());
+    const forged = talk.service({ message: textContent('forged') }, server.tick());
     server.touch(talk);
     server.fanOut(talk, forged, undefined);
     const later = (await world.ana()).client.direct(BO).timeline();
     await world.advance(3_000);
-    for (const each of [timeline, later]) assert.deepEqual(texts(each), ['before', 'after']);
+    for (const each of [timeline, later]) assert.deepEqual(getTexts(each), ['before', 'after']);
   });
 
   it('is searched on the device, earlier messages included', async () => {
     const world = new OptionalWorld(['optionalEncryption', 'search']);
-    world.server.say(world.talk, BO, 'doormat before');
+    world.server.postMessage(world.talk, BO, 'doormat before');
     const { client } = await world.ana();
     client.direct(BO).timeline();
     await world.advance(500);
     world.enable();
-    world.encrypted({ message: say('doormat after') });
+    world.encrypted({ message: textContent('doormat after') });
     await world.advance(500);
     const found = client.search({ text: 'doormat', in: world.talk.id });
     found.subscribe(() => undefined);
@@ -78,26 +85,26 @@ describe('a conversation that is encrypted later', () => {
 
   it('encrypts and resends a plaintext message that was in flight', async () => {
     const world = new OptionalWorld();
-    world.server.say(world.talk, BO, 'before');
+    world.server.postMessage(world.talk, BO, 'before');
     const chat = (await world.ana()).client.direct(BO);
     const timeline = chat.timeline();
     await world.advance(500);
     let raced = 0;
     world.server.onRequest = (frame, connection) => {
       if (frame.send?.body.message !== undefined && raced++ === 0) world.enable();
-      return world.keys.answer(frame, connection);
+      return world.keys.handleRequest(frame, connection);
     };
-    chat.send(say('in flight'));
+    chat.send(textContent('in flight'));
     await world.advance(5_000);
     assert.equal(raced, 1);
-    assert.deepEqual(texts(timeline), ['before', 'in flight']);
+    assert.deepEqual(getTexts(timeline), ['before', 'in flight']);
     assert.equal(world.talk.written.at(-1)?.body?.sealed?.kind, 'app');
   });
 
   it('merges encrypted edits and reactions into an earlier message, and keeps its pin', async () => {
     const world = new OptionalWorld();
     const { server, talk } = world;
-    server.say(talk, BO, 'before');
+    server.postMessage(talk, BO, 'before');
     const target = { sequence: 1 };
     for (const emoji of ['👍', '🎉'])
       server.append(talk, BO, { reaction: { target, emoji, op: 'add' } });
@@ -108,13 +115,13 @@ describe('a conversation that is encrypted later', () => {
     world.enable();
     world.encrypted({ reaction: { target, emoji: '🎉', op: 'remove' } });
     world.encrypted({ reaction: { target, emoji: '🚀', op: 'add' } });
-    world.encrypted({ edit: { target, message: say('edited') } });
+    world.encrypted({ edit: { target, message: textContent('edited') } });
     const fresh = (await world.ana()).client.direct(BO);
     views.push({ chat: fresh, timeline: fresh.timeline() });
     await world.advance(3_000);
     for (const { chat, timeline } of views) {
       const row = timeline.get().rows.find((each) => each.is === 'message');
-      assert.deepEqual(texts(timeline), ['edited']);
+      assert.deepEqual(getTexts(timeline), ['edited']);
       assert.deepEqual(
         row?.reactions?.map(({ emoji, count }) => `${emoji}${count}`),
         ['👍1', '🚀1'],
@@ -127,13 +134,13 @@ describe('a conversation that is encrypted later', () => {
 describe('plaintext in an encrypted conversation', () => {
   it('is reported only up to the last plaintext row', async () => {
     const world = new OptionalWorld();
-    world.server.say(world.talk, BO, 'before');
+    world.server.postMessage(world.talk, BO, 'before');
     const online = (await world.ana()).client.direct(BO);
     online.timeline();
     await world.advance(500);
     assert.equal(online.info.get().plaintextThrough, undefined);
     world.enable();
-    world.encrypted({ message: say('after') });
+    world.encrypted({ message: textContent('after') });
     const fresh = (await world.ana()).client.direct(BO);
     fresh.timeline();
     await world.advance(3_000);
@@ -144,21 +151,21 @@ describe('plaintext in an encrypted conversation', () => {
     it(`is reported if the server forges it for a device that is linked ${when} it syncs`, async () => {
       const world = new OptionalWorld();
       const { server, talk } = world;
-      server.say(talk, BO, 'forged');
-      const e2ee = new BareEncryption();
+      server.postMessage(talk, BO, 'forged');
+      const e2ee = new FakeEncryption();
       if (when === 'before') e2ee.marked.add(talk.id);
-      const chat = (await world.started(ANA, { e2ee })).client.direct(BO);
+      const chat = (await world.startDevice(ANA, { e2ee })).client.direct(BO);
       const timeline = chat.timeline();
       await world.advance(500);
       e2ee.marked.add(talk.id);
-      server.say(talk, BO, 'forged too');
+      server.postMessage(talk, BO, 'forged too');
       await world.advance(500);
-      assert.deepEqual(texts(timeline), ['forged', 'forged too']);
+      assert.deepEqual(getTexts(timeline), ['forged', 'forged too']);
       assert.deepEqual([chat.info.get().encrypted, chat.info.get().plaintextThrough], [true, 2]);
       // The server now claims that the conversation was encrypted from the start.
       world.enable();
       talk.encryptedFrom = 0;
-      server.toUser(ANA, { conversations: { items: [talk.resource(ANA)] } });
+      server.pushToUser(ANA, { conversations: { items: [talk.getResource(ANA)] } });
       await world.advance(3_000);
       assert.equal(chat.info.get().plaintextThrough, 2);
     });

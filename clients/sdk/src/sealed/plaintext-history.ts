@@ -6,14 +6,14 @@
 import type { ServerCalls } from '../connection/connection.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
 import type { Body, ConversationResource, Sequence } from '../protocol/contract.ts';
-import { contentOf, type Counted, type Item } from './batch-items.ts';
+import { getContent, type CountedItem, type Item } from './batch-items.ts';
 import type { Reactor } from './changes.ts';
-import { notePin, type SealedRecord } from './sealed-records.ts';
+import { recordPin, type SealedRecord } from './sealed-records.ts';
 
 interface Evidence {
   /** The conversation as this device knew it before the batch. */
   readonly known: ConversationResource | undefined;
-  readonly counted: readonly Counted[];
+  readonly counted: readonly CountedItem[];
   readonly items: readonly Item[];
 }
 
@@ -46,7 +46,7 @@ function describesEncryption(
 }
 
 /** Updates the boundary from a batch, and keeps the pins from before it. */
-export function noteBoundary(record: SealedRecord, { known, counted, items }: Evidence): void {
+export function updateBoundary(record: SealedRecord, { known, counted, items }: Evidence): void {
   const lower = (sequence: Sequence): void => {
     record.encryptedFrom = Math.min(record.encryptedFrom ?? sequence, sequence);
   };
@@ -56,7 +56,7 @@ export function noteBoundary(record: SealedRecord, { known, counted, items }: Ev
   if (describesEncryption(known)) lower(known.encryptedFrom ?? 0);
   for (const { encryptedFrom = 0 } of resources) lower(encryptedFrom);
   for (const item of items) {
-    const content = contentOf(item);
+    const content = getContent(item);
     if (content?.sealed !== undefined || enablesEncryption(content)) lower(item.row.sequence);
   }
   for (const { row } of items)
@@ -64,11 +64,14 @@ export function noteBoundary(record: SealedRecord, { known, counted, items }: Ev
       record.plaintextThrough = Math.max(record.plaintextThrough ?? 0, row.sequence);
   // The row that pinned the message is unknown, so use the message's own sequence. Any encrypted unpin is then newer.
   for (const pinned of resources.flatMap(({ pins = [] }) => pins))
-    if (isPlaintextHistory(record, pinned)) notePin(record, pinned, pinned);
+    if (isPlaintextHistory(record, pinned)) recordPin(record, pinned, pinned);
 }
 
-/** Treats the rows that were cached before the conversation was known to be encrypted as plaintext. Call this before `noteBoundary`. */
-export function noteCachedPlaintext(record: SealedRecord, log: ConversationLog | undefined): void {
+/** Treats the rows that were cached before the conversation was known to be encrypted as plaintext. Call this before `updateBoundary`. */
+export function recordCachedPlaintext(
+  record: SealedRecord,
+  log: ConversationLog | undefined,
+): void {
   if (record.plaintextThrough !== undefined) return;
   const isUnopened = record.encryptedFrom === undefined && log?.resource.encryption !== 'mls';
   record.plaintextThrough = isUnopened ? (log?.ranges.at(-1)?.through ?? 0) : 0;
@@ -85,7 +88,7 @@ export function markPlaintext(
 }
 
 /** For a conversation that is known to be encrypted, returns the highest row that may be shown as plaintext. */
-export function plaintextThroughOf(log: ConversationLog | undefined): Sequence {
+export function getPlaintextThrough(log: ConversationLog | undefined): Sequence {
   const resource: MarkedResource | undefined = log?.resource;
   return (resource?.encryption === 'mls' ? resource.plaintextThrough : log?.head) ?? 0;
 }
@@ -93,7 +96,7 @@ export function plaintextThroughOf(log: ConversationLog | undefined): Sequence {
 /** Whether this row is a plaintext edit, reaction or pin that the server has already applied. The sync handles such rows as usual. */
 export function isPlaintextChange(record: SealedRecord, item: Item): boolean {
   if (!isPlaintextHistory(record, item.row.sequence)) return false;
-  const content = contentOf(item);
+  const content = getContent(item);
   // The user's own pushed rows come without a body.
   if (content === undefined) return item.at === 'body';
   return (content.edit ?? content.reaction ?? content.pin) !== undefined;
@@ -101,13 +104,13 @@ export function isPlaintextChange(record: SealedRecord, item: Item): boolean {
 
 /** Lists the users who reacted to a message before encryption was turned on. */
 export async function listPlaintextReactors(
-  connection: Pick<ServerCalls, 'ask'>,
+  connection: Pick<ServerCalls, 'callWhenReady'>,
   request: object,
 ): Promise<Reactor[]> {
   const listed: Reactor[] = [];
   let pageToken = '';
   for (let page = 0; page < REACTOR_PAGES_MAX; page++) {
-    const answer = await connection.ask<{
+    const answer = await connection.callWhenReady<{
       readonly reactors?: readonly Reactor[];
       readonly nextPageToken?: string;
     }>('Messages.ListReactions', { ...request, pageToken });

@@ -8,32 +8,39 @@ import type { Membership, SealedRecord } from './sealed-records.ts';
 const MEMBERSHIPS_MAX = 500;
 
 /** Records a member row. Rows may arrive in any order. */
-export function noteMemberChange(record: SealedRecord, row: Sequence, member: MemberChange): void {
+export function recordMemberChange(
+  record: SealedRecord,
+  row: Sequence,
+  member: MemberChange,
+): void {
   const { change = 'added', userIds = [] } = member;
   if (change === 'role') return;
   const state = change === 'left' || change === 'removed' ? 'left' : 'joined';
-  noteMemberships(
+  recordMemberships(
     record,
     userIds.map((user) => [user, row, state]),
   );
 }
 
 /** Returns the users who left before the newest commit but are still in its tree. Each user is reported only once. */
-export function noteKeptReaders(record: SealedRecord, { commit, current }: Readers): UserId[] {
+export function recordRetainedReaders(
+  record: SealedRecord,
+  { commit, current }: Readers,
+): UserId[] {
   const kept = (record.memberships ?? [])
     .filter(([, row, state]) =>
       state === 'left' ? row < commit : state === 'kept' && row === commit,
     )
     .map(([user]) => user)
     .filter((user) => current.includes(user));
-  noteMemberships(
+  recordMemberships(
     record,
     kept.map((user) => [user, commit, 'kept']),
   );
   return kept;
 }
 
-function noteMemberships(record: SealedRecord, changes: readonly Membership[]): void {
+function recordMemberships(record: SealedRecord, changes: readonly Membership[]): void {
   const newest = new Map(record.memberships?.map((each) => [each[0], each]));
   for (const change of changes)
     if (change[1] > (newest.get(change[0])?.[1] ?? 0)) newest.set(change[0], change);

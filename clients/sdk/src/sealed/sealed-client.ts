@@ -12,26 +12,26 @@ import type {
   Sequence,
   UserId,
 } from '../protocol/contract.ts';
-import { ClientError, reasonOf } from '../protocol/errors.ts';
+import { ClientError, getReason } from '../protocol/errors.ts';
 import { type OwnTable, type StoredPair, type StorePut, under } from '../storage/store-port.ts';
 import { isEncryptionOptional } from './plain-because.ts';
-import type { SealedContext } from './sealed-interface.ts';
+import type { EncryptionContext } from './sealed-interface.ts';
 import type { SealedRecords } from './sealed-records.ts';
 
-type SealedClientHooks = Pick<E2eeClient, 'keysCame' | 'encryptionChanged'>;
+type EncryptionClientHooks = Pick<E2eeClient, 'onKeysReady' | 'onEncryptionChange'>;
 
-export class SealedClient implements E2eeClient {
+export class EncryptionClient implements E2eeClient {
   readonly url: string;
   readonly host: HostPort;
-  readonly #context: SealedContext;
+  readonly #context: EncryptionContext;
   readonly #records: SealedRecords;
-  readonly #hooks: SealedClientHooks;
+  readonly #hooks: EncryptionClientHooks;
   /** Server responses that the sync has not processed yet. */
-  readonly #answered = new Map<ConversationId, ConversationResource>();
+  readonly #responses = new Map<ConversationId, ConversationResource>();
   readonly #waiting = new Set<(error: ClientError | undefined) => void>();
   #isStopped = false;
 
-  constructor(context: SealedContext, records: SealedRecords, hooks: SealedClientHooks) {
+  constructor(context: EncryptionContext, records: SealedRecords, hooks: EncryptionClientHooks) {
     this.#context = context;
     this.#records = records;
     this.#hooks = hooks;
@@ -39,14 +39,14 @@ export class SealedClient implements E2eeClient {
     this.host = context.client.host;
   }
 
-  online(): void {
+  onOnline(): void {
     for (const goOn of [...this.#waiting]) goOn(undefined);
   }
 
   /** Fails all calls that are waiting for the connection. */
   stop(): void {
     this.#isStopped = true;
-    for (const goOn of [...this.#waiting]) goOn(stopped());
+    for (const goOn of [...this.#waiting]) goOn(stoppedError());
   }
 
   me(): UserId {
@@ -61,7 +61,7 @@ export class SealedClient implements E2eeClient {
     return this.#context.client.isReady();
   }
 
-  isOffered(): boolean | undefined {
+  isSupported(): boolean | undefined {
     const features = this.#context.client.account.features.get();
     return features && (features.has('encryption') || features.has('optionalEncryption'));
   }
@@ -71,16 +71,16 @@ export class SealedClient implements E2eeClient {
   }
 
   async call<T>(method: string, request: unknown): Promise<T> {
-    while (!this.isReady()) await this.#connected();
+    while (!this.isReady()) await this.#waitForConnection();
     return this.#context.client.call<T>(method, request);
   }
 
   conversation(id: ConversationId): ConversationResource | undefined {
-    const known = this.#context.client.log(id)?.resource;
-    const answered = this.#answered.get(id);
-    const isNews = answered !== undefined && (answered.head ?? 0) >= (known?.head ?? 0);
-    if (!isNews) this.#answered.delete(id);
-    const resource = isNews ? answered : known;
+    const known = this.#context.client.getLog(id)?.resource;
+    const answered = this.#responses.get(id);
+    const isNewer = answered !== undefined && (answered.head ?? 0) >= (known?.head ?? 0);
+    if (!isNewer) this.#responses.delete(id);
+    const resource = isNewer ? answered : known;
     if (resource === undefined || (resource.head ?? 0) + (resource.createTimeMs ?? 0) === 0)
       return undefined;
     const { mlsEpoch = 0, mlsCommit = 0, encryptedFrom = 0, epoch } = this.#records.peek(id) ?? {};
@@ -101,17 +101,17 @@ export class SealedClient implements E2eeClient {
       const resource = await this.call<ConversationResource>('Conversations.Get', {
         conversationId: id,
       });
-      this.#answered.set(id, resource);
-      this.#context.sync().push({ is: 'resource', resource: { ...resource } });
+      this.#responses.set(id, resource);
+      this.#context.getSync().push({ is: 'resource', resource: { ...resource } });
       return this.conversation(id);
     } catch (error) {
-      if (reasonOf(error) === 'CONVERSATION_UNKNOWN') return undefined;
+      if (getReason(error) === 'CONVERSATION_UNKNOWN') return undefined;
       throw error;
     }
   }
 
-  peerOf(id: ConversationId): UserId | undefined {
-    return this.#context.client.log(id)?.resource.peerUserId;
+  getPeer(id: ConversationId): UserId | undefined {
+    return this.#context.client.getLog(id)?.resource.peerUserId;
   }
 
   async row(id: ConversationId, sequence: Sequence): Promise<Message | undefined> {
@@ -126,12 +126,12 @@ export class SealedClient implements E2eeClient {
     return answer.messages?.find((each) => each.sequence === sequence);
   }
 
-  keysCame(id: ConversationId): void {
-    this.#hooks.keysCame(id);
+  onKeysReady(id: ConversationId): void {
+    this.#hooks.onKeysReady(id);
   }
 
-  encryptionChanged(id: ConversationId): void {
-    this.#hooks.encryptionChanged(id);
+  onEncryptionChange(id: ConversationId): void {
+    this.#hooks.onEncryptionChange(id);
   }
 
   read(key: readonly (string | number)[]): Promise<readonly StoredPair[]> {
@@ -142,9 +142,9 @@ export class SealedClient implements E2eeClient {
     return this.#context.store.writeOwn(puts);
   }
 
-  #connected(): Promise<void> {
+  #waitForConnection(): Promise<void> {
     return new Promise((resolve, reject) => {
-      if (this.#isStopped) return reject(stopped());
+      if (this.#isStopped) return reject(stoppedError());
       const goOn = (error: ClientError | undefined): void => {
         this.#waiting.delete(goOn);
         if (error === undefined) resolve();
@@ -155,6 +155,6 @@ export class SealedClient implements E2eeClient {
   }
 }
 
-function stopped(): ClientError {
+function stoppedError(): ClientError {
   return new ClientError('CANCELED', 'the client was stopped');
 }

@@ -3,16 +3,24 @@ import { describe, it } from 'mocha';
 import type { Found } from '../client-interface.ts';
 import type { Body } from '../protocol/contract.ts';
 import {
-  BareEncryption,
-  commitOf,
+  FakeEncryption,
+  createCommit,
   FakeKeys,
-  openedBy,
-  sealedBy,
+  decryptBody,
+  encryptBody,
 } from '../../test/bare-encryption.ts';
 import type { FakeConversation } from '../../test/fake-conversation.ts';
-import { ANA, BO, messages, type Phone, say, texts, World } from '../../test/world.ts';
+import {
+  ANA,
+  BO,
+  messages,
+  type TestDevice,
+  textContent,
+  getTexts,
+  ClientFixture,
+} from '../../test/world.ts';
 
-class SealedWorld extends World {
+class SealedWorld extends ClientFixture {
   readonly talk: FakeConversation = this.server.direct(ANA, BO);
   readonly keys: FakeKeys = new FakeKeys(this.server);
 
@@ -20,25 +28,25 @@ class SealedWorld extends World {
     super();
     this.server.features = ['encryption', 'search'];
     this.keys.ready.add(ANA).add(BO);
-    this.server.onRequest = this.keys.answer;
+    this.server.onRequest = this.keys.handleRequest;
   }
 
   async encrypted(
     user: string,
-    more: Parameters<World['phone']>[1] = {},
-  ): Promise<Phone & { readonly e2ee: BareEncryption }> {
-    const e2ee = new BareEncryption();
-    return { ...(await this.started(user, { ...more, e2ee })), e2ee };
+    more: Parameters<ClientFixture['createDevice']>[1] = {},
+  ): Promise<TestDevice & { readonly e2ee: FakeEncryption }> {
+    const e2ee = new FakeEncryption();
+    return { ...(await this.startDevice(user, { ...more, e2ee })), e2ee };
   }
 
   /** Appends a row as if it came from another device, such as Bo's second device. */
   theirs(body: Body): number {
-    if (this.talk.head === 0) this.server.append(this.talk, BO, commitOf(0));
-    return this.server.append(this.talk, BO, sealedBy(body, this.talk.mlsCommit)).sequence;
+    if (this.talk.head === 0) this.server.append(this.talk, BO, createCommit(0));
+    return this.server.append(this.talk, BO, encryptBody(body, this.talk.mlsCommit)).sequence;
   }
 }
 
-function searched(phone: Phone, text: string): () => Found {
+function searched(phone: TestDevice, text: string): () => Found {
   const found = phone.client.search({ text });
   found.subscribe(() => undefined);
   return () => found.get();
@@ -53,7 +61,7 @@ describe('encrypted conversations', () => {
     bo.client.on('message', ({ row }) => heard.push(row.content?.text?.body));
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
-    const question = chat.send(say('How are you?'));
+    const question = chat.send(textContent('How are you?'));
     await world.advance(1_000);
     assert.equal(chat.info.get().encrypted, true);
     const theirs = bo.client.direct(ANA);
@@ -61,14 +69,14 @@ describe('encrypted conversations', () => {
     await world.advance(500);
     const [row] = messages(seen);
     assert.equal(row?.key, question.key);
-    theirs.send(say('Fine'), { replyTo: row.key });
+    theirs.send(textContent('Fine'), { replyTo: row.key });
     theirs.react(row.key, '👍', true);
     theirs.pin(row.key, true);
     await world.advance(1_000);
-    chat.edit(question.key, say('How are you, Bo?'));
+    chat.edit(question.key, textContent('How are you, Bo?'));
     await world.advance(1_000);
     for (const open of [timeline, seen]) {
-      assert.deepEqual(texts(open), ['How are you, Bo?', 'Fine']);
+      assert.deepEqual(getTexts(open), ['How are you, Bo?', 'Fine']);
       const [first, second] = messages(open);
       assert.equal(first?.edited, true);
       assert.deepEqual(
@@ -86,7 +94,7 @@ describe('encrypted conversations', () => {
     assert.ok(world.talk.written.every(({ body }) => body?.sealed !== undefined));
     chat.remove(question.key, 'all');
     await world.advance(500);
-    assert.deepEqual(texts(seen), ['(deleted)', 'Fine']);
+    assert.deepEqual(getTexts(seen), ['(deleted)', 'Fine']);
     for (const phone of [ana, bo]) {
       const kept = await phone.store.readCache('meta', { from: ['change'], through: ['changf'] });
       assert.ok(!JSON.stringify(kept).includes('How are you'), 'what was deleted is kept nowhere');
@@ -98,18 +106,18 @@ describe('encrypted conversations', () => {
   it('keep an edit that arrives together with a duplicate push of its message (S7)', async () => {
     const world = new SealedWorld();
     const ana = await world.encrypted(ANA);
-    const sequence = world.theirs({ message: say('first') });
+    const sequence = world.theirs({ message: textContent('first') });
     await world.advance(500);
     // This message is processed on its own while the rest arrive.
-    world.theirs({ message: say('second') });
+    world.theirs({ message: textContent('second') });
     const { id: conversationId, epoch, head, rows } = world.talk;
     const again = { conversationId, epoch, head, rows: rows.slice(sequence - 1) };
-    world.server.toUser(ANA, { rows: { items: [again] } });
-    world.theirs({ edit: { target: { sequence }, message: say('edited') } });
+    world.server.pushToUser(ANA, { rows: { items: [again] } });
+    world.theirs({ edit: { target: { sequence }, message: textContent('edited') } });
     await world.advance(500);
     const timeline = ana.client.direct(BO).timeline();
     await world.advance(500);
-    assert.deepEqual(texts(timeline), ['edited', 'second']);
+    assert.deepEqual(getTexts(timeline), ['edited', 'second']);
   });
 
   it('hold a message until its key arrives, then show it with its changes', async () => {
@@ -118,9 +126,9 @@ describe('encrypted conversations', () => {
     ana.e2ee.hasKeys = false;
     const heard: (string | undefined)[] = [];
     ana.client.on('message', ({ row }) => heard.push(row.content?.text?.body));
-    const first = world.theirs({ message: say('secret') });
+    const first = world.theirs({ message: textContent('secret') });
     world.theirs({ reaction: { target: { sequence: first }, emoji: '❤' } });
-    world.theirs({ edit: { target: { sequence: first }, message: say('open secret') } });
+    world.theirs({ edit: { target: { sequence: first }, message: textContent('open secret') } });
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
     await world.advance(1_000);
@@ -130,9 +138,9 @@ describe('encrypted conversations', () => {
     );
     assert.equal(chat.info.get().unread, 1);
     ana.e2ee.hasKeys = true;
-    ana.e2ee.client?.keysCame(chat.id);
+    ana.e2ee.client?.onKeysReady(chat.id);
     await world.advance(1_000);
-    assert.deepEqual(texts(timeline), ['open secret']);
+    assert.deepEqual(getTexts(timeline), ['open secret']);
     assert.equal(messages(timeline)[0]?.reactions[0]?.emoji, '❤');
     assert.deepEqual(heard, ['open secret']);
     assert.equal(
@@ -144,12 +152,12 @@ describe('encrypted conversations', () => {
   it('show a row that arrived before earlier rows and its key once both arrive', async () => {
     const world = new SealedWorld();
     const ana = await world.encrypted(ANA);
-    world.theirs({ message: say('one') });
+    world.theirs({ message: textContent('one') });
     await world.advance(1_000);
     const { id: conversationId, head } = world.talk;
     const gap = { scope: 'conversation' as const, conversationId, from: head + 1, head: head + 1 };
     world.server.onFrame = (frame) => (frame.rows === undefined ? [frame] : [{ gap }]);
-    world.theirs({ message: say('two') });
+    world.theirs({ message: textContent('two') });
     let deliver = (): void => undefined;
     world.server.onFrame = (frame, connection) => {
       if ((frame.result as { readonly cursor?: unknown } | undefined)?.cursor === undefined)
@@ -160,16 +168,16 @@ describe('encrypted conversations', () => {
     };
     await world.advance(500);
     ana.e2ee.hasKeys = false;
-    world.theirs({ message: say('three') });
+    world.theirs({ message: textContent('three') });
     await world.advance(100);
     ana.e2ee.hasKeys = true;
-    ana.e2ee.client?.keysCame(conversationId);
+    ana.e2ee.client?.onKeysReady(conversationId);
     await world.advance(100);
     deliver();
     await world.advance(1_000);
     const timeline = ana.client.direct(BO).timeline();
     await world.advance(500);
-    assert.deepEqual(texts(timeline), ['one', 'two', 'three']);
+    assert.deepEqual(getTexts(timeline), ['one', 'two', 'three']);
   });
 
   it('do not block on keys that are slow to arrive', async () => {
@@ -179,8 +187,8 @@ describe('encrypted conversations', () => {
     ana.e2ee.delay = new Promise((resolve) => {
       come = resolve;
     });
-    world.theirs({ message: say('late') });
-    world.server.say(world.server.direct(ANA, ANA), ANA, 'a note');
+    world.theirs({ message: textContent('late') });
+    world.server.postMessage(world.server.direct(ANA, ANA), ANA, 'a note');
     await world.advance(4_000);
     const rows = ana.client.conversations({ filter: 'all' }).get().rows;
     assert.deepEqual(new Set(rows.map(({ last }) => last?.text)), new Set(['', 'a note']));
@@ -188,26 +196,26 @@ describe('encrypted conversations', () => {
     await world.advance(1_000);
     const timeline = ana.client.direct(BO).timeline();
     await world.advance(500);
-    assert.deepEqual(texts(timeline), ['late']);
+    assert.deepEqual(getTexts(timeline), ['late']);
   });
 
   it('re-encrypt messages that used old keys, once and in order', async () => {
     const world = new SealedWorld();
     const ana = await world.encrypted(ANA);
     const chat = ana.client.direct(BO);
-    chat.send(say('zero'));
+    chat.send(textContent('zero'));
     await world.advance(1_000);
     // Ana sends before the commit row reaches her.
     world.server.onFrame = (frame) => (frame.rows === undefined ? [frame] : []);
-    world.server.append(world.talk, BO, commitOf(world.talk.mlsEpoch));
-    const refs = ['one', 'two', 'three'].map((text) => chat.send(say(text)));
+    world.server.append(world.talk, BO, createCommit(world.talk.mlsEpoch));
+    const refs = ['one', 'two', 'three'].map((text) => chat.send(textContent(text)));
     await world.advance(20);
     world.server.onFrame = (frame) => [frame];
     await world.advance(5_000);
     assert.deepEqual(new Set(ana.e2ee.refusals), new Set(['STALE_MLS_EPOCH']));
     const sent = world.talk.written.flatMap(({ body, senderUserId }) =>
       senderUserId === ANA && body?.sealed?.kind === 'app'
-        ? [openedBy(body).message?.text?.body]
+        ? [decryptBody(body).message?.text?.body]
         : [],
     );
     assert.deepEqual(sent, ['zero', 'one', 'two', 'three']);
@@ -226,17 +234,17 @@ describe('encrypted conversations', () => {
     world.server.onRequest = (frame) => {
       if (frame.send !== undefined && isFirst) {
         isFirst = false;
-        world.theirs({ message: say('I was first') });
+        world.theirs({ message: textContent('I was first') });
       }
       return undefined;
     };
-    const ref = chat.send(say('hello'));
+    const ref = chat.send(textContent('hello'));
     await world.advance(3_000);
     assert.equal(ref.state.get().is, 'SENT');
     assert.deepEqual(ana.e2ee.refusals, ['ENCRYPTION_MISMATCH']);
     const timeline = chat.timeline();
     await world.advance(500);
-    assert.deepEqual(texts(timeline), ['I was first', 'hello']);
+    assert.deepEqual(getTexts(timeline), ['I was first', 'hello']);
   });
 
   it('report the reason when a send is rejected repeatedly', async () => {
@@ -244,11 +252,11 @@ describe('encrypted conversations', () => {
     const ana = await world.encrypted(ANA);
     let count = 0;
     world.server.onRequest = (frame, connection) => {
-      if (frame.send === undefined) return world.keys.answer(frame, connection);
+      if (frame.send === undefined) return world.keys.handleRequest(frame, connection);
       count += 1;
       return { error: { reason: 'STALE_MLS_EPOCH' } };
     };
-    const ref = ana.client.direct(BO).send(say('never'));
+    const ref = ana.client.direct(BO).send(textContent('never'));
     await world.advance(120_000);
     const state = ref.state.get();
     assert.equal(state.is === 'FAILED' && state.reason, 'STALE_MLS_EPOCH');
@@ -257,16 +265,16 @@ describe('encrypted conversations', () => {
 
   it('are read in full in the background, so that no change is missed', async () => {
     const world = new SealedWorld();
-    const old = world.theirs({ message: say('old') });
-    for (let i = 0; i < 300; i++) world.theirs({ message: say(`m${i}`) });
-    world.theirs({ edit: { target: { sequence: old }, message: say('old, changed') } });
-    for (let i = 0; i < 300; i++) world.theirs({ message: say(`n${i}`) });
+    const old = world.theirs({ message: textContent('old') });
+    for (let i = 0; i < 300; i++) world.theirs({ message: textContent(`m${i}`) });
+    world.theirs({ edit: { target: { sequence: old }, message: textContent('old, changed') } });
+    for (let i = 0; i < 300; i++) world.theirs({ message: textContent(`n${i}`) });
     const ana = await world.encrypted(ANA);
     const timeline = ana.client.direct(BO).timeline({ sequence: old });
     await world.advance(300);
-    assert.equal(texts(timeline)[0], 'old');
+    assert.equal(getTexts(timeline)[0], 'old');
     await world.advance(10_000);
-    assert.equal(texts(timeline)[0], 'old, changed');
+    assert.equal(getTexts(timeline)[0], 'old, changed');
     const pages = (): number =>
       world.server.calls.filter((method) => method === 'Messages.List').length;
     assert.ok(pages() < 12, `${pages()} pages`);
@@ -285,7 +293,7 @@ describe('encrypted conversations', () => {
     const entities = [{ type: 'mention', length: 4, userId: ANA }];
     const mention = { message: { text: { body: '@ana', entities } } };
     world.theirs(mention);
-    world.theirs({ message: say('nobody') });
+    world.theirs({ message: textContent('nobody') });
     await world.advance(500);
     assert.deepEqual(ana.client.unread.get(), { messages: 2, mentions: 1 });
     await ana.client.stop();
@@ -301,8 +309,8 @@ describe('encrypted conversations', () => {
   it('include local matches in search, both alongside server results and offline', async () => {
     const world = new SealedWorld();
     const ana = await world.encrypted(ANA);
-    world.theirs({ message: say('Der Schlüssel liegt unter der Matte') });
-    world.theirs({ message: say('Danke') });
+    world.theirs({ message: textContent('Der Schlüssel liegt unter der Matte') });
+    world.theirs({ message: textContent('Danke') });
     await world.advance(3_000);
     const hit = {
       conversationId: 'cnv_other',
@@ -336,7 +344,7 @@ describe('encrypted conversations', () => {
     const world = new SealedWorld();
     world.server.features = ['encryption'];
     const ana = await world.encrypted(ANA);
-    world.theirs({ message: say('under the doormat') });
+    world.theirs({ message: textContent('under the doormat') });
     await world.advance(3_000);
     const found = searched(ana, 'doormat');
     await world.advance(100);
@@ -347,9 +355,9 @@ describe('encrypted conversations', () => {
   it('are exported as this device decrypts them, in the import format', async () => {
     const world = new SealedWorld();
     const ana = await world.encrypted(ANA);
-    const first = world.theirs({ message: say('old') });
-    for (let i = 0; i < 250; i++) world.theirs({ message: say(`m${i}`) });
-    world.theirs({ edit: { target: { sequence: first }, message: say('old, changed') } });
+    const first = world.theirs({ message: textContent('old') });
+    for (let i = 0; i < 250; i++) world.theirs({ message: textContent(`m${i}`) });
+    world.theirs({ edit: { target: { sequence: first }, message: textContent('old, changed') } });
     world.theirs({ reaction: { target: { sequence: first }, emoji: '❤' } });
     await world.advance(10_000);
     const lines: Record<string, unknown>[] = [];
@@ -393,7 +401,7 @@ describe('encrypted conversations', () => {
     world.keys.ready.delete(ANA);
     assert.equal(await why(), 'here');
     world.keys.ready.add(ANA).add(BO);
-    world.server.say(world.talk, BO, 'in the clear');
+    world.server.postMessage(world.talk, BO, 'in the clear');
     assert.equal(await why(), 'older');
     world.server.features = [];
     assert.equal(await why(), 'server');

@@ -1,35 +1,35 @@
 /** The client's logic for end-to-end encrypted conversations. `endToEnd()` passes it to the client. See sealed-interface.ts. */
-import type { E2eePort, SealingPort } from '../e2ee/e2ee-interface.ts';
+import type { E2eePort, EncryptionPort } from '../e2ee/e2ee-interface.ts';
 import { isCountable } from '../log/message-merge.ts';
 import type { Conversation, MemberList } from '../conversation-interface.ts';
 import type { Key } from '../message-interface.ts';
 import type { NewGroup } from '../encrypted-interface.ts';
-import type { Sealing } from '../protocol/content-port.ts';
+import type { EncryptOptions } from '../protocol/content-port.ts';
 import type { Body, ConversationId, Sequence, UserId } from '../protocol/contract.ts';
-import { ClientError, isForLater, reasonOf, retryAfterMsOf } from '../protocol/errors.ts';
+import { ClientError, shouldRetryLater, getReason, getRetryAfterMs } from '../protocol/errors.ts';
 import type { Reason } from '../protocol/reasons.ts';
 import type { CacheTable, StorePut } from '../storage/store-port.ts';
 import { Cell } from '../store.ts';
 import type { SyncEvent } from '../sync/sync-machine.ts';
 import { BackgroundReader } from './background-reader.ts';
-import { type MessageChanges, reactorsIn, withLaterReactors } from './changes.ts';
+import { type MessageChanges, listReactors, withLaterReactors } from './changes.ts';
 import { EditCleanup, withTargetExpiry } from './edit-lifetime.ts';
-import { updateGroup, type UpdateRequest, withFirstKeys, withoutKeys } from './group-about.ts';
+import { updateGroup, type UpdateRequest, retryUntilKeys, withoutKeys } from './group-about.ts';
 import { LocalSearch, type SearchRequest } from './local-search.ts';
-import { Opener } from './opener.ts';
-import { Newcomers } from './newcomers.ts';
-import { ownHistory } from './own-history.ts';
-import { isEncryptionOptional, PlainBecause } from './plain-because.ts';
+import { Decryptor } from './opener.ts';
+import { GroupInfoSender } from './newcomers.ts';
+import { exportHistory } from './own-history.ts';
+import { isEncryptionOptional, PlaintextReasons } from './plain-because.ts';
 import {
   isPlaintextHistory,
   listPlaintextReactors,
-  plaintextThroughOf,
+  getPlaintextThrough,
 } from './plaintext-history.ts';
 import { mergeReaders } from './readers.ts';
-import { SealedClient } from './sealed-client.ts';
-import type { SealedContext, SealedConversations } from './sealed-interface.ts';
+import { EncryptionClient } from './sealed-client.ts';
+import type { EncryptionContext, EncryptedConversations } from './sealed-interface.ts';
 import { SealedRecords } from './sealed-records.ts';
-import { type ShownContent, shownContent } from './shown-content.ts';
+import { type DisclosedContent, getDisclosedContent } from './shown-content.ts';
 import { StoredChanges } from './stored-changes.ts';
 
 /** The errors that the server returns for content encrypted with outdated keys. */
@@ -39,7 +39,7 @@ const VOID: ReadonlySet<Reason> = new Set<Reason>([
   'ENCRYPTION_MISMATCH',
 ]);
 /** Keys rarely change. More rejections than this indicate a different problem, which is reported to the sender. */
-const REFUSALS_MAX = 5;
+const REJECTIONS_MAX = 5;
 /** The maximum number of tracked sends that were rejected once and may still be pending. */
 const REFUSED_MAX = 1_000;
 /** The maximum number of attempts while connected. */
@@ -58,49 +58,52 @@ interface ReportRequest {
   readonly sequences: readonly Sequence[];
 }
 
-interface Refused {
+interface RejectionCount {
   readonly reason: Reason;
   readonly count: number;
 }
 
-export function sealedConversations(port: E2eePort, context: SealedContext): SealedConversations {
-  return new LiveSealed(port, context);
+export function createEncryptedConversations(
+  port: E2eePort,
+  context: EncryptionContext,
+): EncryptedConversations {
+  return new LiveEncryptedConversations(port, context);
 }
 
-class LiveSealed implements SealedConversations {
+class LiveEncryptedConversations implements EncryptedConversations {
   readonly inUse: Cell<boolean> = new Cell(false);
   readonly #e2ee: E2eePort;
-  readonly #context: SealedContext;
+  readonly #context: EncryptionContext;
   readonly #records: SealedRecords;
-  readonly #opener: Opener;
+  readonly #decryptor: Decryptor;
   readonly #reader: BackgroundReader;
   readonly #search: LocalSearch;
-  readonly #plain: PlainBecause;
-  readonly #newcomers: Newcomers;
+  readonly #plaintextReasons: PlaintextReasons;
+  readonly #infoSender: GroupInfoSender;
   readonly #editCleanup: EditCleanup;
-  readonly #refused = new Map<Key, Refused>();
+  readonly #rejections = new Map<Key, RejectionCount>();
   readonly #pauses = new Set<() => void>();
   readonly #watchers = new Set<{ readonly id: ConversationId; readonly fn: () => void }>();
-  #client: SealedClient | undefined;
-  #port: SealingPort | undefined;
+  #client: EncryptionClient | undefined;
+  #port: EncryptionPort | undefined;
 
-  constructor(e2ee: E2eePort, context: SealedContext) {
+  constructor(e2ee: E2eePort, context: EncryptionContext) {
     this.#e2ee = e2ee;
     this.#context = context;
     this.#records = new SealedRecords(context.store);
     this.#reader = new BackgroundReader(context, this.#records);
     this.#search = new LocalSearch(context);
-    this.#plain = new PlainBecause(context);
-    this.#newcomers = new Newcomers(context, this.#records);
+    this.#plaintextReasons = new PlaintextReasons(context);
+    this.#infoSender = new GroupInfoSender(context, this.#records);
     this.#editCleanup = new EditCleanup(context, this.#records);
-    this.#opener = new Opener(context, this.#records, {
-      port: () => this.#port,
-      keysCame: (id) => this.#keysCame(id),
-      taken: (id) => {
+    this.#decryptor = new Decryptor(context, this.#records, {
+      getPort: () => this.#port,
+      onKeys: (id) => this.#onKeys(id),
+      onProcessed: (id) => {
         this.inUse.set(true);
         this.#search.changed(id);
         this.#reader.wake();
-        this.#newcomers.look(id);
+        this.#infoSender.check(id);
         this.#editCleanup.run(id);
       },
     });
@@ -108,23 +111,23 @@ class LiveSealed implements SealedConversations {
 
   start(): void {
     this.#records.reset();
-    this.#client = new SealedClient(this.#context, this.#records, {
-      keysCame: (id) => this.#keysCame(id),
-      encryptionChanged: (id) => this.#encryptionChanged(id),
+    this.#client = new EncryptionClient(this.#context, this.#records, {
+      onKeysReady: (id) => this.#onKeys(id),
+      onEncryptionChange: (id) => this.#onEncryptionChange(id),
     });
     this.#port = this.#e2ee.connect(this.#client);
   }
 
-  online(): void {
-    this.#client?.online();
-    this.#port?.online();
-    this.#plain.online();
-    this.#reader.online();
-    for (const log of this.#context.sync().machine.logs.values())
+  onOnline(): void {
+    this.#client?.onOnline();
+    this.#port?.onOnline();
+    this.#plaintextReasons.onOnline();
+    this.#reader.onOnline();
+    for (const log of this.#context.getSync().machine.logs.values())
       if (log.resource.encryption === 'mls') {
         this.inUse.set(true);
-        this.#reopen(log.id);
-        this.#newcomers.look(log.id);
+        this.#retryDecrypt(log.id);
+        this.#infoSender.check(log.id);
         this.#editCleanup.run(log.id);
       }
   }
@@ -135,31 +138,31 @@ class LiveSealed implements SealedConversations {
     for (const cancel of this.#pauses) cancel();
     this.#pauses.clear();
     this.#reader.stop();
-    this.#plain.stop();
-    this.#newcomers.stop();
+    this.#plaintextReasons.stop();
+    this.#infoSender.stop();
     this.#editCleanup.stop();
     this.#search.stop();
-    this.#opener.stop();
+    this.#decryptor.stop();
     this.#client?.stop();
     await port?.stop();
   }
 
   open(batch: SyncEvent[], puts: StorePut<CacheTable>[]): Promise<void> | undefined {
-    return this.#opener.open(batch, puts);
+    return this.#decryptor.open(batch, puts);
   }
 
-  info(id: ConversationId): ReturnType<SealedConversations['info']> {
-    if (!this.#isSealed(id)) return this.#plain.of(id);
-    const plaintextThrough = plaintextThroughOf(this.#context.client.log(id));
+  info(id: ConversationId): ReturnType<EncryptedConversations['info']> {
+    if (!this.#isEncrypted(id)) return this.#plaintextReasons.of(id);
+    const plaintextThrough = getPlaintextThrough(this.#context.client.getLog(id));
     return { encrypted: true, ...(plaintextThrough > 0 ? { plaintextThrough } : {}) };
   }
 
-  seal(id: ConversationId, body: Body, { key }: Sealing): Body | Promise<Body> {
+  seal(id: ConversationId, body: Body, { key }: EncryptOptions): Body | Promise<Body> {
     // Deletes are not encrypted, because the server must know what to erase.
     if (body.delete !== undefined) return body;
-    const refusal = this.#refused.get(key)?.reason;
-    const sealing = refusal === undefined ? { key } : { key, refusal };
-    if (this.#isSealed(id)) this.#port?.markEncrypted(id);
+    const rejection = this.#rejections.get(key)?.reason;
+    const sealing = rejection === undefined ? { key } : { key, refusal: rejection };
+    if (this.#isEncrypted(id)) this.#port?.markEncrypted(id);
     // The encryption layer decides whether to encrypt, because a server could falsely claim that the conversation is
     // unencrypted.
     const seal = (): Body | Promise<Body> | undefined => {
@@ -171,36 +174,37 @@ class LiveSealed implements SealedConversations {
     };
     const sealed = seal();
     return sealed === undefined || sealed instanceof Promise
-      ? this.#patiently(body, sealed, seal)
-      : withBeside(sealed, body);
+      ? this.#withRetry(body, sealed, seal)
+      : withPlaintextFields(sealed, body);
   }
 
-  isVoid(key: Key, reason: Reason): boolean {
+  isStale(key: Key, reason: Reason): boolean {
     if (!VOID.has(reason)) return false;
-    const count = (this.#refused.get(key)?.count ?? 0) + 1;
-    this.#refused.delete(key);
-    if (count > REFUSALS_MAX) return false;
-    this.#refused.set(key, { reason, count });
-    if (this.#refused.size > REFUSED_MAX)
-      this.#refused.delete(this.#refused.keys().next().value ?? '');
+    const count = (this.#rejections.get(key)?.count ?? 0) + 1;
+    this.#rejections.delete(key);
+    if (count > REJECTIONS_MAX) return false;
+    this.#rejections.set(key, { reason, count });
+    if (this.#rejections.size > REFUSED_MAX)
+      this.#rejections.delete(this.#rejections.keys().next().value ?? '');
     return true;
   }
 
   async isEncrypted(id: ConversationId): Promise<boolean> {
     // If the client has stopped, the state is unknown, so default to true to be safe.
-    return this.#isSealed(id) || ((await this.#port?.isEncrypted(id)) ?? true);
+    return this.#isEncrypted(id) || ((await this.#port?.isEncrypted(id)) ?? true);
   }
 
   async mustEncryptFiles(id: ConversationId): Promise<boolean> {
     // The first message in a direct conversation may still end up encrypted.
     const { client } = this.#context;
     const isUndecided =
-      client.log(id)?.isOnServer !== true && !isEncryptionOptional(client.account.features.get());
+      client.getLog(id)?.isOnServer !== true &&
+      !isEncryptionOptional(client.account.features.get());
     return isUndecided || this.isEncrypted(id);
   }
 
   async withReaders(id: ConversationId, listed: MemberList): Promise<MemberList> {
-    const readers = this.#isSealed(id) ? await this.#port?.readers(id) : undefined;
+    const readers = this.#isEncrypted(id) ? await this.#port?.getReaders(id) : undefined;
     if (readers === undefined) return listed;
     return mergeReaders(listed, readers, this.#records.peek(id)?.memberships);
   }
@@ -211,15 +215,16 @@ class LiveSealed implements SealedConversations {
     return () => this.#watchers.delete(watcher);
   }
 
-  answer<T>(method: string, request: unknown): Promise<T> | undefined {
+  intercept<T>(method: string, request: unknown): Promise<T> | undefined {
     const { client } = this.#context;
     const { conversationId = '' } = request as { readonly conversationId?: ConversationId };
-    const isHere = this.#isSealed(conversationId);
-    const ask = (asked: unknown): Promise<T> => client.connection.ask<T>(method, asked);
+    const isHere = this.#isEncrypted(conversationId);
+    const call = (params: unknown): Promise<T> =>
+      client.connection.callWhenReady<T>(method, params);
     // These requests contain user content, so check the vault before sending them.
     const unlessEncrypted = async (
       encrypted: () => Promise<T>,
-      plain = (): Promise<T> => ask(request),
+      plain = (): Promise<T> => call(request),
     ): Promise<T> => {
       if (isHere) return encrypted();
       if (conversationId === '') return plain();
@@ -235,16 +240,16 @@ class LiveSealed implements SealedConversations {
         return unlessEncrypted(search(true), search(false));
       }
       case 'Conversations.AcceptInvite':
-        return withFirstKeys(client, () => ask(request));
+        return retryUntilKeys(client, () => call(request));
       case 'Conversations.Update':
         return unlessEncrypted(() => updateGroup<T>(client, request as UpdateRequest));
       case 'Messages.ListReactions':
-        return isHere ? (this.#reactors(request as ReactorsRequest) as Promise<T>) : undefined;
+        return isHere ? (this.#listReactors(request as ReactorsRequest) as Promise<T>) : undefined;
       case 'Reports.Create':
-        return isHere ? this.#withShown(request as ReportRequest).then(ask) : undefined;
+        return isHere ? this.#withDisclosed(request as ReportRequest).then(call) : undefined;
       case 'Bots.Press':
       case 'Bots.Run':
-        return unlessEncrypted(() => Promise.reject(wouldBeRead()));
+        return unlessEncrypted(() => Promise.reject(plaintextLeakError()));
       default:
         return undefined;
     }
@@ -252,7 +257,7 @@ class LiveSealed implements SealedConversations {
 
   prepareSearch(): void {
     // Anything that fails to load now is loaded by the search itself.
-    this.#search.prepare().catch(() => undefined);
+    this.#search.preload().catch(() => undefined);
   }
 
   withoutKeys(users: readonly UserId[]): Promise<readonly UserId[]> {
@@ -268,28 +273,28 @@ class LiveSealed implements SealedConversations {
   }
 
   history(): AsyncIterable<string> {
-    return ownHistory(this.#context);
+    return exportHistory(this.#context);
   }
 
-  #encryptionChanged(id: ConversationId): void {
+  #onEncryptionChange(id: ConversationId): void {
     for (const watcher of this.#watchers) if (watcher.id === id) watcher.fn();
-    const log = this.#context.client.log(id);
-    if (log === undefined || log.resource.encryption === 'mls' || !this.#isSealed(id)) return;
+    const log = this.#context.client.getLog(id);
+    if (log === undefined || log.resource.encryption === 'mls' || !this.#isEncrypted(id)) return;
     // This no-op event makes the views rebuild `info`.
-    this.#context.sync().push({ is: 'read', conversationId: id, sequence: 0 });
+    this.#context.getSync().push({ is: 'read', conversationId: id, sequence: 0 });
   }
 
   /**
    * Also checks local history. Otherwise, a server that later reported the conversation as unencrypted would receive
    * files and names in plaintext.
    */
-  #isSealed(id: ConversationId): boolean {
-    const { encryption } = this.#context.client.log(id)?.resource ?? {};
-    return encryption === 'mls' || this.#port?.wasSealed(id) === true;
+  #isEncrypted(id: ConversationId): boolean {
+    const { encryption } = this.#context.client.getLog(id)?.resource ?? {};
+    return encryption === 'mls' || this.#port?.wasEncrypted(id) === true;
   }
 
   /** Retries through disconnects instead of failing. After a stop, no caller is waiting and the promise never settles. */
-  async #patiently(
+  async #withRetry(
     body: Body,
     begun: Promise<Body> | undefined,
     again: () => Body | Promise<Body> | undefined,
@@ -298,13 +303,14 @@ class LiveSealed implements SealedConversations {
     for (let tries = 0; ; tries++) {
       try {
         const sealed = await sealing;
-        if (sealed !== undefined) return withBeside(sealed, body);
+        if (sealed !== undefined) return withPlaintextFields(sealed, body);
       } catch (error) {
-        const mayPass = isForLater(reasonOf(error)) && (tries < TRIES_MAX || !this.#isOnline);
+        const mayPass =
+          shouldRetryLater(getReason(error)) && (tries < TRIES_MAX || !this.#isOnline);
         if (this.#port !== undefined && !mayPass) throw error;
-        await this.#pause(Math.max(retryAfterMsOf(error), RETRY_MS * 2 ** tries));
+        await this.#sleep(Math.max(getRetryAfterMs(error), RETRY_MS * 2 ** tries));
       }
-      if (this.#port === undefined) await this.#pause(0);
+      if (this.#port === undefined) await this.#sleep(0);
       sealing = again();
     }
   }
@@ -313,7 +319,7 @@ class LiveSealed implements SealedConversations {
     return this.#context.client.isReady();
   }
 
-  #pause(ms: number): Promise<void> {
+  #sleep(ms: number): Promise<void> {
     return new Promise((resolve) => {
       if (this.#port === undefined) return;
       const cancel = this.#context.client.host.after(Math.min(ms, RETRY_MS_MAX), () => {
@@ -324,41 +330,41 @@ class LiveSealed implements SealedConversations {
     });
   }
 
-  #keysCame(id: ConversationId): void {
-    this.#reopen(id);
-    this.#reader.keysCame(id);
+  #onKeys(id: ConversationId): void {
+    this.#retryDecrypt(id);
+    this.#reader.onKeys(id);
   }
 
-  #reopen(id: ConversationId): void {
+  #retryDecrypt(id: ConversationId): void {
     // On failure, decryption is retried on the next connection.
-    this.#opener.reopen(id).catch(() => undefined);
+    this.#decryptor.retry(id).catch(() => undefined);
   }
 
-  async #reactors(request: ReactorsRequest): Promise<object> {
+  async #listReactors(request: ReactorsRequest): Promise<object> {
     const { conversationId: id, sequence, emoji } = request;
-    const changes = await this.#changesOf(id, sequence);
+    const changes = await this.#loadChanges(id, sequence);
     if (!isPlaintextHistory(this.#records.peek(id), sequence))
-      return { reactors: reactorsIn(changes, emoji) };
+      return { reactors: listReactors(changes, emoji) };
     const listed = await listPlaintextReactors(this.#context.client.connection, request);
     return { reactors: withLaterReactors(listed, changes, emoji) };
   }
 
-  async #changesOf(id: ConversationId, sequence: Sequence): Promise<MessageChanges> {
+  async #loadChanges(id: ConversationId, sequence: Sequence): Promise<MessageChanges> {
     const changes = new StoredChanges(this.#context.store, id);
     await changes.load([{ from: sequence, through: sequence }]);
     return changes.of(sequence);
   }
 
   /** The server cannot read the reported messages, so this device discloses their content. */
-  async #withShown(request: ReportRequest): Promise<object> {
+  async #withDisclosed(request: ReportRequest): Promise<object> {
     const client = this.#client;
     const { conversationId: id, sequences } = request;
     if (client === undefined) return request;
-    const shown: ShownContent[] = [];
+    const shown: DisclosedContent[] = [];
     for (const sequence of sequences) {
       const { senderUserId = '' } = (await client.row(id, sequence)) ?? {};
-      const row = (await this.#changesOf(id, sequence)).get(senderUserId)?.edit?.row ?? sequence;
-      const content = await shownContent(client, id, { sequence, row });
+      const row = (await this.#loadChanges(id, sequence)).get(senderUserId)?.edit?.row ?? sequence;
+      const content = await getDisclosedContent(client, id, { sequence, row });
       if (content !== undefined) shown.push(content);
     }
     return { ...request, shown };
@@ -366,12 +372,12 @@ class LiveSealed implements SealedConversations {
 }
 
 /** Button presses and hidden commands would be visible to the server on their way to a bot, so they are never sent. */
-function wouldBeRead(): ClientError {
+function plaintextLeakError(): ClientError {
   return new ClientError('ENCRYPTION_MISMATCH', 'this cannot be encrypted: send a message instead');
 }
 
 /** Adds the plaintext fields that the server needs alongside the ciphertext. */
-function withBeside({ sealed, ...plain }: Body, body: Body): Body {
+function withPlaintextFields({ sealed, ...plain }: Body, body: Body): Body {
   const { attachments = [], card } = body.message ?? body.edit?.message ?? {};
   // An edit keeps the expiry that it inherited from its message.
   const expireAfterMs = body.message?.expireAfterMs;

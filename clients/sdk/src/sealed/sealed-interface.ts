@@ -17,16 +17,16 @@ import type {
   UserId,
 } from '../protocol/contract.ts';
 import type { Outbox } from '../outbox/outbox.ts';
-import type { SavedStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/saved-store.ts';
 import type { CacheTable, StorePut } from '../storage/store-port.ts';
 import type { Store } from '../store.ts';
 import type { SyncEvent, SyncMachine } from '../sync/sync-machine.ts';
 
-export interface SealedConversations extends ContentPort, Encrypted {
+export interface EncryptedConversations extends ContentPort, Encrypted {
   /** Called when the device's own data is loaded and writable. */
   start(): void;
   /** Called when the client is connected. */
-  online(): void;
+  onOnline(): void;
   /**
    * Replaces encrypted content with its plaintext before the sync state machine receives the batch, and adds events for
    * any other resulting changes. `puts` are written with the batch. Returns undefined if there is nothing to wait for.
@@ -36,7 +36,7 @@ export interface SealedConversations extends ContentPort, Encrypted {
    * Handles a call that depends on data only this device has, either locally or by adding that data to the request.
    * Returns undefined if the call should go to the server unchanged.
    */
-  answer<T>(method: string, request: unknown): Promise<T> | undefined;
+  intercept<T>(method: string, request: unknown): Promise<T> | undefined;
   /** Adds the accounts in the MLS tree to the server's member list. */
   withReaders(id: ConversationId, listed: MemberList): Promise<MemberList>;
   /** Calls `fn` whenever the tree may have changed. Returns a function that unsubscribes. */
@@ -50,7 +50,7 @@ export interface SealedConversations extends ContentPort, Encrypted {
 }
 
 /** The parts of the enclosing client that the encryption layer uses. */
-export interface SealedContext {
+export interface EncryptionContext {
   readonly client: {
     readonly url: string;
     readonly host: HostPort;
@@ -59,7 +59,7 @@ export interface SealedContext {
       readonly features: Store<ReadonlySet<string> | undefined>;
     };
     readonly connection: {
-      ask<T>(method: string, request: unknown): Promise<T>;
+      callWhenReady<T>(method: string, request: unknown): Promise<T>;
       untilReady(): Promise<void>;
     };
     readonly history: {
@@ -68,22 +68,22 @@ export interface SealedContext {
         request: { readonly before: Sequence; readonly limit: number },
       ): Promise<ListMessagesAnswer>;
     };
-    readonly outbox: Pick<Outbox, 'bodyOf' | 'add' | 'machine'>;
-    readonly people: { known(id: UserId): User | undefined };
+    readonly outbox: Pick<Outbox, 'getBody' | 'add' | 'machine'>;
+    readonly people: { getCached(id: UserId): User | undefined };
     me(): UserId;
     isReady(): boolean;
-    mayWrite(): boolean;
+    canWrite(): boolean;
     call<T>(method: string, request: unknown): Promise<T>;
-    log(id: ConversationId): ConversationLog | undefined;
+    getLog(id: ConversationId): ConversationLog | undefined;
     createGroup(group: NewGroup): Conversation;
   };
-  readonly store: SavedStore;
+  readonly store: ResilientStore;
   /** Each start and takeover creates a new instance. */
-  sync(): {
+  getSync(): {
     readonly machine: Pick<SyncMachine, 'logs'>;
     push(event: SyncEvent): void;
     settled(): Promise<void>;
   };
   /** Called when another user's message is decrypted shortly after it arrived. */
-  arrived(arrived: { readonly conversationId: ConversationId; readonly message: Message }): void;
+  onArrived(arrived: { readonly conversationId: ConversationId; readonly message: Message }): void;
 }

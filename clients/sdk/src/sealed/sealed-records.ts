@@ -12,7 +12,7 @@ import type {
   Sequence,
   UserId,
 } from '../protocol/contract.ts';
-import type { SavedStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/saved-store.ts';
 import { type CacheTable, type StorePut, under } from '../storage/store-port.ts';
 
 export interface SealedRecord {
@@ -27,8 +27,8 @@ export interface SealedRecord {
   /** The latest pin row for each message. Negative if the message has been unpinned. */
   pins: readonly (readonly [message: Sequence, row: number])[];
   /** The group's name and description, each with the latest row that set it. */
-  name?: Told;
-  description?: Told;
+  name?: VersionedText;
+  description?: VersionedText;
   /** The latest row that added a member who cannot read earlier messages, and the user who added them. */
   came?: { readonly row: Sequence; readonly by: UserId };
   /** The latest membership change for each user. See readers.ts. */
@@ -47,7 +47,7 @@ export interface SealedRecord {
 /** `kept`: the user left, but the commit in this row did not remove them from the tree. */
 export type Membership = readonly [user: UserId, row: Sequence, state: 'joined' | 'left' | 'kept'];
 
-export interface Told {
+export interface VersionedText {
   readonly row: Sequence;
   readonly text: string;
 }
@@ -61,12 +61,12 @@ const ORPHANED_EDITS_MAX = 10_000;
 const PINS_KNOWN_MAX = 200;
 
 export class SealedRecords {
-  readonly #store: SavedStore;
+  readonly #store: ResilientStore;
   readonly #records = new Map<ConversationId, SealedRecord>();
   #loading: Promise<void> | undefined;
   #isSaved = true;
 
-  constructor(store: SavedStore) {
+  constructor(store: ResilientStore) {
     this.#store = store;
   }
 
@@ -104,28 +104,28 @@ export class SealedRecords {
     return record;
   }
 
-  putOf(id: ConversationId): StorePut<CacheTable> {
+  toPut(id: ConversationId): StorePut<CacheTable> {
     return { table: 'meta', key: ['sealed', id], value: this.#records.get(id) };
   }
 }
 
 /** Marks the log's rows as seen. Call this before the rows can be evicted from the cache. */
-export function noteSeen(record: SealedRecord, log: ConversationLog | undefined): void {
+export function markSeen(record: SealedRecord, log: ConversationLog | undefined): void {
   for (const span of log?.ranges ?? []) record.seen = addSpan(record.seen, span);
 }
 
-export function noteWaiting(record: SealedRecord, sequence: Sequence): void {
+export function markWaiting(record: SealedRecord, sequence: Sequence): void {
   const { from, through } = record.waiting ?? { from: sequence, through: sequence };
   record.waiting = { from: Math.min(from, sequence), through: Math.max(through, sequence) };
 }
 
-export function noteMention(record: SealedRecord, sequence: Sequence): void {
+export function recordMention(record: SealedRecord, sequence: Sequence): void {
   if (record.mentions.includes(sequence)) return;
   const mentions = [...record.mentions, sequence].sort((a, b) => a - b);
   record.mentions = mentions.slice(-MENTIONS_MAX);
 }
 
-export function notePin(record: SealedRecord, message: Sequence, row: number): void {
+export function recordPin(record: SealedRecord, message: Sequence, row: number): void {
   const known = record.pins.find(([each]) => each === message)?.[1] ?? 0;
   if (Math.abs(known) >= Math.abs(row)) return;
   const others = record.pins.filter(([each]) => each !== message);
@@ -135,40 +135,40 @@ export function notePin(record: SealedRecord, message: Sequence, row: number): v
 }
 
 /** Records a group name or description sent by a member. Returns false if nothing changed. */
-export function noteAbout(
+export function recordGroupInfo(
   record: SealedRecord,
   row: Sequence,
   update: NonNullable<Body['update']>,
 ): boolean {
-  let isNews = false;
+  let isChanged = false;
   for (const field of ['name', 'description'] as const) {
     const text = update[field];
     if (text === undefined || row <= (record[field]?.row ?? 0)) continue;
     record[field] = { row, text };
-    isNews = true;
+    isChanged = true;
   }
-  return isNews;
+  return isChanged;
 }
 
-export function noteCame(record: SealedRecord, row: Sequence, by: UserId): void {
+export function recordNewcomer(record: SealedRecord, row: Sequence, by: UserId): void {
   if (row > (record.came?.row ?? 0)) record.came = { row, by };
 }
 
-export function noteOrphanedEdits(record: SealedRecord, rows: readonly Sequence[]): void {
+export function recordOrphanedEdits(record: SealedRecord, rows: readonly Sequence[]): void {
   if (rows.length === 0) return;
   const all = new Set([...(record.orphanedEdits ?? []), ...rows]);
   record.orphanedEdits = [...all].slice(0, ORPHANED_EDITS_MAX);
 }
 
 /** Removes references to deleted messages. */
-export function forgetIn(record: SealedRecord, { from, through }: Span): void {
+export function removeReferences(record: SealedRecord, { from, through }: Span): void {
   const isLeft = (message: Sequence): boolean => message < from || message > through;
   record.mentions = record.mentions.filter(isLeft);
   record.pins = record.pins.filter(([message]) => isLeft(message));
 }
 
 /** Counts the mentions above the user's read marker, up to the row at which the server computed its counts. */
-export function mentionsIn(
+export function countMentions(
   { mentions }: SealedRecord,
   { readThrough = 0, head = 0 }: { readonly readThrough?: Sequence; readonly head?: Sequence },
 ): number {
@@ -176,7 +176,7 @@ export function mentionsIn(
 }
 
 /** Returns the conversation resource fields that the server cannot provide. */
-export function knownOf({
+export function getLocalFields({
   pins,
   name,
   description,

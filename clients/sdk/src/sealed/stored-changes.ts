@@ -1,20 +1,20 @@
 /** Stores members' changes to a conversation's messages on the device, with one record per message and member. */
 import type { Span } from '../log/ranges.ts';
 import type { ConversationId, Sequence, UserId } from '../protocol/contract.ts';
-import type { SavedStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/saved-store.ts';
 import type { CacheTable, StoredPair, StorePut, StoreRange } from '../storage/store-port.ts';
 import { type ChangeRow, type MemberChanges, type MessageChanges, withChange } from './changes.ts';
 
 const NONE: MessageChanges = new Map();
 
 export class StoredChanges {
-  readonly #store: SavedStore;
+  readonly #store: ResilientStore;
   readonly #id: ConversationId;
-  readonly #held = new Map<Sequence, Map<UserId, MemberChanges>>();
+  readonly #loaded = new Map<Sequence, Map<UserId, MemberChanges>>();
   readonly #changed = new Set<string>();
   readonly puts: StorePut<CacheTable>[] = [];
 
-  constructor(store: SavedStore, id: ConversationId) {
+  constructor(store: ResilientStore, id: ConversationId) {
     this.#store = store;
     this.#id = id;
   }
@@ -22,50 +22,50 @@ export class StoredChanges {
   async load(spans: readonly Span[]): Promise<void> {
     for (const span of spans)
       for (const { key, value } of await this.#read(span))
-        this.#of(Number(key[2])).set(String(key[3]), value as MemberChanges);
+        this.#getChanges(Number(key[2])).set(String(key[3]), value as MemberChanges);
   }
 
   of(message: Sequence): MessageChanges {
-    return this.#held.get(message) ?? NONE;
+    return this.#loaded.get(message) ?? NONE;
   }
 
   /** Returns false if the change was already known. Call `load` for the message first. */
   take(message: Sequence, by: UserId, row: ChangeRow): boolean {
-    const held = this.#of(message).get(by) ?? {};
+    const held = this.#getChanges(message).get(by) ?? {};
     const next = withChange(held, row);
     if (next === held) return false;
-    this.#of(message).set(by, next);
+    this.#getChanges(message).set(by, next);
     this.#changed.add(`${message} ${by}`);
     return true;
   }
 
   /** Removes the changes to deleted messages, and returns them with their authors. */
-  async forget(span: Span): Promise<readonly (readonly [UserId, MemberChanges])[]> {
+  async remove(span: Span): Promise<readonly (readonly [UserId, MemberChanges])[]> {
     const removed: (readonly [UserId, MemberChanges])[] = [];
     for (const { key, value } of await this.#read(span)) {
       this.puts.push({ table: 'meta', key });
       removed.push([String(key[3]), value as MemberChanges]);
     }
-    for (const [message, changes] of this.#held) {
+    for (const [message, changes] of this.#loaded) {
       if (message < span.from || message > span.through) continue;
       removed.push(...changes);
-      this.#held.delete(message);
+      this.#loaded.delete(message);
     }
     return removed;
   }
 
   /** Returns the pending writes. Call it after all changes have been added. */
-  written(): readonly StorePut<CacheTable>[] {
-    for (const [message, changes] of this.#held)
+  getPuts(): readonly StorePut<CacheTable>[] {
+    for (const [message, changes] of this.#loaded)
       for (const [by, value] of changes)
         if (this.#changed.has(`${message} ${by}`))
           this.puts.push({ table: 'meta', key: ['change', this.#id, message, by], value });
     return this.puts;
   }
 
-  #of(message: Sequence): Map<UserId, MemberChanges> {
-    let changes = this.#held.get(message);
-    if (changes === undefined) this.#held.set(message, (changes = new Map()));
+  #getChanges(message: Sequence): Map<UserId, MemberChanges> {
+    let changes = this.#loaded.get(message);
+    if (changes === undefined) this.#loaded.set(message, (changes = new Map()));
     return changes;
   }
 
@@ -81,7 +81,7 @@ export class StoredChanges {
 /** Messages within this distance are read together. */
 const GAP_MAX = 64;
 
-export function spansOf(sequences: Iterable<Sequence>): readonly Span[] {
+export function toSpans(sequences: Iterable<Sequence>): readonly Span[] {
   const spans: { from: Sequence; through: Sequence }[] = [];
   for (const sequence of [...new Set(sequences)].sort((a, b) => a - b)) {
     const last = spans.at(-1);

@@ -6,7 +6,16 @@ import type { Timeline } from '../conversation-interface.ts';
 import { indexedDbStore } from './indexeddb.ts';
 import { memoryStore } from './memory.ts';
 import type { StorePort } from './store-port.ts';
-import { ANA, BO, CY, messages, type Phone, say, texts, World } from '../../test/world.ts';
+import {
+  ANA,
+  BO,
+  CY,
+  messages,
+  type TestDevice,
+  textContent,
+  getTexts,
+  ClientFixture,
+} from '../../test/world.ts';
 
 const ALL = { from: [], through: ['\uffff'] };
 const BYTES_MAX = 200_000;
@@ -19,7 +28,7 @@ async function bytesOf(store: StorePort): Promise<number> {
   return bytes;
 }
 
-async function older(phone: Phone, timeline: Timeline, pages: number): Promise<void> {
+async function older(phone: TestDevice, timeline: Timeline, pages: number): Promise<void> {
   for (let i = 0; i < pages; i++)
     await Promise.all([timeline.more('older'), phone.host.advance(20)]);
 }
@@ -27,11 +36,14 @@ async function older(phone: Phone, timeline: Timeline, pages: number): Promise<v
 async function withHistory(
   count: number,
   store: StorePort = memoryStore(),
-): Promise<{ world: World; ana: Phone }> {
-  const world = new World();
-  const talk = world.server.direct(ANA, BO);
-  for (let i = 1; i <= count; i++) world.server.say(talk, BO, `m${i}`);
-  return { world, ana: await world.started(ANA, { store, cacheBytesMax: BYTES_MAX }) };
+): Promise<{ world: ClientFixture; ana: TestDevice }> {
+  const fixture = new ClientFixture();
+  const talk = fixture.server.direct(ANA, BO);
+  for (let i = 1; i <= count; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+  return {
+    world: fixture,
+    ana: await fixture.startDevice(ANA, { store, cacheBytesMax: BYTES_MAX }),
+  };
 }
 
 describe('the cache size limit', () => {
@@ -98,7 +110,7 @@ describe('the cache size limit', () => {
     assert.ok(shown.includes(100));
     const other = world.server.direct(ANA, CY);
     for (let i = 0; i < 2_000; i++) {
-      world.server.say(other, CY, `elsewhere ${i}`);
+      world.server.postMessage(other, CY, `elsewhere ${i}`);
       if (i % 50 === 0) await world.advance(50);
     }
     await world.advance(500);
@@ -120,7 +132,7 @@ describe('the cache size limit', () => {
     world.server.cut();
     await world.advance(100);
     chat.markRead(500);
-    for (let i = 0; i < 30; i++) chat.send(say(`waiting ${i} ${'x'.repeat(2_000)}`));
+    for (let i = 0; i < 30; i++) chat.send(textContent(`waiting ${i} ${'x'.repeat(2_000)}`));
     chat.draft.set({ text: 'half a thought' });
     await world.advance(1_000);
     const own = await Promise.all(
@@ -132,9 +144,9 @@ describe('the cache size limit', () => {
     );
     timeline.close();
     ana.crash();
-    const again = await world.started(ANA, { store: ana.store, cacheBytesMax: 2_000 });
+    const again = await world.startDevice(ANA, { store: ana.store, cacheBytesMax: 2_000 });
     world.server.isUp = true;
-    again.host.signal('online');
+    again.host.emitSignal('online');
     await world.advance(5_000);
     const back = again.client.direct(BO);
     assert.equal(back.draft.get().text, 'half a thought');
@@ -150,19 +162,19 @@ describe('the cache size limit', () => {
     await older(ana, timeline, 13);
     ana.crash();
     const before = await bytesOf(ana.store);
-    const again = await world.started(ANA, { store: ana.store, cacheBytesMax: 60_000 });
-    world.server.say(world.server.direct(ANA, BO), BO, 'one more');
+    const again = await world.startDevice(ANA, { store: ana.store, cacheBytesMax: 60_000 });
+    world.server.postMessage(world.server.direct(ANA, BO), BO, 'one more');
     await world.advance(500);
     const after = await bytesOf(ana.store);
     assert.ok(before > 100_000 && after <= 60_000 + 20_000, `${before} then ${after}`);
     const latest = again.client.direct(BO).timeline();
     await world.advance(200);
-    assert.equal(texts(latest).at(-1), 'one more');
+    assert.equal(getTexts(latest).at(-1), 'one more');
   });
 });
 
 /** Real IndexedDB needs real event loop iterations, not virtual time. */
-async function settled(phone: Phone): Promise<void> {
+async function settled(phone: TestDevice): Promise<void> {
   for (let i = 0; i < 20; i++) {
     await new Promise((done) => setImmediate(done));
     await phone.host.advance(5);

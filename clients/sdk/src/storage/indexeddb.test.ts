@@ -2,12 +2,12 @@ import 'fake-indexeddb/auto';
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { describe, it } from 'mocha';
-import { storeContract } from '../../test/store-contract.ts';
+import { testStoreContract } from '../../test/store-contract.ts';
 import { indexedDbStore } from './indexeddb.ts';
 import { under } from './store-port.ts';
 
 describe('IndexedDB store', () => {
-  storeContract((name) => indexedDbStore(name));
+  testStoreContract((name) => indexedDbStore(name));
 
   it('reads what a previous page wrote', async () => {
     const first = indexedDbStore('reopened');

@@ -35,7 +35,7 @@ type ReadTable = IDBPObjectStore<unknown, [AnyTable], AnyTable, 'readonly'>;
 type WriteTransaction = IDBPTransaction<unknown, AnyTable[], 'readwrite'>;
 
 /** A queued transaction on `own` that has not started yet. */
-interface Gathering {
+interface WriteBatch {
   readonly fence: number;
   readonly puts: StorePut<OwnTable>[];
   readonly done: Promise<void>;
@@ -51,7 +51,7 @@ class IdbStore implements StorePort {
   readonly #open = new Map<DatabaseName, Database>();
   /** Reads of the same table that start in the same event loop iteration share a transaction. Rendering the first screen takes 50 reads. */
   readonly #reading = new Map<string, ReadTable>();
-  #gathering: Gathering | undefined;
+  #batch: WriteBatch | undefined;
 
   constructor(name: string) {
     this.#name = name;
@@ -59,7 +59,7 @@ class IdbStore implements StorePort {
 
   async open(): Promise<void> {
     const each = (['own', 'cache'] as const).map(async (database) => {
-      if (!this.#open.has(database)) this.#open.set(database, await this.#openOne(database));
+      if (!this.#open.has(database)) this.#open.set(database, await this.#openDatabase(database));
     });
     await Promise.all(each);
   }
@@ -88,15 +88,15 @@ class IdbStore implements StorePort {
   /** The writes to `own` are on disk when this resolves. */
   async writeOwn(puts: readonly StorePut<OwnTable>[], fence: number): Promise<void> {
     checkSizes(puts);
-    if (this.#gathering?.fence !== fence) this.#gathering = this.#gather(fence);
-    for (const put of puts) this.#gathering.puts.push(put);
-    return this.#gathering.done;
+    if (this.#batch?.fence !== fence) this.#batch = this.#startBatch(fence);
+    for (const put of puts) this.#batch.puts.push(put);
+    return this.#batch.done;
   }
 
   async writeCache(puts: readonly StorePut<CacheTable>[], fence: number): Promise<void> {
     checkSizes(puts);
     const tables = [...new Set<AnyTable>(['meta', ...puts.map((put) => put.table)])];
-    const transaction = this.#database('cache').transaction(tables, 'readwrite', {
+    const transaction = this.#getDatabase('cache').transaction(tables, 'readwrite', {
       durability: 'relaxed',
     });
     const held: unknown = await transaction.objectStore('meta').get(FENCE_KEY);
@@ -105,7 +105,7 @@ class IdbStore implements StorePort {
 
   async wipe(database: DatabaseName): Promise<void> {
     const tables: readonly AnyTable[] = TABLES[database];
-    const transaction = this.#database(database).transaction([...tables], 'readwrite');
+    const transaction = this.#getDatabase(database).transaction([...tables], 'readwrite');
     const fence: unknown = await transaction.objectStore('meta').get(FENCE_KEY);
     await Promise.all([
       ...tables.map(async (table) => transaction.objectStore(table).clear()),
@@ -115,7 +115,7 @@ class IdbStore implements StorePort {
   }
 
   async #update(database: DatabaseName, next: (held: number) => number): Promise<number> {
-    const transaction = this.#database(database).transaction('meta', 'readwrite');
+    const transaction = this.#getDatabase(database).transaction('meta', 'readwrite');
     const held = (await transaction.store.get(FENCE_KEY)) as number | undefined;
     const fence = next(held ?? 0);
     await transaction.store.put(fence, FENCE_KEY);
@@ -123,9 +123,9 @@ class IdbStore implements StorePort {
     return fence;
   }
 
-  #gather(fence: number): Gathering {
+  #startBatch(fence: number): WriteBatch {
     const tables: AnyTable[] = [...TABLES.own];
-    const transaction = this.#database('own').transaction(tables, 'readwrite', {
+    const transaction = this.#getDatabase('own').transaction(tables, 'readwrite', {
       durability: 'strict',
     });
     const puts: StorePut<OwnTable>[] = [];
@@ -134,7 +134,7 @@ class IdbStore implements StorePort {
       .objectStore('meta')
       .get(FENCE_KEY)
       .finally(() => {
-        if (this.#gathering?.puts === puts) this.#gathering = undefined;
+        if (this.#batch?.puts === puts) this.#batch = undefined;
       })
       .then((held: unknown) => commit(transaction, puts, held === fence));
     return { fence, puts, done };
@@ -145,7 +145,7 @@ class IdbStore implements StorePort {
     table: AnyTable,
     range: StoreRange,
   ): Promise<readonly StoredPair[]> {
-    const store = this.#tableOf(database, table);
+    const store = this.#getTable(database, table);
     const bounds = IDBKeyRange.bound(range.from, range.through);
     const limit = range.limit ?? READ_MAX;
     if (range.reverse !== true) {
@@ -166,17 +166,17 @@ class IdbStore implements StorePort {
     return pairs.filter(isData);
   }
 
-  #tableOf(database: DatabaseName, table: AnyTable): ReadTable {
+  #getTable(database: DatabaseName, table: AnyTable): ReadTable {
     const name = `${database}.${table}`;
     const shared = this.#reading.get(name);
     if (shared !== undefined) return shared;
-    const { store } = this.#database(database).transaction(table, 'readonly');
+    const { store } = this.#getDatabase(database).transaction(table, 'readonly');
     this.#reading.set(name, store);
     queueMicrotask(() => this.#reading.delete(name));
     return store;
   }
 
-  async #openOne(database: DatabaseName): Promise<Database> {
+  async #openDatabase(database: DatabaseName): Promise<Database> {
     const opened: Database = await openDB(`${this.#name}.${database}`, VERSIONS[database], {
       upgrade: (upgraded) => {
         if (database === 'cache')
@@ -184,20 +184,20 @@ class IdbStore implements StorePort {
         for (const table of TABLES[database]) upgraded.createObjectStore(table);
       },
       // Another tab has a newer version, or storage was cleared. The next use reopens the database.
-      blocking: () => this.#broke(database),
-      terminated: () => this.#broke(database),
+      blocking: () => this.#closeDatabase(database),
+      terminated: () => this.#closeDatabase(database),
     });
     return opened;
   }
 
-  #broke(database: DatabaseName): void {
+  #closeDatabase(database: DatabaseName): void {
     this.#open.get(database)?.close();
     this.#open.delete(database);
   }
 
-  #database(database: DatabaseName): Database {
+  #getDatabase(database: DatabaseName): Database {
     // Another transaction is starting, so later writes must not be reordered ahead of it.
-    if (database === 'own') this.#gathering = undefined;
+    if (database === 'own') this.#batch = undefined;
     const open = this.#open.get(database);
     if (open === undefined) throw new DOMException('the database is closed', 'InvalidStateError');
     return open;

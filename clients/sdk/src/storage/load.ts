@@ -4,34 +4,37 @@
  */
 import type { UserId } from '../protocol/contract.ts';
 import { ConversationLog, type LogRecord } from '../log/conversation-log.ts';
-import { HELD_MAX } from '../views/people.ts';
-import type { SavedStore } from './saved-store.ts';
-import type { ShelfRecord } from './shelf.ts';
+import { CACHED_MAX } from '../views/people.ts';
+import type { ResilientStore } from './saved-store.ts';
+import type { FirstScreenRecord } from './shelf.ts';
 import { type StoredPair, under } from './store-port.ts';
 
 /** The first chunks are small, so that the first screen can be painted between them. */
 const CHUNK = 100;
 const CHUNK_MAX = 1_000;
 
-export interface FirstScreen extends ShelfRecord {
+export interface FirstScreen extends FirstScreenRecord {
   readonly logs: readonly ConversationLog[];
 }
 
 /** Reads the conversations listed in the shelf. Returns undefined if there is no shelf. */
-export async function loadShelf(store: SavedStore, me: UserId): Promise<FirstScreen | undefined> {
+export async function loadFirstScreen(
+  store: ResilientStore,
+  me: UserId,
+): Promise<FirstScreen | undefined> {
   const [pair] = await store.readCache('meta', under('shelf'));
-  const shelf = pair?.value as ShelfRecord | undefined;
-  if (shelf?.user?.userId !== me || !Array.isArray(shelf.conversations)) return undefined;
-  const read = shelf.conversations.map((id) =>
+  const screen = pair?.value as FirstScreenRecord | undefined;
+  if (screen?.user?.userId !== me || !Array.isArray(screen.conversations)) return undefined;
+  const read = screen.conversations.map((id) =>
     store.readCache('conversations', { from: [id], through: [id] }),
   );
   const logs = (await Promise.all(read)).flatMap((pairs) =>
-    pairs.flatMap((each) => logOf(each) ?? []),
+    pairs.flatMap((each) => parseLog(each) ?? []),
   );
-  return { ...shelf, logs };
+  return { ...screen, logs };
 }
 
-export interface Loaded {
+export interface LoadedCache {
   readonly users: readonly StoredPair[];
   readonly contacts: StoredPair | undefined;
   readonly syncToken: string;
@@ -41,23 +44,23 @@ export interface Loaded {
 
 /** Reads all conversations, in chunks, and the token that covers them. */
 export async function loadCache(
-  store: SavedStore,
+  store: ResilientStore,
   take: (logs: readonly ConversationLog[]) => void,
-): Promise<Loaded> {
+): Promise<LoadedCache> {
   const [token] = await store.readCache('meta', under('token'));
   let isSound = true;
   let from: readonly (string | number)[] = [];
   for (let limit = CHUNK; ; limit = Math.min(2 * limit, CHUNK_MAX)) {
     const range = { from, through: ['\uffff'], limit };
     const pairs = await store.readCache('conversations', range);
-    const logs = pairs.flatMap((pair) => logOf(pair) ?? []);
+    const logs = pairs.flatMap((pair) => parseLog(pair) ?? []);
     if (logs.length < pairs.length) isSound = false;
     take(logs);
     const last = pairs.at(-1);
     if (last === undefined || pairs.length < limit) break;
     from = [...last.key, 0];
   }
-  const users = await store.readCache('users', { ...under(), limit: HELD_MAX });
+  const users = await store.readCache('users', { ...under(), limit: CACHED_MAX });
   const [contacts] = await store.readCache('meta', under('contacts'));
   const transports = await store.readCache('meta', under('transport'));
   const { syncToken = '' } = (token?.value ?? {}) as { syncToken?: string };
@@ -66,7 +69,7 @@ export async function loadCache(
   return { users, contacts, syncToken: isSound ? syncToken : '', transports };
 }
 
-function logOf(pair: StoredPair): ConversationLog | undefined {
+function parseLog(pair: StoredPair): ConversationLog | undefined {
   const record = pair.value as Partial<LogRecord>;
   const isSound =
     record.resource?.conversationId === pair.key[0] &&

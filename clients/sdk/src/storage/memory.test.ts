@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { storeContract } from '../../test/store-contract.ts';
+import { testStoreContract } from '../../test/store-contract.ts';
 import { compareKeys, memoryStore } from './memory.ts';
 
 describe('memory store', () => {
-  storeContract(() => memoryStore());
+  testStoreContract(() => memoryStore());
 
   it('orders keys as IndexedDB does, with prefixes first and numbers before strings', () => {
     const keys = [['b'], ['a', 'x'], ['a'], ['a', 10], ['a', 9], [3]];

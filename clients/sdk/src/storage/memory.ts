@@ -47,12 +47,12 @@ class MemoryStore implements StorePort {
   }
 
   async writeOwn(puts: readonly StorePut<OwnTable>[], fence: number): Promise<void> {
-    this.#check(fence);
+    this.#checkFence(fence);
     this.#write('own', puts);
   }
 
   async writeCache(puts: readonly StorePut<CacheTable>[], fence: number): Promise<void> {
-    this.#check(fence);
+    this.#checkFence(fence);
     this.#write('cache', puts);
   }
 
@@ -61,7 +61,7 @@ class MemoryStore implements StorePort {
       if (name.startsWith(`${database}/`)) this.#tables.delete(name);
   }
 
-  #check(fence: number): void {
+  #checkFence(fence: number): void {
     if (fence !== this.#fence) throw new ClientError('FENCED', 'another client instance took over');
   }
 
@@ -70,8 +70,8 @@ class MemoryStore implements StorePort {
     if (table === undefined) return [];
     const limit = range.limit ?? Number.POSITIVE_INFINITY;
     const found: StoredPair[] = [];
-    const low = placeOf(table.keys, range.from);
-    let high = placeOf(table.keys, range.through);
+    const low = findKeyIndex(table.keys, range.from);
+    let high = findKeyIndex(table.keys, range.through);
     const last = table.keys[high];
     if (last !== undefined && compareKeys(last, range.through) === 0) high += 1;
     for (let n = 0; n < Math.min(limit, high - low); n++) {
@@ -82,12 +82,12 @@ class MemoryStore implements StorePort {
   }
 
   #write(database: DatabaseName, puts: readonly StorePut<string>[]): void {
-    const ready = puts.map((put) => ({ ...put, text: jsonOf(put) }));
+    const ready = puts.map((put) => ({ ...put, text: serializeValue(put) }));
     for (const put of ready) {
       const name = `${database}/${put.table}`;
       let table = this.#tables.get(name);
       if (table === undefined) this.#tables.set(name, (table = { keys: [], values: [] }));
-      const i = placeOf(table.keys, put.key);
+      const i = findKeyIndex(table.keys, put.key);
       const found = table.keys[i];
       const isThere = found !== undefined && compareKeys(found, put.key) === 0;
       if (put.text === undefined) {
@@ -116,7 +116,7 @@ export function compareKeys(a: StoreKey, b: StoreKey): number {
   return a.length - b.length;
 }
 
-function jsonOf(put: StorePut<string>): string | undefined {
+function serializeValue(put: StorePut<string>): string | undefined {
   if (put.value === undefined) return undefined;
   const text = JSON.stringify(put.value);
   if (text.length > VALUE_BYTES_MAX)
@@ -125,7 +125,7 @@ function jsonOf(put: StorePut<string>): string | undefined {
 }
 
 /** Returns the position of the key, or the position where it would be inserted. */
-function placeOf(keys: readonly StoreKey[], key: StoreKey): number {
+function findKeyIndex(keys: readonly StoreKey[], key: StoreKey): number {
   let low = 0;
   let high = keys.length;
   while (low < high) {

@@ -15,22 +15,22 @@ import type {
   StoreRange,
 } from './store-port.ts';
 
-export interface SavedStoreEvents {
+export interface ResilientStoreEvents {
   /** Called when storage is lost, along with the cache's contents. */
-  unsaved(): void;
+  onLost(): void;
   /** Called when another owner has claimed the data. */
-  fenced(): void;
+  onFenced(): void;
 }
 
-export class SavedStore {
-  readonly #events: SavedStoreEvents;
+export class ResilientStore {
+  readonly #events: ResilientStoreEvents;
   #port: StorePort;
   #fence = 0;
   #isSaved = true;
   #isFenced = false;
-  #moving: Promise<void> | undefined;
+  #fallback: Promise<void> | undefined;
 
-  constructor(port: StorePort, events: SavedStoreEvents) {
+  constructor(port: StorePort, events: ResilientStoreEvents) {
     this.#port = port;
     this.#events = events;
   }
@@ -79,36 +79,36 @@ export class SavedStore {
     try {
       return await use(this.#port);
     } catch (error) {
-      if (this.#passes(error)) throw error;
+      if (this.#shouldRethrow(error)) throw error;
     }
     try {
       await this.#port.open();
       return await use(this.#port);
     } catch (error) {
-      if (this.#passes(error)) throw error;
+      if (this.#shouldRethrow(error)) throw error;
     }
-    await this.#toMemory();
+    await this.#fallBackToMemory();
     return use(this.#port);
   }
 
-  #passes(error: unknown): boolean {
+  #shouldRethrow(error: unknown): boolean {
     if (!(error instanceof ClientError)) return false;
     if (error.reason === 'FENCED' && !this.#isFenced) {
       this.#isFenced = true;
-      this.#events.fenced();
+      this.#events.onFenced();
     }
     return true;
   }
 
   /** Runs once, on the first failure. Later failures wait for it. */
-  #toMemory(): Promise<void> {
-    this.#moving ??= (async () => {
+  #fallBackToMemory(): Promise<void> {
+    this.#fallback ??= (async () => {
       const memory = memoryStore();
       this.#fence = await memory.claim();
       this.#port = memory;
       this.#isSaved = false;
-      this.#events.unsaved();
+      this.#events.onLost();
     })();
-    return this.#moving;
+    return this.#fallback;
   }
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { methodsOf } from '../../test/store-methods.ts';
-import { ANA, BO, CY, World } from '../../test/world.ts';
+import { bindMethods } from '../../test/store-methods.ts';
+import { ANA, BO, CY, ClientFixture } from '../../test/world.ts';
 import type { StorePort } from './store-port.ts';
 
 /** More groups than fit on the first screen. */
@@ -14,7 +14,7 @@ function uuid(i: number): string {
 /** Simulates a device that has loaded only its first screen. */
 function withoutRest(store: StorePort): StorePort {
   return {
-    ...methodsOf(store),
+    ...bindMethods(store),
     readCache: (table, range) =>
       table === 'conversations' && range.from.length === 0
         ? new Promise(() => undefined)
@@ -24,22 +24,26 @@ function withoutRest(store: StorePort): StorePort {
 
 describe('the first screen at startup', () => {
   it('matches the top of the list, with pinned chats and names but without archived chats', async () => {
-    const world = new World();
-    const { server } = world;
-    server.say(server.direct(ANA, BO), BO, 'long ago');
-    server.say(server.direct(ANA, CY), CY, 'put away');
-    const before = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const { server } = fixture;
+    server.postMessage(server.direct(ANA, BO), BO, 'long ago');
+    server.postMessage(server.direct(ANA, CY), CY, 'put away');
+    const before = await fixture.startDevice(ANA);
     const list = before.client.conversations({ filter: 'all' });
     before.client.direct(BO).arrange({ pinned: true });
     before.client.direct(CY).arrange({ archived: true });
     for (let i = 0; i < GROUPS; i++)
-      server.say(server.group(ANA, uuid(i), { name: `Group ${i}`, members: [BO] }), BO, 'hi');
-    await world.advance(5_000);
+      server.postMessage(
+        server.group(ANA, uuid(i), { name: `Group ${i}`, members: [BO] }),
+        BO,
+        'hi',
+      );
+    await fixture.advance(5_000);
     const rows = list.get().rows.slice(0, 10);
     assert.equal(rows[0]?.name, 'Bo');
     await before.client.stop();
 
-    const next = world.phone(ANA, { store: withoutRest(before.store) });
+    const next = fixture.createDevice(ANA, { store: withoutRest(before.store) });
     await next.client.start();
     const shown = next.client.conversations({ filter: 'all' }).get();
     assert.deepEqual(

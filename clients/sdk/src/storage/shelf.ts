@@ -2,33 +2,33 @@
 import type { ConversationRow, Filter } from '../conversation-interface.ts';
 import type { ConversationId, User, UserId } from '../protocol/contract.ts';
 import type { HostPort } from '../host.ts';
-import type { SavedStore } from './saved-store.ts';
+import type { ResilientStore } from './saved-store.ts';
 
 const SAVE_AFTER_MS = 3_000;
 
-export interface ShelfRecord {
+export interface FirstScreenRecord {
   readonly conversations: readonly ConversationId[];
   readonly user: User;
   /** The users whose names are displayed in these conversations. Absent in records stored by earlier versions. */
   readonly people?: readonly User[];
 }
 
-interface ShelfClient {
+interface FirstScreenClient {
   readonly host: HostPort;
   readonly account: { readonly user: { get(): User } };
-  readonly people: { known(id: UserId): User | undefined };
+  readonly people: { getCached(id: UserId): User | undefined };
   list(query: { readonly filter: Filter }): {
     get(): { readonly rows: readonly ConversationRow[] };
     close(): void;
   };
 }
 
-export class Shelf {
-  readonly #store: SavedStore;
-  readonly #client: ShelfClient;
+export class FirstScreenCache {
+  readonly #store: ResilientStore;
+  readonly #client: FirstScreenClient;
   #cancel: (() => void) | undefined;
 
-  constructor(store: SavedStore, client: ShelfClient) {
+  constructor(store: ResilientStore, client: FirstScreenClient) {
     this.#store = store;
     this.#client = client;
   }
@@ -48,11 +48,11 @@ export class Shelf {
     const list = client.list({ filter: 'all' });
     const { rows } = list.get();
     list.close();
-    const value: ShelfRecord = {
+    const value: FirstScreenRecord = {
       conversations: rows.map(({ id }) => id),
       user: client.account.user.get(),
       people: rows.flatMap(({ peer, last }) =>
-        [peer, last?.sender].flatMap((id) => (id && client.people.known(id)) || []),
+        [peer, last?.sender].flatMap((id) => (id && client.people.getCached(id)) || []),
       ),
     };
     await this.#store

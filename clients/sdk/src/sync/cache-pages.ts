@@ -8,7 +8,7 @@
  * crash.
  */
 import type { ConversationId, Message, Sequence } from '../protocol/contract.ts';
-import type { WeighedMessage } from './message-batch.ts';
+import type { MessageSizeDelta } from './message-batch.ts';
 import type { Span } from '../log/ranges.ts';
 import type { CacheTable, StoredPair, StorePut } from '../storage/store-port.ts';
 
@@ -58,7 +58,7 @@ export class CachePages {
     for (const { key, value } of pairs) {
       const { bytes, timeMs } = value as { bytes: number; timeMs: number };
       const page = { conversationId: String(key[0]), number: Number(key[1]), bytes, timeMs };
-      this.#pages.set(idOf(page), page);
+      this.#pages.set(getPageId(page), page);
       this.#bytes += bytes;
     }
   }
@@ -73,36 +73,36 @@ export class CachePages {
   }
 
   /** Accounts for written and erased messages, and returns the records that must be written with them. */
-  weigh(messages: Iterable<WeighedMessage>): StorePut<CacheTable>[] {
+  track(messages: Iterable<MessageSizeDelta>): StorePut<CacheTable>[] {
     const touched = new Map<string, Page>();
     for (const { conversationId, sequence, timeMs, bytes } of messages) {
-      const page = this.#pageOf(conversationId, sequence);
+      const page = this.#getPage(conversationId, sequence);
       page.bytes = Math.max(0, page.bytes + bytes);
       page.timeMs = Math.max(page.timeMs, timeMs);
       this.#bytes = Math.max(0, this.#bytes + bytes);
-      touched.set(idOf(page), page);
+      touched.set(getPageId(page), page);
     }
     for (const [id, page] of touched) {
       this.#pages.delete(id);
       if (page.bytes > 0) this.#pages.set(id, page);
     }
-    return [...touched.values()].map((page) => putOf(page));
+    return [...touched.values()].map((page) => toPut(page));
   }
 
   /**
    * Returns the pages to evict now, oldest first, or an empty list if the cache is not full. The pages still count
-   * toward the size until `evicted` is called.
+   * toward the size until `untrack` is called.
    */
-  excess(isShown: (page: PageSpan) => boolean): PageSpan[] {
+  findExcess(isShown: (page: PageSpan) => boolean): PageSpan[] {
     if (!this.isFull) return [];
-    const recent = this.#recent();
+    const recent = this.#getRecentPages();
     const candidates = [...this.#pages.values()].filter((page) => !recent.has(page));
     candidates.sort((a, b) => a.timeMs - b.timeMs);
     const excess: PageSpan[] = [];
     let bytes = this.#bytes;
     for (const page of candidates) {
       if (bytes <= this.#bytesMax * LOW_SHARE || excess.length >= EXCESS_MAX) break;
-      const span = spanOf(page);
+      const span = toPageSpan(page);
       if (isShown(span)) continue;
       excess.push(span);
       bytes -= page.bytes;
@@ -111,22 +111,22 @@ export class CachePages {
   }
 
   /** Stops tracking a page. Returns the record that must be written when its messages are removed. */
-  evicted({ conversationId, span }: PageSpan): StorePut<CacheTable> {
-    const page = this.#pageOf(conversationId, span.from);
-    this.#pages.delete(idOf(page));
+  untrack({ conversationId, span }: PageSpan): StorePut<CacheTable> {
+    const page = this.#getPage(conversationId, span.from);
+    this.#pages.delete(getPageId(page));
     this.#bytes -= page.bytes;
-    return putOf({ ...page, bytes: 0 });
+    return toPut({ ...page, bytes: 0 });
   }
 
-  #pageOf(conversationId: ConversationId, sequence: Sequence): Page {
+  #getPage(conversationId: ConversationId, sequence: Sequence): Page {
     const page = { conversationId, number: Math.floor(sequence / PAGE_ROWS), bytes: 0, timeMs: 0 };
-    const held = this.#pages.get(idOf(page));
+    const held = this.#pages.get(getPageId(page));
     if (held !== undefined) return held;
-    this.#pages.set(idOf(page), page);
+    this.#pages.set(getPageId(page), page);
     return page;
   }
 
-  #recent(): ReadonlySet<Page> {
+  #getRecentPages(): ReadonlySet<Page> {
     const recent = new Set<Page>();
     let bytes = 0;
     for (const page of [...this.#pages.values()].reverse()) {
@@ -139,21 +139,24 @@ export class CachePages {
 }
 
 /** Returns the stored size of a message. */
-export function weightOf(message: Message): number {
+export function getMessageSize(message: Message): number {
   return JSON.stringify(message).length;
 }
 
-function idOf(page: { readonly conversationId: ConversationId; readonly number: number }): string {
+function getPageId(page: {
+  readonly conversationId: ConversationId;
+  readonly number: number;
+}): string {
   return `${page.conversationId} ${page.number}`;
 }
 
-function spanOf({ conversationId, number }: Page): PageSpan {
+function toPageSpan({ conversationId, number }: Page): PageSpan {
   const from = number * PAGE_ROWS;
   return { conversationId, span: { from, through: from + PAGE_ROWS - 1 } };
 }
 
 /** Empty pages are not stored. */
-function putOf({ conversationId, number, bytes, timeMs }: Page): StorePut<CacheTable> {
+function toPut({ conversationId, number, bytes, timeMs }: Page): StorePut<CacheTable> {
   const key = [conversationId, number];
   return bytes > 0 ? { table: 'pages', key, value: { bytes, timeMs } } : { table: 'pages', key };
 }

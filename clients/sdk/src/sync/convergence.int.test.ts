@@ -7,11 +7,25 @@ import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import type { Timeline } from '../conversation-interface.ts';
 import type { Body, ServerFrame } from '../protocol/contract.ts';
-import { BareEncryption, commitOf, openedTwin, sealedBy } from '../../test/bare-encryption.ts';
+import {
+  FakeEncryption,
+  createCommit,
+  createPlaintextCopy,
+  encryptBody,
+} from '../../test/bare-encryption.ts';
 import type { FakeConversation } from '../../test/fake-conversation.ts';
 import type { FakeConnection } from '../../test/fake-server.ts';
 import { memoryStore } from '../storage/memory.ts';
-import { ANA, BO, CY, messages, type Phone, say, texts, World } from '../../test/world.ts';
+import {
+  ANA,
+  BO,
+  CY,
+  messages,
+  type TestDevice,
+  textContent,
+  getTexts,
+  ClientFixture,
+} from '../../test/world.ts';
 
 type Step =
   | {
@@ -96,11 +110,11 @@ type Ahead = 'none' | 'replies' | 'pushes';
 const BEHIND_MS = 30;
 
 class Run {
-  readonly world = new World();
+  readonly world = new ClientFixture();
   readonly store = memoryStore();
   readonly talk = this.world.server.direct(ANA, BO);
   readonly sent: string[] = [];
-  phone!: Phone;
+  phone!: TestDevice;
   #open: Timeline[] = [];
   #late: (() => void)[] = [];
   #isLate = false;
@@ -109,31 +123,31 @@ class Run {
   readonly #cacheBytesMax: number | undefined;
   readonly #ahead: Ahead;
   readonly #isSealed: boolean;
-  readonly #e2ee: BareEncryption | undefined;
+  readonly #e2ee: FakeEncryption | undefined;
 
   constructor(cacheBytesMax: number | undefined, ahead: Ahead, isSealed: boolean) {
     this.#cacheBytesMax = cacheBytesMax;
     this.#ahead = ahead;
     this.#isSealed = isSealed;
-    this.#e2ee = isSealed ? new BareEncryption() : undefined;
+    this.#e2ee = isSealed ? new FakeEncryption() : undefined;
     if (!isSealed) return;
     this.world.server.features = ['encryption'];
-    this.world.server.append(this.talk, BO, commitOf(0));
+    this.world.server.append(this.talk, BO, createCommit(0));
   }
 
   /** The conversation as it would appear on a server that can read it. */
   get open(): FakeConversation {
-    return this.#isSealed ? openedTwin(this.talk) : this.talk;
+    return this.#isSealed ? createPlaintextCopy(this.talk) : this.talk;
   }
 
   theirs(body: Body): void {
     const isBare = !this.#isSealed || body.delete !== undefined;
-    this.world.server.append(this.talk, BO, isBare ? body : sealedBy(body, this.talk.mlsCommit));
+    this.world.server.append(this.talk, BO, isBare ? body : encryptBody(body, this.talk.mlsCommit));
   }
 
   async start(): Promise<void> {
     this.#starts += 1;
-    this.phone = this.world.phone(ANA, {
+    this.phone = this.world.createDevice(ANA, {
       store: this.store,
       deviceId: 'dev_ana',
       seed: 1_000 + this.#starts,
@@ -190,13 +204,13 @@ class Run {
       case 'send': {
         const text = `mine ${this.sent.length}`;
         this.sent.push(text);
-        chat.send(say(text));
+        chat.send(textContent(text));
         // Wait for the send to be stored, because a crash may lose anything that is not stored yet.
         await this.phone.host.advance(0);
         return;
       }
       case 'theirs':
-        this.theirs({ message: say(`theirs ${this.talk.head}`) });
+        this.theirs({ message: textContent(`theirs ${this.talk.head}`) });
         return;
       case 'edit':
         // When the server cannot read messages, the devices enforce that users can only edit their own messages.
@@ -206,7 +220,10 @@ class Run {
           !(this.#isSealed && this.#isMine(target))
         )
           this.theirs({
-            edit: { target: { sequence: target }, message: say(`edited ${this.talk.head}`) },
+            edit: {
+              target: { sequence: target },
+              message: textContent(`edited ${this.talk.head}`),
+            },
           });
         return;
       case 'delete':
@@ -249,7 +266,7 @@ class Run {
         return;
       case 'online':
         server.isUp = true;
-        this.phone.host.signal('online');
+        this.phone.host.emitSignal('online');
         return;
       case 'crash':
         this.phone.crash();
@@ -287,7 +304,7 @@ class Run {
   #setKeys(areHere: boolean): void {
     if (this.#e2ee === undefined) return;
     this.#e2ee.hasKeys = areHere;
-    if (areHere) this.#e2ee.client?.keysCame(this.talk.id);
+    if (areHere) this.#e2ee.client?.onKeysReady(this.talk.id);
   }
 
   /** Ends all faults: the network is up, nothing more is lost, and time advances. */
@@ -296,9 +313,9 @@ class Run {
     this.#setKeys(true);
     this.#deliverLate();
     this.world.server.isUp = true;
-    this.phone.host.signal('online');
+    this.phone.host.emitSignal('online');
     await this.phone.host.advance(60_000);
-    this.theirs({ message: say('the last word') });
+    this.theirs({ message: textContent('the last word') });
     await this.phone.host.advance(10_000);
   }
 
@@ -307,20 +324,20 @@ class Run {
     const chat = client.direct(BO);
     const timeline = chat.timeline();
     await this.phone.host.advance(5_000);
-    assert.equal(texts(timeline).at(-1), 'the last word');
+    assert.equal(getTexts(timeline).at(-1), 'the last word');
     // Loading more than 200 messages would push the newest ones out of the window.
     for (let i = 0; i < 40 && messages(timeline).length <= 150; i++) {
       await Promise.all([timeline.more('older'), this.phone.host.advance(100)]);
     }
     const { open } = this;
     const expected = open
-      .page(1, open.head)
+      .getPage(1, open.head)
       .filter(({ content }) => content?.secured === undefined);
     const rows = messages(timeline);
     const [first = 0, last = 0] = [rows[0]?.sequence, rows.at(-1)?.sequence];
     const held = expected.filter((m) => first <= m.sequence && m.sequence <= last);
     assert.deepEqual(
-      texts(timeline),
+      getTexts(timeline),
       held.map((m) => (m.deleted === true ? '(deleted)' : (m.content?.message?.text?.body ?? ''))),
     );
     assert.ok(rows.length >= Math.min(150, expected.length), `${rows.length} rows`);
@@ -333,7 +350,7 @@ class Run {
       .map((row) => row.body?.message?.text?.body);
     assert.deepEqual(bodies, this.sent, 'each own message once, in the order of writing');
     assert.deepEqual(await this.store.readOwn('outbox', { from: [], through: ['\uffff'] }), []);
-    const mine = this.talk.resource(ANA).me;
+    const mine = this.talk.getResource(ANA).me;
     assert.equal(chat.info.get().unread, mine?.unreadCount);
     assert.equal(this.talk.members.get(ANA)?.delivered, this.talk.head);
     await this.#checkWeights();
@@ -373,7 +390,7 @@ class Run {
     const shown = messages(timeline).find((each) => each.sequence === row?.sequence);
     if (shown === undefined) return;
     if (kind === 'my-react') chat.react(shown.key, '★', true);
-    else chat.edit(shown.key, say(`my edit ${this.talk.head}`));
+    else chat.edit(shown.key, textContent(`my edit ${this.talk.head}`));
   }
 
   #message(place: number): number | undefined {
@@ -409,8 +426,8 @@ describe('convergence', () => {
           run.world.server.pageMessagesMax = pageMessagesMax;
           // With a small cache, write enough messages to fill many more pages than the cache can hold.
           const count = cacheBytesMax === undefined ? past : past * 8;
-          for (let i = 0; i < count; i++) run.theirs({ message: say(`past ${i}`) });
-          run.world.server.say(run.world.server.direct(ANA, CY), CY, 'another talk');
+          for (let i = 0; i < count; i++) run.theirs({ message: textContent(`past ${i}`) });
+          run.world.server.postMessage(run.world.server.direct(ANA, CY), CY, 'another talk');
           await run.start();
           await run.phone.host.advance(200);
           for (const each of steps) await run.do(each);
@@ -418,7 +435,7 @@ describe('convergence', () => {
           await run.check();
           assert.equal(
             run.phone.client.unread.get().messages,
-            1 + (run.talk.resource(ANA).me?.unreadCount ?? 0),
+            1 + (run.talk.getResource(ANA).me?.unreadCount ?? 0),
           );
           await run.phone.client.stop();
           // Frames that are still in flight are discarded.

@@ -16,7 +16,7 @@ export interface PageRequest {
 
 const LIMIT_DEFAULT = 50;
 
-export function coversOf(
+export function getCoveredRange(
   request: PageRequest,
   answer: ListMessagesAnswer,
 ): { readonly from?: Sequence; readonly through?: Sequence } {

@@ -10,11 +10,11 @@ import type {
   Sequence,
 } from '../protocol/contract.ts';
 import type { ServerCalls } from '../connection/connection.ts';
-import { coversOf, isAtEdge, type PageRequest } from './covers.ts';
-import { ClientError, reasonOf } from '../protocol/errors.ts';
-import { newer } from '../log/message-merge.ts';
+import { getCoveredRange, isAtEdge, type PageRequest } from './covers.ts';
+import { ClientError, getReason } from '../protocol/errors.ts';
+import { pickNewer } from '../log/message-merge.ts';
 import type { OutboxEntry } from '../outbox/outbox-entry.ts';
-import type { SavedStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/saved-store.ts';
 import type { Sync } from './sync.ts';
 
 const PAGE_TRIES = 3;
@@ -25,20 +25,20 @@ export interface HistoryHooks {
   sync(): Sync;
   entry(key: Key): OutboxEntry | undefined;
   /** Called with a fetched row that may be one of this user's sends. */
-  seen(row: LogRow): void;
+  onRow(row: LogRow): void;
 }
 
-interface RowsAnswer {
+interface RowsResponse {
   readonly rows?: readonly LogRow[];
   readonly cursor?: { readonly epoch: number; readonly sequence: Sequence };
   readonly head?: Sequence;
 }
 
 export class History {
-  readonly #store: SavedStore;
+  readonly #store: ResilientStore;
   readonly #hooks: HistoryHooks;
 
-  constructor(store: SavedStore, hooks: HistoryHooks) {
+  constructor(store: ResilientStore, hooks: HistoryHooks) {
     this.#store = store;
     this.#hooks = hooks;
   }
@@ -52,7 +52,7 @@ export class History {
     o: { from: Sequence; through: Sequence; limit: number; isNewest: boolean },
   ): Promise<readonly Message[]> {
     if (o.from > o.through) return [];
-    const unwritten = [...this.#hooks.sync().unwrittenOf(id)];
+    const unwritten = [...this.#hooks.sync().getUnwritten(id)];
     const pairs = await this.#store.readCache('messages', {
       from: [id, o.from],
       through: [id, o.through],
@@ -61,8 +61,8 @@ export class History {
     });
     const messages = pairs.map((pair) => pair.value as Message);
     if (o.isNewest) messages.reverse();
-    unwritten.push(...this.#hooks.sync().unwrittenOf(id));
-    return unwritten.length === 0 ? messages : withUnwritten(messages, unwritten, o);
+    unwritten.push(...this.#hooks.sync().getUnwritten(id));
+    return unwritten.length === 0 ? messages : mergeUnwritten(messages, unwritten, o);
   }
 
   /** Fetches a page from the server. On return, the page has been stored and added to every open timeline. */
@@ -72,7 +72,7 @@ export class History {
         conversationId: id,
         ...request,
       });
-      const covers = coversOf(request, answer);
+      const covers = getCoveredRange(request, answer);
       const isTaken = await new Promise<boolean>((done) =>
         this.#hooks.sync().push({ is: 'page', conversationId: id, answer, covers, done }),
       );
@@ -86,22 +86,22 @@ export class History {
    * was created. Marks any sends that it finds as complete. Returns false if this user is not allowed to read all of
    * those rows.
    */
-  async compare(id: ConversationId, keys: readonly Key[]): Promise<boolean> {
+  async reconcile(id: ConversationId, keys: readonly Key[]): Promise<boolean> {
     try {
-      return await this.#compareRows(id, keys);
+      return await this.#reconcileRows(id, keys);
     } catch (error) {
       // The server returns this error to users who were never members, so the conversation cannot contain any of this
       // user's sends.
-      if (reasonOf(error) === 'CONVERSATION_UNKNOWN') return true;
+      if (getReason(error) === 'CONVERSATION_UNKNOWN') return true;
       throw error;
     }
   }
 
-  async #compareRows(id: ConversationId, keys: readonly Key[]): Promise<boolean> {
+  async #reconcileRows(id: ConversationId, keys: readonly Key[]): Promise<boolean> {
     await this.#hooks.sync().syncOne(id);
     const left = (): OutboxEntry[] => keys.flatMap((key) => this.#hooks.entry(key) ?? []);
     const log = this.#hooks.sync().machine.logs.get(id);
-    if (log === undefined) return this.#unheardOf(id);
+    if (log === undefined) return this.#rejectUnknown(id);
     // If that row is unknown, compare against all readable rows.
     const knownOf = ({ above }: OutboxEntry): Sequence | undefined =>
       above?.epoch === log.epoch ? (above.sequence ?? 0) : undefined;
@@ -112,7 +112,7 @@ export class History {
       const answer = await this.readPage(id, request);
       const oldest = answer.messages?.[0]?.sequence;
       if (oldest === undefined || isAtEdge(request, answer)) break;
-      if (oldest >= before) throw readBefore();
+      if (oldest >= before) throw repeatedPageError();
       before = oldest;
     }
     // Pages contain only messages. Edits and deletions are separate rows.
@@ -121,7 +121,7 @@ export class History {
   }
 
   /** Either the server rejects the read, or the conversation will appear in the list that is currently being fetched. */
-  async #unheardOf(id: ConversationId): Promise<never> {
+  async #rejectUnknown(id: ConversationId): Promise<never> {
     await this.#hooks.client.call<ListMessagesAnswer>('Messages.List', {
       conversationId: id,
       limit: 1,
@@ -132,25 +132,25 @@ export class History {
   async #readRows({ id, epoch, first }: ConversationLog, above: Sequence): Promise<void> {
     let cursor: Cursor = { epoch, sequence: Math.max(above, first - 1) };
     for (;;) {
-      const answer = await this.#hooks.client.call<RowsAnswer>('Messages.ListRows', {
+      const answer = await this.#hooks.client.call<RowsResponse>('Messages.ListRows', {
         conversationId: id,
         cursor,
         limit: COMPARED_PAGE_ROWS,
       });
-      for (const row of answer.rows ?? []) this.#hooks.seen(row);
+      for (const row of answer.rows ?? []) this.#hooks.onRow(row);
       const reached = answer.cursor ?? cursor;
       if ((reached.sequence ?? 0) >= (answer.head ?? 0)) return;
-      if ((reached.sequence ?? 0) <= (cursor.sequence ?? 0)) throw readBefore();
+      if ((reached.sequence ?? 0) <= (cursor.sequence ?? 0)) throw repeatedPageError();
       cursor = reached;
     }
   }
 }
 
-function readBefore(): ClientError {
+function repeatedPageError(): ClientError {
   return new ClientError('INVARIANT', 'duplicate page');
 }
 
-function withUnwritten(
+function mergeUnwritten(
   messages: readonly Message[],
   unwritten: readonly Message[],
   o: { from: Sequence; through: Sequence; limit: number; isNewest: boolean },
@@ -158,7 +158,7 @@ function withUnwritten(
   const bySequence = new Map(messages.map((message) => [message.sequence, message]));
   for (const message of unwritten)
     if (o.from <= message.sequence && message.sequence <= o.through)
-      bySequence.set(message.sequence, newer(bySequence.get(message.sequence), message));
+      bySequence.set(message.sequence, pickNewer(bySequence.get(message.sequence), message));
   const all = [...bySequence.values()].sort((a, b) => a.sequence - b.sequence);
   return o.isNewest ? all.slice(-o.limit) : all.slice(0, o.limit);
 }

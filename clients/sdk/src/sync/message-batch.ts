@@ -9,7 +9,7 @@ export interface Messages {
 }
 
 /** The change in cache size caused by one message. */
-export interface WeighedMessage {
+export interface MessageSizeDelta {
   readonly conversationId: ConversationId;
   readonly sequence: Sequence;
   readonly timeMs: number;
@@ -17,19 +17,19 @@ export interface WeighedMessage {
 }
 
 export class MessageBatch {
-  readonly #held = new Map<ConversationId, Map<Sequence, Message>>();
+  readonly #cached = new Map<ConversationId, Map<Sequence, Message>>();
   readonly #changed = new Map<ConversationId, Map<Sequence, Message>>();
 
   /** Adds a message that was read from the cache. */
-  hold(conversationId: ConversationId, message: Message): void {
-    let held = this.#held.get(conversationId);
-    if (held === undefined) this.#held.set(conversationId, (held = new Map()));
+  addCached(conversationId: ConversationId, message: Message): void {
+    let held = this.#cached.get(conversationId);
+    if (held === undefined) this.#cached.set(conversationId, (held = new Map()));
     held.set(message.sequence, message);
   }
 
   /** Drops this conversation's messages, so that later messages in the batch are not treated as replacing them. */
-  forget(conversationId: ConversationId): void {
-    this.#held.delete(conversationId);
+  drop(conversationId: ConversationId): void {
+    this.#cached.delete(conversationId);
     this.#changed.delete(conversationId);
   }
 
@@ -37,9 +37,9 @@ export class MessageBatch {
     return {
       get: (sequence) =>
         this.#changed.get(conversationId)?.get(sequence) ??
-        this.#held.get(conversationId)?.get(sequence),
+        this.#cached.get(conversationId)?.get(sequence),
       set: (sequence, message) => {
-        if (this.#held.get(conversationId)?.get(sequence) === message) return;
+        if (this.#cached.get(conversationId)?.get(sequence) === message) return;
         let changed = this.#changed.get(conversationId);
         if (changed === undefined) this.#changed.set(conversationId, (changed = new Map()));
         changed.set(sequence, message);
@@ -52,16 +52,16 @@ export class MessageBatch {
   }
 
   /** Yields the size difference between each changed message and the one that it replaces. */
-  *weights(weightOf: (message: Message) => number): Iterable<WeighedMessage> {
+  *sizeDeltas(weightOf: (message: Message) => number): Iterable<MessageSizeDelta> {
     for (const [conversationId, messages] of this.#changed)
       for (const [sequence, message] of messages) {
-        const held = this.#held.get(conversationId)?.get(sequence);
+        const held = this.#cached.get(conversationId)?.get(sequence);
         const bytes = weightOf(message) - (held === undefined ? 0 : weightOf(held));
         yield { conversationId, sequence, timeMs: message.timeMs ?? 0, bytes };
       }
   }
 
-  puts(): StorePut<CacheTable>[] {
+  getPuts(): StorePut<CacheTable>[] {
     const puts: StorePut<CacheTable>[] = [];
     for (const [id, messages] of this.#changed)
       for (const message of messages.values())

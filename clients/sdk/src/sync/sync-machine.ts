@@ -18,11 +18,11 @@ import type {
   SyncConversationAnswer,
   UserId,
 } from '../protocol/contract.ts';
-import { goneBy, hideIn, type Hiding } from '../log/gone.ts';
+import { collectRemoved, applyHide, type PendingHide } from '../log/gone.ts';
 import { ConversationLog, type RowContext, type RowsOutcome } from '../log/conversation-log.ts';
 import type { MessageBatch } from './message-batch.ts';
 import { notifyLevel } from '../views/notify-level.ts';
-import { type Span, spanOf } from '../log/ranges.ts';
+import { type Span, findSpan } from '../log/ranges.ts';
 import { unreadCount } from '../log/unread.ts';
 
 /** The maximum number of cursors that the server accepts in one hello. */
@@ -63,7 +63,7 @@ export type SyncEvent =
   | { readonly is: 'resource'; readonly resource: ConversationResource }
   | { readonly is: 'read'; readonly conversationId: ConversationId; readonly sequence: Sequence }
   | { readonly is: 'gone'; readonly conversationId: ConversationId }
-  | { readonly is: 'hidden'; readonly conversationId: ConversationId; readonly hiding: Hiding }
+  | { readonly is: 'hidden'; readonly conversationId: ConversationId; readonly hiding: PendingHide }
   | {
       readonly is: 'truncated';
       readonly conversationId: ConversationId;
@@ -106,7 +106,7 @@ export interface SyncOutcome {
   readonly afterwards: (() => void)[];
 }
 
-export function newOutcome(): SyncOutcome {
+export function createOutcome(): SyncOutcome {
   return {
     touched: new Set(),
     arrived: [],
@@ -126,14 +126,14 @@ export function newOutcome(): SyncOutcome {
 }
 
 /** The messages that must be read from the cache before an event can be processed. */
-export interface SyncNeeds {
+export interface RequiredMessages {
   readonly conversationId: ConversationId;
   readonly sequences: readonly Sequence[];
 }
 
 export interface SyncPorts {
   readonly me: () => UserId;
-  ownBody(key: string): LogRow['body'];
+  getOwnBody(key: string): LogRow['body'];
 }
 
 export class SyncMachine {
@@ -142,7 +142,7 @@ export class SyncMachine {
   #syncToken = '';
   /** The conversations seen in list pages or pushes since a full list became necessary. Undefined if no list is needed. */
   #listed: Set<ConversationId> | undefined;
-  #isListOwed = false;
+  #needsList = false;
   /** Incremented each time a full list becomes necessary, so that a fetch that started earlier is ignored. */
   #listRound = 0;
 
@@ -186,7 +186,7 @@ export class SyncMachine {
   }
 
   get isListOwed(): boolean {
-    return this.#isListOwed;
+    return this.#needsList;
   }
 
   get listRound(): number {
@@ -211,25 +211,27 @@ export class SyncMachine {
     return { messages, mentions };
   }
 
-  needs(event: SyncEvent): readonly SyncNeeds[] {
+  getNeeds(event: SyncEvent): readonly RequiredMessages[] {
     switch (event.is) {
       case 'frame':
         return (event.frame.rows?.items ?? []).map((item) => ({
           conversationId: item.conversationId,
-          sequences: this.#needsOfRows(item.conversationId, item.rows ?? []),
+          sequences: this.#getRowNeeds(item.conversationId, item.rows ?? []),
         }));
       case 'synced':
         return [
-          need(event.conversationId, event.answer.changed, event.answer.messages),
+          toRequiredMessages(event.conversationId, event.answer.changed, event.answer.messages),
           {
             conversationId: event.conversationId,
-            sequences: this.#needsOfRows(event.conversationId, []),
+            sequences: this.#getRowNeeds(event.conversationId, []),
           },
         ];
       case 'page':
-        return [need(event.conversationId, event.answer.messages)];
+        return [toRequiredMessages(event.conversationId, event.answer.messages)];
       case 'committed':
-        return event.message === undefined ? [] : [need(event.conversationId, [event.message])];
+        return event.message === undefined
+          ? []
+          : [toRequiredMessages(event.conversationId, [event.message])];
       default:
         return [];
     }
@@ -238,152 +240,153 @@ export class SyncMachine {
   step(event: SyncEvent, messages: MessageBatch, outcome: SyncOutcome): void {
     switch (event.is) {
       case 'ready':
-        return this.#ready(event.ready, outcome);
+        return this.#onReady(event.ready, outcome);
       case 'frame':
-        return this.#frame(event.frame, messages, outcome);
+        return this.#onFrame(event.frame, messages, outcome);
       case 'listed':
-        return this.#listedPage(event, messages, outcome);
+        return this.#onListPage(event, messages, outcome);
       case 'synced':
-        return this.#synced(event, messages, outcome);
+        return this.#onSynced(event, messages, outcome);
       case 'page':
-        return this.#page(event, messages, outcome);
+        return this.#onPage(event, messages, outcome);
       case 'committed':
-        return this.#committed(event, messages, outcome);
+        return this.#onCommitted(event, messages, outcome);
       case 'resource':
-        return this.#resource(event.resource, messages, outcome);
+        return this.#onResource(event.resource, messages, outcome);
       case 'read':
         this.logs.get(event.conversationId)?.read(event.sequence);
         outcome.touched.add(event.conversationId);
         return;
       case 'gone':
-        return this.#gone(event.conversationId, outcome);
+        return this.#onGone(event.conversationId, outcome);
       case 'hidden':
-        return this.#hidden(event, outcome);
+        return this.#onHidden(event, outcome);
       case 'truncated':
-        this.logs.get(event.conversationId)?.forget(event.first);
+        this.logs.get(event.conversationId)?.invalidate(event.first);
         outcome.touched.add(event.conversationId);
         return;
     }
   }
 
-  #needsOfRows(conversationId: ConversationId, rows: readonly LogRow[]): Sequence[] {
+  #getRowNeeds(conversationId: ConversationId, rows: readonly LogRow[]): Sequence[] {
     const log = this.logs.get(conversationId);
     if (log === undefined) return [];
-    const own = (key: string): LogRow['body'] => this.#ports.ownBody(key);
+    const own = (key: string): LogRow['body'] => this.#ports.getOwnBody(key);
     // A row may already be cached, either from the send response if this user sent it or from a page.
     const mayBeHeld = rows.filter(
       ({ body, sequence }) =>
-        body === undefined || sequence <= log.head || spanOf(log.ranges, sequence) !== undefined,
+        body === undefined || sequence <= log.head || findSpan(log.ranges, sequence) !== undefined,
     );
-    return [...mayBeHeld.map((row) => row.sequence), ...log.targetsOf(rows, own)];
+    return [...mayBeHeld.map((row) => row.sequence), ...log.getTargets(rows, own)];
   }
 
-  #ready(ready: Ready, outcome: SyncOutcome): void {
+  #onReady(ready: Ready, outcome: SyncOutcome): void {
     // If the server resumes, it sends everything that changed since the stored token, regardless of what was pending
     // before.
     this.#listRound += 1;
-    this.#isListOwed = false;
+    this.#needsList = false;
     this.#listed = undefined;
-    if (ready.resumed !== true) this.#oweList(outcome);
+    if (ready.resumed !== true) this.#requestList(outcome);
   }
 
-  #oweList(outcome: SyncOutcome): void {
+  #requestList(outcome: SyncOutcome): void {
     this.#listRound += 1;
-    this.#isListOwed = true;
+    this.#needsList = true;
     // A conversation that is pushed after this point may be newer than the list, so it must not be removed for being
     // absent from the list.
     this.#listed = new Set();
     outcome.needsList = true;
   }
 
-  #frame(frame: ServerFrame, messages: MessageBatch, outcome: SyncOutcome): void {
+  #onFrame(frame: ServerFrame, messages: MessageBatch, outcome: SyncOutcome): void {
     for (const item of frame.rows?.items ?? []) {
       const log = this.logs.get(item.conversationId);
       if (log === undefined) outcome.resources.add(item.conversationId);
       else {
-        const taken = log.takeRows(item, this.#context(log, messages));
-        this.#took(log, taken, outcome);
+        const taken = log.applyRows(item, this.#getRowContext(log, messages));
+        this.#recordRows(log, taken, outcome);
       }
     }
     for (const item of frame.heads?.items ?? []) {
       const log = this.logs.get(item.conversationId);
       if (log === undefined) outcome.resources.add(item.conversationId);
       else {
-        log.takeHead(item);
+        log.applyHead(item);
         outcome.touched.add(log.id);
         if (log.owesSync) outcome.lateSyncs.add(log.id);
       }
     }
     for (const resource of frame.conversations?.items ?? [])
-      this.#resource(resource, messages, outcome);
-    for (const id of frame.conversations?.removed ?? []) this.#gone(id, outcome);
+      this.#onResource(resource, messages, outcome);
+    for (const id of frame.conversations?.removed ?? []) this.#onGone(id, outcome);
     if (frame.receipts !== undefined) {
-      this.logs.get(frame.receipts.conversationId)?.takeReceipts(frame.receipts);
+      this.logs.get(frame.receipts.conversationId)?.applyReceipts(frame.receipts);
       outcome.touched.add(frame.receipts.conversationId);
     }
-    if (frame.gap !== undefined) this.#gap(frame.gap, outcome);
+    if (frame.gap !== undefined) this.#onGap(frame.gap, outcome);
     if (frame.typing?.userId !== undefined)
       outcome.typing.push({
         conversationId: frame.typing.conversationId,
         userId: frame.typing.userId,
         isTyping: frame.typing.state !== 'stopped',
       });
-    if (frame.token?.syncToken !== undefined) this.#token(frame.token.syncToken, outcome);
-    if (frame.caughtUp !== undefined) this.#caughtUp(frame.caughtUp.syncToken ?? '', outcome);
+    if (frame.token?.syncToken !== undefined) this.#setToken(frame.token.syncToken, outcome);
+    if (frame.caughtUp !== undefined) this.#onCaughtUp(frame.caughtUp.syncToken ?? '', outcome);
   }
 
-  #gap(gap: NonNullable<ServerFrame['gap']>, outcome: SyncOutcome): void {
+  #onGap(gap: NonNullable<ServerFrame['gap']>, outcome: SyncOutcome): void {
     if (gap.scope === 'all') {
-      return this.#oweList(outcome);
+      return this.#requestList(outcome);
     }
     const log = this.logs.get(gap.conversationId ?? '');
     if (log === undefined) {
       if (gap.conversationId !== undefined) outcome.resources.add(gap.conversationId);
       return;
     }
-    log.takeGap(gap);
+    log.applyGap(gap);
     outcome.touched.add(log.id);
     if (log.owesSync) outcome.syncs.add(log.id);
   }
 
-  #token(syncToken: string, outcome: SyncOutcome): void {
+  #setToken(syncToken: string, outcome: SyncOutcome): void {
     // While a list is pending, the token would cover conversations that are not cached yet.
-    if (syncToken === '' || this.#isListOwed) return;
+    if (syncToken === '' || this.#needsList) return;
     this.#syncToken = syncToken;
     outcome.syncToken = syncToken;
   }
 
-  #caughtUp(syncToken: string, outcome: SyncOutcome): void {
-    this.#token(syncToken, outcome);
+  #onCaughtUp(syncToken: string, outcome: SyncOutcome): void {
+    this.#setToken(syncToken, outcome);
     outcome.isCaughtUp = true;
     for (const log of this.logs.values()) if (log.owesSync) outcome.syncs.add(log.id);
   }
 
-  #resource(resource: ConversationResource, messages: MessageBatch, outcome: SyncOutcome): void {
+  #onResource(resource: ConversationResource, messages: MessageBatch, outcome: SyncOutcome): void {
     this.#listed?.add(resource.conversationId);
     const known = this.logs.get(resource.conversationId);
     const log = known ?? ConversationLog.of(resource);
     if (known === undefined) this.logs.set(log.id, log);
     else {
-      if (log.isBefore(resource)) {
-        messages.forget(log.id);
+      if (log.isOlderEpoch(resource)) {
+        messages.drop(log.id);
         outcome.begunAnew.push({ conversationId: log.id, own: [] });
       }
-      this.#losing(log, outcome, () => log.takeResource(resource));
+      this.#applyAndTrim(log, outcome, () => log.applyResource(resource));
     }
     outcome.touched.add(log.id);
     if (log.owesSync) outcome.syncs.add(log.id);
   }
 
   /** Processes one page of the full list. The last page contains the token and reveals which conversations were missing. */
-  #listedPage(
+  #onListPage(
     event: Extract<SyncEvent, { is: 'listed' }>,
     messages: MessageBatch,
     outcome: SyncOutcome,
   ): void {
     const { answer } = event;
-    for (const resource of answer.conversations ?? []) this.#resource(resource, messages, outcome);
-    for (const id of answer.removed ?? []) this.#gone(id, outcome);
+    for (const resource of answer.conversations ?? [])
+      this.#onResource(resource, messages, outcome);
+    for (const id of answer.removed ?? []) this.#onGone(id, outcome);
     // A list fetch that started before the current round does not include changes missed in a later gap.
     if ((answer.nextPageToken ?? '') !== '' || event.round !== this.#listRound) return;
     for (const log of this.logs.values()) {
@@ -395,11 +398,11 @@ export class SyncMachine {
       outcome.absent.add(log.id);
     }
     this.#listed = undefined;
-    this.#isListOwed = false;
-    this.#token(answer.syncToken ?? '', outcome);
+    this.#needsList = false;
+    this.#setToken(answer.syncToken ?? '', outcome);
   }
 
-  #synced(
+  #onSynced(
     event: Extract<SyncEvent, { is: 'synced' }>,
     messages: MessageBatch,
     outcome: SyncOutcome,
@@ -408,12 +411,16 @@ export class SyncMachine {
     if (log === undefined) return;
     const isLast = (event.answer.nextPageToken ?? '') === '';
     const o = { asked: event.asked, isLast };
-    this.#losing(log, outcome, () =>
-      this.#took(log, log.takeSync(event.answer, o, this.#context(log, messages)), outcome),
+    this.#applyAndTrim(log, outcome, () =>
+      this.#recordRows(
+        log,
+        log.applySync(event.answer, o, this.#getRowContext(log, messages)),
+        outcome,
+      ),
     );
   }
 
-  #page(
+  #onPage(
     event: Extract<SyncEvent, { is: 'page' }>,
     messages: MessageBatch,
     outcome: SyncOutcome,
@@ -423,8 +430,8 @@ export class SyncMachine {
       outcome.afterwards.push(() => event.done(true));
       return;
     }
-    const context = this.#context(log, messages);
-    const isTaken = log.takePage(event.answer, event.covers, context);
+    const context = this.#getRowContext(log, messages);
+    const isTaken = log.applyPage(event.answer, event.covers, context);
     for (const message of isTaken ? (event.answer.messages ?? []) : [])
       if (message.senderUserId === context.me)
         outcome.own.push({ conversationId: log.id, row: message });
@@ -432,19 +439,19 @@ export class SyncMachine {
     outcome.afterwards.push(() => event.done(isTaken));
   }
 
-  #committed(
+  #onCommitted(
     event: Extract<SyncEvent, { is: 'committed' }>,
     messages: MessageBatch,
     outcome: SyncOutcome,
   ): void {
     const log = this.logs.get(event.conversationId);
     if (log !== undefined && event.message !== undefined)
-      log.takeCommitted(event.message, this.#context(log, messages));
+      log.applyCommit(event.message, this.#getRowContext(log, messages));
     outcome.touched.add(event.conversationId);
     outcome.afterwards.push(() => event.done());
   }
 
-  #gone(id: ConversationId, outcome: SyncOutcome): void {
+  #onGone(id: ConversationId, outcome: SyncOutcome): void {
     const log = this.logs.get(id);
     if (log === undefined) return;
     log.leave();
@@ -452,19 +459,20 @@ export class SyncMachine {
     outcome.removed.push(id);
   }
 
-  #hidden(event: Extract<SyncEvent, { is: 'hidden' }>, outcome: SyncOutcome): void {
+  #onHidden(event: Extract<SyncEvent, { is: 'hidden' }>, outcome: SyncOutcome): void {
     const log = this.logs.get(event.conversationId);
     if (log === undefined) return;
-    this.#losing(log, outcome, () => hideIn(log, event.hiding));
+    this.#applyAndTrim(log, outcome, () => applyHide(log, event.hiding));
     outcome.touched.add(log.id);
   }
 
   /** Applies `change` and removes from the cache anything that this user can no longer see as a result. */
-  #losing(log: ConversationLog, outcome: SyncOutcome, change: () => void): void {
-    for (const span of goneBy(log, change)) outcome.trimmed.push({ conversationId: log.id, span });
+  #applyAndTrim(log: ConversationLog, outcome: SyncOutcome, change: () => void): void {
+    for (const span of collectRemoved(log, change))
+      outcome.trimmed.push({ conversationId: log.id, span });
   }
 
-  #took(log: ConversationLog, taken: RowsOutcome, outcome: SyncOutcome): void {
+  #recordRows(log: ConversationLog, taken: RowsOutcome, outcome: SyncOutcome): void {
     outcome.touched.add(log.id);
     for (const message of taken.arrived) outcome.arrived.push({ conversationId: log.id, message });
     for (const row of taken.own) outcome.own.push({ conversationId: log.id, row });
@@ -474,19 +482,19 @@ export class SyncMachine {
     if (log.owesSync) outcome.syncs.add(log.id);
   }
 
-  #context(log: ConversationLog, batch: MessageBatch): RowContext {
+  #getRowContext(log: ConversationLog, batch: MessageBatch): RowContext {
     return {
       me: this.#ports.me(),
-      ownBody: (key) => this.#ports.ownBody(key),
+      getOwnBody: (key) => this.#ports.getOwnBody(key),
       messages: batch.of(log.id),
     };
   }
 }
 
-function need(
+function toRequiredMessages(
   conversationId: ConversationId,
   ...lists: readonly (readonly Message[] | undefined)[]
-): SyncNeeds {
+): RequiredMessages {
   const sequences = lists.flatMap((list) => (list ?? []).map((message) => message.sequence));
   return { conversationId, sequences };
 }

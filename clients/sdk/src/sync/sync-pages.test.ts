@@ -1,54 +1,64 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { memoryStore } from '../storage/memory.ts';
-import { methodsOf } from '../../test/store-methods.ts';
-import { ANA, BO, type Phone, type PhoneOptions, texts, World } from '../../test/world.ts';
+import { bindMethods } from '../../test/store-methods.ts';
+import {
+  ANA,
+  BO,
+  type TestDevice,
+  type TestDeviceOptions,
+  getTexts,
+  ClientFixture,
+} from '../../test/world.ts';
 
 const SYNC = 'Sync.SyncConversation';
 const LIST = 'Sync.ListConversations';
 
 /** Creates a phone that was offline while all its cached messages were edited. Each sync page contains one edit. */
-async function away(edits: number, o: PhoneOptions = {}): Promise<{ world: World; ana: Phone }> {
-  const world = new World();
-  const talk = world.server.direct(ANA, BO);
-  for (let i = 1; i <= edits; i++) world.server.say(talk, BO, `m${i}`);
-  const ana = await world.started(ANA, o);
+async function setUpOfflineEdits(
+  edits: number,
+  o: TestDeviceOptions = {},
+): Promise<{ world: ClientFixture; ana: TestDevice }> {
+  const fixture = new ClientFixture();
+  const talk = fixture.server.direct(ANA, BO);
+  for (let i = 1; i <= edits; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+  const ana = await fixture.startDevice(ANA, o);
   const timeline = ana.client.direct(BO).timeline();
-  await world.advance(300);
+  await fixture.advance(300);
   timeline.close();
-  world.server.isUp = false;
-  world.server.cut();
-  await world.advance(100);
+  fixture.server.isUp = false;
+  fixture.server.cut();
+  await fixture.advance(100);
   for (let n = 1; n <= edits; n++)
-    world.server.append(talk, BO, {
+    fixture.server.append(talk, BO, {
       edit: { target: { sequence: n }, message: { text: { body: `e${n}` } } },
     });
   // More messages than a resume delivers.
-  for (let i = 0; i < 260; i++) world.server.say(talk, BO, `away ${i}`);
-  world.server.pageMessagesMax = 1;
-  world.server.calls.length = 0;
-  world.server.isUp = true;
-  ana.host.signal('online');
-  return { world, ana };
+  for (let i = 0; i < 260; i++) fixture.server.postMessage(talk, BO, `away ${i}`);
+  fixture.server.pageMessagesMax = 1;
+  fixture.server.calls.length = 0;
+  fixture.server.isUp = true;
+  ana.host.emitSignal('online');
+  return { world: fixture, ana };
 }
 
-function count(world: World, method: string): number {
-  return world.server.calls.filter((each) => each === method).length;
+function count(fixture: ClientFixture, method: string): number {
+  return fixture.server.calls.filter((each) => each === method).length;
 }
 
 describe('paginated sync', () => {
   it('reads an unusually large number of change pages once each and completes', async () => {
-    const { world, ana } = await away(450);
+    const { world, ana } = await setUpOfflineEdits(450);
     await world.advance(20_000);
     assert.equal(count(world, SYNC), 450);
     const timeline = ana.client.direct(BO).timeline({ sequence: 450 });
     await world.advance(1_000);
-    assert.ok(texts(timeline).includes('e450'));
+    assert.ok(getTexts(timeline).includes('e450'));
     assert.equal(count(world, SYNC), 450);
   });
 
   it('retries after a delay when it fails after its first pages', async () => {
-    const { world, ana } = await away(20);
+    const { world, ana } = await setUpOfflineEdits(20);
     let tries = 0;
     world.server.onRequest = (frame) => {
       const request = frame.call?.request as { pageToken?: string } | undefined;
@@ -67,11 +77,11 @@ describe('paginated sync', () => {
     await world.advance(11_000);
     const timeline = ana.client.direct(BO).timeline({ sequence: 10 });
     await world.advance(1_000);
-    assert.ok(texts(timeline).includes('e10'));
+    assert.ok(getTexts(timeline).includes('e10'));
   });
 
   it('waits two seconds after a failure with no retry time, even if pages and rows arrived before it', async () => {
-    const { world, ana } = await away(20);
+    const { world, ana } = await setUpOfflineEdits(20);
     const talk = world.server.direct(ANA, BO);
     let tries = 0;
     world.server.onRequest = (frame) => {
@@ -79,7 +89,7 @@ describe('paginated sync', () => {
       if (frame.call?.method !== SYNC || request?.pageToken === undefined) return undefined;
       tries += 1;
       // Rows pushed during the sync do not trigger another sync.
-      world.server.say(talk, BO, `pushed ${tries}`);
+      world.server.postMessage(talk, BO, `pushed ${tries}`);
       return { error: { reason: 'BACKEND_UNAVAILABLE' } };
     };
     world.server.onFrame = (frame, connection) => {
@@ -92,7 +102,7 @@ describe('paginated sync', () => {
   });
 
   it('aborts when a page repeats, and retries every two seconds', async () => {
-    const { world } = await away(20);
+    const { world } = await setUpOfflineEdits(20);
     world.server.onRequest = (frame) => {
       const request = frame.call?.request as { pageToken?: string } | undefined;
       if (frame.call?.method !== SYNC || request?.pageToken === undefined) return undefined;
@@ -109,13 +119,13 @@ describe('paginated sync', () => {
     let isSlow = false;
     const waiting: (() => void)[] = [];
     const store = {
-      ...methodsOf(inner),
+      ...bindMethods(inner),
       writeCache: async (...args: Parameters<typeof inner.writeCache>) => {
         if (isSlow) await new Promise<void>((resolve) => waiting.push(resolve));
         return inner.writeCache(...args);
       },
     };
-    const { world, ana } = await away(100, { store });
+    const { world, ana } = await setUpOfflineEdits(100, { store });
     world.server.onRequest = (frame) => {
       if (frame.call?.method === SYNC) isSlow = true;
       return undefined;
@@ -130,22 +140,22 @@ describe('paginated sync', () => {
     assert.equal(count(world, SYNC), 100);
     const timeline = ana.client.direct(BO).timeline({ sequence: 100 });
     await world.advance(1_000);
-    assert.ok(texts(timeline).includes('e100'));
+    assert.ok(getTexts(timeline).includes('e100'));
   });
 
   it('reads a list with an unusually large number of pages to the end, once', async () => {
-    const world = new World();
-    world.server.say(world.server.direct(ANA, BO), BO, 'hello');
+    const fixture = new ClientFixture();
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'hello');
     let pages = 0;
-    world.server.onRequest = (frame) => {
+    fixture.server.onRequest = (frame) => {
       if (frame.call?.method !== LIST) return undefined;
       pages += 1;
       const { pageToken = '-450' } = frame.call.request as { pageToken?: string };
       if (pageToken === '0' || pages > 1_000) return undefined;
       return { result: { conversations: [], nextPageToken: String(Number(pageToken) + 1) } };
     };
-    const ana = await world.started(ANA);
-    await world.advance(5_000);
+    const ana = await fixture.startDevice(ANA);
+    await fixture.advance(5_000);
     assert.equal(pages, 451);
     assert.equal(ana.client.connection.get().phase, 'live');
   });

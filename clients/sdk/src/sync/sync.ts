@@ -3,7 +3,7 @@
  * processes the events, and all changes are written in one transaction with the sync token that covers them. Also
  * fetches any outstanding data from the server: the conversation list, a conversation's changes, or a stale resource.
  */
-import { CachePages, type PageSpan, weightOf } from './cache-pages.ts';
+import { CachePages, type PageSpan, getMessageSize } from './cache-pages.ts';
 import type {
   ConversationId,
   ConversationResource,
@@ -11,18 +11,18 @@ import type {
   Message,
   SyncConversationAnswer,
 } from '../protocol/contract.ts';
-import { ClientError, isRefusedForGood, reasonOf, retryAfterMsOf } from '../protocol/errors.ts';
+import { ClientError, isPermanentError, getReason, getRetryAfterMs } from '../protocol/errors.ts';
 import type { HostPort } from '../host.ts';
-import { MessageBatch, type WeighedMessage } from './message-batch.ts';
+import { MessageBatch, type MessageSizeDelta } from './message-batch.ts';
 import { readPages } from './read-pages.ts';
-import type { SavedStore } from '../storage/saved-store.ts';
-import type { SealedConversations } from '../sealed/sealed-interface.ts';
+import type { ResilientStore } from '../storage/saved-store.ts';
+import type { EncryptedConversations } from '../sealed/sealed-interface.ts';
 import { type CacheTable, type StorePut, under } from '../storage/store-port.ts';
 import {
-  newOutcome,
+  createOutcome,
   type SyncEvent,
   SyncMachine,
-  type SyncNeeds,
+  type RequiredMessages,
   type SyncOutcome,
   type SyncPorts,
 } from './sync-machine.ts';
@@ -48,22 +48,22 @@ export interface SyncHooks {
   readonly client: {
     call<T>(method: string, request: unknown): Promise<T>;
     isReady(): boolean;
-    readonly sealed: Pick<SealedConversations, 'open'> | undefined;
+    readonly sealed: Pick<EncryptedConversations, 'open'> | undefined;
   };
   /** Called before the write, as soon as the UI can be updated. */
   changed(outcome: SyncOutcome, messages: MessageBatch): void;
   /** Called after the write, when it is safe to report the stored messages to the server. */
-  stored(outcome: SyncOutcome): void;
+  onStored(outcome: SyncOutcome): void;
   listed(): void;
   /** Called when too many pushes are queued. The connection must restart from the stored token. */
-  flooded(): void;
+  onOverflow(): void;
   /** Whether a window is showing any part of this page, which prevents its eviction. */
   isShown(page: PageSpan): boolean;
 }
 
 export class Sync {
   readonly machine: SyncMachine;
-  readonly #store: SavedStore;
+  readonly #store: ResilientStore;
   readonly #host: HostPort;
   readonly #hooks: SyncHooks;
   readonly #me: () => string;
@@ -75,15 +75,15 @@ export class Sync {
   readonly #pages: CachePages;
   #hasPages = false;
   /** Conversations waiting for Sync.SyncConversation, longest waiting first. */
-  readonly #owed = new Set<ConversationId>();
-  readonly #busy = new Set<ConversationId>();
+  readonly #pending = new Set<ConversationId>();
+  readonly #inFlight = new Set<ConversationId>();
   /** Conversations whose resource must be fetched, either shortly or on the next connection. */
-  readonly #resources = new Set<ConversationId>();
-  /** The subset of `#resources` that has a timer running. */
+  readonly #staleResources = new Set<ConversationId>();
+  /** The subset of `#staleResources` that has a timer running. */
   readonly #refreshing = new Set<ConversationId>();
   readonly #timers = new Set<() => void>();
   /** Conversations with a delayed sync, each with its cancel function. */
-  readonly #late = new Map<ConversationId, () => void>();
+  readonly #delayed = new Map<ConversationId, () => void>();
   #isListing = false;
   #isCaughtUp = false;
   #isStopped = false;
@@ -91,7 +91,7 @@ export class Sync {
   #generation = 0;
 
   constructor(o: {
-    store: SavedStore;
+    store: ResilientStore;
     host: HostPort;
     ports: SyncPorts;
     hooks: SyncHooks;
@@ -112,7 +112,7 @@ export class Sync {
     }
     if (this.#queue.length >= QUEUE_MAX && event.is === 'frame') {
       this.#queue = this.#queue.filter((each) => each.is !== 'frame');
-      this.#hooks.flooded();
+      this.#hooks.onOverflow();
       return;
     }
     this.#queue.push(event);
@@ -120,7 +120,7 @@ export class Sync {
   }
 
   /** Returns the messages that are not in the cache yet, which a cache read would miss. */
-  unwrittenOf(id: ConversationId): readonly Message[] {
+  getUnwritten(id: ConversationId): readonly Message[] {
     return [...(this.#unwritten?.changed().get(id)?.values() ?? [])];
   }
 
@@ -133,9 +133,9 @@ export class Sync {
     this.#generation += 1;
     this.#isCaughtUp = false;
     this.#isListing = false;
-    this.#owed.clear();
+    this.#pending.clear();
     this.#refreshing.clear();
-    this.#late.clear();
+    this.#delayed.clear();
     for (const cancel of this.#timers) cancel();
     this.#timers.clear();
     // Frames from a closed connection are still valid, because they arrived before it closed.
@@ -148,9 +148,9 @@ export class Sync {
   }
 
   /** Requests a conversation's changes now, for example because the user is viewing it. */
-  want(conversationId: ConversationId): void {
-    this.#notLate(conversationId);
-    this.#owed.add(conversationId);
+  syncNow(conversationId: ConversationId): void {
+    this.#cancelDelayed(conversationId);
+    this.#pending.add(conversationId);
     this.#pumpSyncs();
   }
 
@@ -168,7 +168,7 @@ export class Sync {
   }
 
   /** Called when storage has failed and the cache is empty. */
-  unsaved(): void {
+  onStorageLost(): void {
     for (const log of this.machine.logs.values()) log.ranges = [];
     this.#pages.clear();
   }
@@ -183,7 +183,7 @@ export class Sync {
    * is nothing to evict.
    */
   async #evict(): Promise<boolean> {
-    const excess = this.#pages.excess((page) => this.#hooks.isShown(page));
+    const excess = this.#pages.findExcess((page) => this.#hooks.isShown(page));
     const puts: StorePut<CacheTable>[] = [];
     const touched = new Set<ConversationId>();
     for (const page of excess) {
@@ -192,20 +192,20 @@ export class Sync {
       touched.add(conversationId);
       for (let sequence = span.from; sequence <= span.through; sequence++)
         puts.push({ table: 'messages', key: [conversationId, sequence] });
-      puts.push(this.#pages.evicted(page));
+      puts.push(this.#pages.untrack(page));
     }
-    puts.push(...this.#recordsOf(touched));
+    puts.push(...this.#buildLogPuts(touched));
     // FENCED: another tab now owns the cache and tracks its size itself.
     await this.#store.writeCache(puts).catch(() => undefined);
     return excess.length > 0;
   }
 
-  #recordsOf(ids: Iterable<ConversationId>): StorePut<CacheTable>[] {
+  #buildLogPuts(ids: Iterable<ConversationId>): StorePut<CacheTable>[] {
     const puts: StorePut<CacheTable>[] = [];
     for (const id of ids) {
       const log = this.machine.logs.get(id);
       if (log?.isOnServer === true)
-        puts.push({ table: 'conversations', key: [id], value: log.record() });
+        puts.push({ table: 'conversations', key: [id], value: log.toRecord() });
     }
     return puts;
   }
@@ -217,29 +217,29 @@ export class Sync {
     const opening = this.#hooks.client.sealed?.open(batch, puts);
     if (opening !== undefined) await opening;
     const messages = new MessageBatch();
-    for (const need of batch.flatMap((event) => this.machine.needs(event)))
+    for (const need of batch.flatMap((event) => this.machine.getNeeds(event)))
       await this.#read(need, messages);
-    const outcome = newOutcome();
+    const outcome = createOutcome();
     for (const event of batch) this.machine.step(event, messages, outcome);
     this.#unwritten = messages;
     this.#hooks.changed(outcome, messages);
     try {
-      puts.push(...(await this.#putsOf(outcome, messages)));
+      puts.push(...(await this.#buildPuts(outcome, messages)));
       await this.#store.writeCache(puts);
     } catch (error) {
       // FENCED: a passive tab keeps showing its data but must not report any of it.
-      if (reasonOf(error) !== 'FENCED') throw error;
+      if (getReason(error) !== 'FENCED') throw error;
       for (const event of batch) if (event.is === 'page') event.done(false);
       return;
     } finally {
       this.#unwritten = undefined;
     }
-    this.#hooks.stored(outcome);
+    this.#hooks.onStored(outcome);
     for (const done of outcome.afterwards) done();
-    this.#oweFrom(outcome);
+    this.#scheduleWork(outcome);
   }
 
-  async #read(need: SyncNeeds, messages: MessageBatch): Promise<void> {
+  async #read(need: RequiredMessages, messages: MessageBatch): Promise<void> {
     const { conversationId, sequences } = need;
     if (sequences.length === 0) return;
     const sorted = [...new Set(sequences)].sort((a, b) => a - b);
@@ -251,28 +251,28 @@ export class Sync {
         from: [conversationId, sorted[i] ?? 0],
         through: [conversationId, sorted[j] ?? 0],
       });
-      for (const pair of pairs) messages.hold(conversationId, pair.value as Message);
+      for (const pair of pairs) messages.addCached(conversationId, pair.value as Message);
       i = j + 1;
     }
   }
 
-  async #putsOf(outcome: SyncOutcome, messages: MessageBatch): Promise<StorePut<CacheTable>[]> {
+  async #buildPuts(outcome: SyncOutcome, messages: MessageBatch): Promise<StorePut<CacheTable>[]> {
     const puts: StorePut<CacheTable>[] = [];
-    const weights: WeighedMessage[] = [];
-    for (const anew of outcome.begunAnew) {
-      const { conversationId } = anew;
+    const weights: MessageSizeDelta[] = [];
+    for (const restarted of outcome.begunAnew) {
+      const { conversationId } = restarted;
       const pairs = await this.#store.readCache('messages', under(conversationId));
       const held = pairs.map(({ value }) => value as Message);
       for (const message of held) {
         const { sequence } = message;
         puts.push({ table: 'messages', key: [conversationId, sequence] });
-        weights.push({ conversationId, sequence, timeMs: 0, bytes: -weightOf(message) });
+        weights.push({ conversationId, sequence, timeMs: 0, bytes: -getMessageSize(message) });
       }
       const me = this.#me();
-      anew.own = held.filter(({ senderUserId }) => senderUserId === me).slice(-OWN_KEPT_MAX);
+      restarted.own = held.filter(({ senderUserId }) => senderUserId === me).slice(-OWN_KEPT_MAX);
     }
-    puts.push(...messages.puts());
-    weights.push(...messages.weights(weightOf));
+    puts.push(...messages.getPuts());
+    weights.push(...messages.sizeDeltas(getMessageSize));
     for (const { conversationId, span } of outcome.trimmed) {
       const pairs = await this.#store.readCache('messages', {
         from: [conversationId, span.from],
@@ -280,49 +280,49 @@ export class Sync {
       });
       for (const { key, value } of pairs) {
         puts.push({ table: 'messages', key });
-        const bytes = -weightOf(value as Message);
+        const bytes = -getMessageSize(value as Message);
         weights.push({ conversationId, sequence: Number(key[1]), timeMs: 0, bytes });
       }
     }
-    puts.push(...this.#pages.weigh(weights), ...this.#recordsOf(outcome.touched));
+    puts.push(...this.#pages.track(weights), ...this.#buildLogPuts(outcome.touched));
     if (outcome.syncToken !== undefined)
       puts.push({ table: 'meta', key: ['token'], value: { syncToken: outcome.syncToken } });
     return puts;
   }
 
-  #oweFrom(outcome: SyncOutcome): void {
+  #scheduleWork(outcome: SyncOutcome): void {
     if (outcome.isCaughtUp) this.#isCaughtUp = true;
-    if (outcome.needsList) this.#list().catch(() => undefined);
+    if (outcome.needsList) this.#fetchList().catch(() => undefined);
     for (const id of outcome.resources) this.#refresh(id);
     // These were missing from the full list. Only the server knows whether this user is still a member.
     for (const id of outcome.absent) this.#refresh(id);
     if (outcome.isCaughtUp) {
       for (const log of this.machine.logs.values()) if (log.isDoubtful) this.#refresh(log.id);
-      for (const id of this.#resources) this.#refresh(id);
+      for (const id of this.#staleResources) this.#refresh(id);
     }
-    if (outcome.isCaughtUp) for (const id of outcome.syncs) this.#owed.add(id);
-    else for (const id of outcome.syncs) this.#later(GRACE_MS, id);
-    for (const id of outcome.lateSyncs) this.#later(LATE_MS, id);
+    if (outcome.isCaughtUp) for (const id of outcome.syncs) this.#pending.add(id);
+    else for (const id of outcome.syncs) this.#delaySync(GRACE_MS, id);
+    for (const id of outcome.lateSyncs) this.#delaySync(LATE_MS, id);
     this.#pumpSyncs();
   }
 
-  #later(ms: number, id: ConversationId): void {
+  #delaySync(ms: number, id: ConversationId): void {
     // Until `caughtUp`, the missing rows are still in flight, and every conversation is checked afterward anyway. A
     // running sync also performs this check when it finishes.
-    if (!this.#isCaughtUp || this.#busy.has(id)) return;
-    if (this.#late.has(id) || this.#owed.has(id)) return;
-    this.#late.set(
+    if (!this.#isCaughtUp || this.#inFlight.has(id)) return;
+    if (this.#delayed.has(id) || this.#pending.has(id)) return;
+    this.#delayed.set(
       id,
-      this.#after(ms, () => this.want(id)),
+      this.#setTimer(ms, () => this.syncNow(id)),
     );
   }
 
-  #notLate(id: ConversationId): void {
-    this.#late.get(id)?.();
-    this.#late.delete(id);
+  #cancelDelayed(id: ConversationId): void {
+    this.#delayed.get(id)?.();
+    this.#delayed.delete(id);
   }
 
-  #after(ms: number, fn: () => void): () => void {
+  #setTimer(ms: number, fn: () => void): () => void {
     const stop = this.#host.after(ms, () => {
       this.#timers.delete(cancel);
       fn();
@@ -337,25 +337,25 @@ export class Sync {
 
   #pumpSyncs(): void {
     if (!this.#hooks.client.isReady() || this.#isStopped) return;
-    for (const id of this.#owed) {
-      if (this.#busy.size >= SYNCS_AT_ONCE) return;
-      if (this.#busy.has(id)) continue;
-      this.#owed.delete(id);
+    for (const id of this.#pending) {
+      if (this.#inFlight.size >= SYNCS_AT_ONCE) return;
+      if (this.#inFlight.has(id)) continue;
+      this.#pending.delete(id);
       if (this.machine.logs.get(id)?.owesSync !== true) continue;
-      this.#notLate(id);
-      this.#busy.add(id);
+      this.#cancelDelayed(id);
+      this.#inFlight.add(id);
       this.syncOne(id)
         .then(() => GRACE_MS)
-        .catch((error: unknown) => this.#syncFailed(id, error))
-        .then((againMs) => this.#syncEnded(id, againMs))
+        .catch((error: unknown) => this.#onSyncFailed(id, error))
+        .then((againMs) => this.#onSyncEnded(id, againMs))
         .catch(() => undefined);
     }
   }
 
   /** Newer rows may have arrived since the read. After a failure, all the rows are still outstanding. */
-  #syncEnded(id: ConversationId, againMs: number): void {
-    this.#busy.delete(id);
-    if (this.machine.logs.get(id)?.owesSync === true) this.#later(againMs, id);
+  #onSyncEnded(id: ConversationId, againMs: number): void {
+    this.#inFlight.delete(id);
+    if (this.machine.logs.get(id)?.owesSync === true) this.#delaySync(againMs, id);
     this.#pumpSyncs();
   }
 
@@ -363,8 +363,8 @@ export class Sync {
   async syncOne(conversationId: ConversationId): Promise<void> {
     const log = this.machine.logs.get(conversationId);
     if (log === undefined) return;
-    const asked = log.cursor;
-    const cursor = { epoch: log.epoch, sequence: asked };
+    const requested = log.cursor;
+    const cursor = { epoch: log.epoch, sequence: requested };
     let first: SyncConversationAnswer | undefined;
     await readPages(async (pageToken) => {
       const answer = await this.#hooks.client.call<SyncConversationAnswer>(
@@ -372,20 +372,25 @@ export class Sync {
         {
           conversationId,
           limit: 50,
-          ...(asked > 0 ? { cursor } : {}),
+          ...(requested > 0 ? { cursor } : {}),
           ...(pageToken === '' ? {} : { pageToken }),
         },
       );
       first ??= answer;
-      this.push({ is: 'synced', conversationId, answer: { ...endsOf(first), ...answer }, asked });
-      await this.#taken();
+      this.push({
+        is: 'synced',
+        conversationId,
+        answer: { ...getSyncBounds(first), ...answer },
+        asked: requested,
+      });
+      await this.#waitForStorage();
       return answer.nextPageToken ?? '';
     });
     await this.settled();
   }
 
   /** Waits if storage is slower than the network, so that pages do not pile up. */
-  async #taken(): Promise<void> {
+  async #waitForStorage(): Promise<void> {
     if (this.#queue.length >= PAGES_WAITING_MAX) await this.settled();
   }
 
@@ -395,25 +400,25 @@ export class Sync {
   }
 
   /** Returns the delay before the conversation is retried, if it still needs a sync by then. */
-  #syncFailed(conversationId: ConversationId, error: unknown): number {
-    const reason = reasonOf(error);
+  #onSyncFailed(conversationId: ConversationId, error: unknown): number {
+    const reason = getReason(error);
     if (reason === 'CURSOR_TRUNCATED' || reason === 'BAD_CURSOR') {
       const first = Number(error instanceof ClientError ? (error.metadata['first'] ?? 0) : 0);
       this.push({ is: 'truncated', conversationId, first });
     } else if (reason === 'NOT_A_MEMBER' || reason === 'CONVERSATION_UNKNOWN')
       this.push({ is: 'gone', conversationId });
     // Also drop any sync requested in the meantime, because it would fail with the same error.
-    this.#owed.delete(conversationId);
-    return retryMsOf(error);
+    this.#pending.delete(conversationId);
+    return getRetryDelay(error);
   }
 
   /** Fetches the full list. This happens initially, and when the token is too old to determine what changed. */
-  async #list(): Promise<void> {
+  async #fetchList(): Promise<void> {
     if (this.#isListing) return;
     this.#isListing = true;
     const generation = this.#generation;
     try {
-      do await this.#listOnce(generation);
+      do await this.#fetchListOnce(generation);
       while (
         // Fetch the list again if a gap occurred after the server read it.
         this.machine.isListOwed &&
@@ -423,19 +428,19 @@ export class Sync {
       if (generation !== this.#generation) return;
       this.#isListing = false;
       if (this.#hooks.client.isReady())
-        this.#after(retryMsOf(error), () => {
-          this.#list().catch(() => undefined);
+        this.#setTimer(getRetryDelay(error), () => {
+          this.#fetchList().catch(() => undefined);
         });
       return;
     }
     if (generation !== this.#generation) return;
     this.#isListing = false;
     this.#hooks.listed();
-    for (const log of this.machine.logs.values()) if (log.owesSync) this.#owed.add(log.id);
+    for (const log of this.machine.logs.values()) if (log.owesSync) this.#pending.add(log.id);
     this.#pumpSyncs();
   }
 
-  async #listOnce(generation: number): Promise<void> {
+  async #fetchListOnce(generation: number): Promise<void> {
     const round = this.machine.listRound;
     await readPages(async (pageToken) => {
       // The next connection fetches its own list.
@@ -448,47 +453,47 @@ export class Sync {
         },
       );
       this.push({ is: 'listed', answer, round });
-      await this.#taken();
+      await this.#waitForStorage();
       return answer.nextPageToken ?? '';
     });
     await this.settled();
   }
 
   #refresh(conversationId: ConversationId, ms: number = GRACE_MS): void {
-    this.#resources.add(conversationId);
+    this.#staleResources.add(conversationId);
     if (this.#refreshing.has(conversationId)) return;
     this.#refreshing.add(conversationId);
     // A single fetch covers a burst of membership rows.
-    this.#after(ms, () => {
+    this.#setTimer(ms, () => {
       this.#refreshing.delete(conversationId);
       this.#hooks.client.call<ConversationResource>('Conversations.Get', { conversationId }).then(
-        (resource) => this.#got({ is: 'resource', resource }, conversationId),
-        (error: unknown) => this.#refreshFailed(conversationId, error),
+        (resource) => this.#finishRefresh({ is: 'resource', resource }, conversationId),
+        (error: unknown) => this.#onRefreshFailed(conversationId, error),
       );
     });
   }
 
-  #refreshFailed(conversationId: ConversationId, error: unknown): void {
-    const reason = reasonOf(error);
+  #onRefreshFailed(conversationId: ConversationId, error: unknown): void {
+    const reason = getReason(error);
     if (reason === 'NOT_A_MEMBER' || reason === 'CONVERSATION_UNKNOWN')
-      this.#got({ is: 'gone', conversationId }, conversationId);
-    else if (isRefusedForGood(error)) this.#resources.delete(conversationId);
-    else if (this.#hooks.client.isReady()) this.#refresh(conversationId, retryMsOf(error));
+      this.#finishRefresh({ is: 'gone', conversationId }, conversationId);
+    else if (isPermanentError(error)) this.#staleResources.delete(conversationId);
+    else if (this.#hooks.client.isReady()) this.#refresh(conversationId, getRetryDelay(error));
   }
 
-  #got(event: SyncEvent, conversationId: ConversationId): void {
+  #finishRefresh(event: SyncEvent, conversationId: ConversationId): void {
     // If the resource was requested again in the meantime, that response is still pending.
-    if (!this.#refreshing.has(conversationId)) this.#resources.delete(conversationId);
+    if (!this.#refreshing.has(conversationId)) this.#staleResources.delete(conversationId);
     this.push(event);
   }
 }
 
-function retryMsOf(error: unknown): number {
-  return Math.max(SYNC_RETRY_MS, retryAfterMsOf(error));
+function getRetryDelay(error: unknown): number {
+  return Math.max(SYNC_RETRY_MS, getRetryAfterMs(error));
 }
 
 /** The first page of a sync reports where the sync ends and which rows it skips. Both values are applied after the last page. */
-function endsOf({
+function getSyncBounds({
   cursor,
   hole,
 }: SyncConversationAnswer): Pick<SyncConversationAnswer, 'cursor' | 'hole'> {

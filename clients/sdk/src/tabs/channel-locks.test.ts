@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { FakeHost, settle } from '../../test/fake-host.ts';
 import {
-  ANSWER_MS_MAX,
-  ASK_AGAIN_MS,
+  REPLY_TIMEOUT_MS,
+  POLL_INTERVAL_MS,
   type ChannelConstructor,
   type ChannelLike,
-  channelLocks,
+  createChannelLocks,
 } from './channel-locks.ts';
 import type { LockPort } from './locks.ts';
 
@@ -46,21 +46,21 @@ describe('tab locks on a page served over plain HTTP', () => {
 
   it('grant the lock to a tab that takes it and notify the former holder', async () => {
     const { Channel } = channels();
-    assert.deepEqual(await heldBy(channelLocks(Channel, new FakeHost())), ['first']);
+    assert.deepEqual(await heldBy(createChannelLocks(Channel, new FakeHost())), ['first']);
   });
 
   it('grant the lock to a waiting tab only when the holder leaves', async () => {
     const { Channel } = channels();
     const host = new FakeHost();
-    const locks = channelLocks(Channel, host);
+    const locks = createChannelLocks(Channel, host);
     const held = await locks.take('data');
     let has = false;
     const waiting = locks.wait?.('data', never).then(() => (has = true));
-    await host.advance(3 * ASK_AGAIN_MS);
+    await host.advance(3 * POLL_INTERVAL_MS);
     assert.equal(has, false);
     held.release();
     held.release();
-    await host.advance(2 * ANSWER_MS_MAX);
+    await host.advance(2 * REPLY_TIMEOUT_MS);
     await waiting;
     assert.equal(has, true);
   });
@@ -68,18 +68,18 @@ describe('tab locks on a page served over plain HTTP', () => {
   it('let another tab take over the lock of a tab that crashed silently', async () => {
     const { Channel, crash } = channels();
     const host = new FakeHost();
-    const locks = channelLocks(Channel, host);
+    const locks = createChannelLocks(Channel, host);
     await locks.take('data');
     crash();
     const waiting = locks.wait?.('data', never);
-    await host.advance(2 * ANSWER_MS_MAX);
+    await host.advance(2 * REPLY_TIMEOUT_MS);
     await waiting;
   });
 
   it('grant the lock to one of two waiting tabs, and leave no timer when a tab gives up', async () => {
     const { Channel } = channels();
     const host = new FakeHost(3);
-    const locks = channelLocks(Channel, host);
+    const locks = createChannelLocks(Channel, host);
     const held = await locks.take('data');
     const had: string[] = [];
     const end = new AbortController();
@@ -89,7 +89,7 @@ describe('tab locks on a page served over plain HTTP', () => {
     });
     await host.advance(500);
     held.release();
-    await host.advance(ASK_AGAIN_MS / 2);
+    await host.advance(POLL_INTERVAL_MS / 2);
     assert.equal(had.length, 1);
     end.abort();
     assert.deepEqual((await Promise.allSettled(lines)).map((each) => each.status).sort(), [

@@ -14,10 +14,10 @@ export interface ChannelLike {
 
 export type ChannelConstructor = new (name: string) => ChannelLike;
 
-type Word = 'taken' | 'held' | 'free' | 'who';
+type LockMessage = 'taken' | 'held' | 'free' | 'who';
 
-export const ANSWER_MS_MAX = 1_000;
-export const ASK_AGAIN_MS = 10_000;
+export const REPLY_TIMEOUT_MS = 1_000;
+export const POLL_INTERVAL_MS = 10_000;
 const SPREAD_MS = 300;
 
 interface PageEvents {
@@ -25,62 +25,62 @@ interface PageEvents {
   removeEventListener?(type: 'pagehide', fn: () => void): void;
 }
 
-export function channelLocks(
+export function createChannelLocks(
   Channel: ChannelConstructor,
   host: Pick<HostPort, 'after' | 'random'>,
 ): LockPort {
   return {
-    take: async (name) => new HeldChannel(new Channel(name)),
+    take: async (name) => new ChannelLease(new Channel(name)),
     wait: async (name, signal) => {
-      const line = new Line(new Channel(name), host, signal);
+      const line = new LockWaiter(new Channel(name), host, signal);
       await line.isFree();
-      return new HeldChannel(new Channel(name));
+      return new ChannelLease(new Channel(name));
     },
   };
 }
 
-class HeldChannel implements Lease {
+class ChannelLease implements Lease {
   readonly lost: Promise<void>;
   readonly #channel: ChannelLike;
-  #isOver = false;
-  #tellLost = (): void => undefined;
-  readonly #hidden = (): void => {
+  #isClosed = false;
+  #notifyLost = (): void => undefined;
+  readonly #onPageHide = (): void => {
     // The page is being closed or suspended and can no longer respond. If it is restored, it may wait for the lock.
     this.release();
-    this.#tellLost();
+    this.#notifyLost();
   };
 
   constructor(channel: ChannelLike) {
     this.#channel = channel;
     this.lost = new Promise((done) => {
-      this.#tellLost = done;
+      this.#notifyLost = done;
     });
-    channel.onmessage = ({ data }: { readonly data: Word }) => {
+    channel.onmessage = ({ data }: { readonly data: LockMessage }) => {
       if (data === 'who') channel.postMessage('held');
       else if (data === 'taken') {
         this.#close();
-        this.#tellLost();
+        this.#notifyLost();
       }
     };
-    (globalThis as PageEvents).addEventListener?.('pagehide', this.#hidden);
+    (globalThis as PageEvents).addEventListener?.('pagehide', this.#onPageHide);
     channel.postMessage('taken');
   }
 
   release(): void {
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     this.#channel.postMessage('free');
     this.#close();
   }
 
   #close(): void {
-    this.#isOver = true;
-    (globalThis as PageEvents).removeEventListener?.('pagehide', this.#hidden);
+    this.#isClosed = true;
+    (globalThis as PageEvents).removeEventListener?.('pagehide', this.#onPageHide);
     this.#channel.close();
   }
 }
 
 /** Waits until the lock holder stops responding. */
-class Line {
+class LockWaiter {
   readonly #channel: ChannelLike;
   readonly #host: Pick<HostPort, 'after' | 'random'>;
   readonly #signal: AbortSignal;
@@ -103,22 +103,22 @@ class Line {
         end();
         reject(this.#signal.reason as Error);
       });
-      const ask = (): void => {
+      const poll = (): void => {
         this.#channel.postMessage('who');
-        this.#in(ANSWER_MS_MAX, () => {
+        this.#schedule(REPLY_TIMEOUT_MS, () => {
           end();
           resolve();
         });
       };
-      this.#channel.onmessage = ({ data }: { readonly data: Word }) => {
-        if (data === 'taken' || data === 'held') this.#in(ASK_AGAIN_MS, ask);
-        else if (data === 'free') this.#in(this.#host.random() * SPREAD_MS, ask);
+      this.#channel.onmessage = ({ data }: { readonly data: LockMessage }) => {
+        if (data === 'taken' || data === 'held') this.#schedule(POLL_INTERVAL_MS, poll);
+        else if (data === 'free') this.#schedule(this.#host.random() * SPREAD_MS, poll);
       };
-      this.#in(this.#host.random() * SPREAD_MS, ask);
+      this.#schedule(this.#host.random() * SPREAD_MS, poll);
     });
   }
 
-  #in(ms: number, fn: () => void): void {
+  #schedule(ms: number, fn: () => void): void {
     this.#cancel();
     this.#cancel = this.#host.after(ms, fn);
   }

@@ -8,57 +8,57 @@ import type { Credential } from '../account-interface.ts';
 import type { UserId } from '../protocol/contract.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
 import type { HostPort } from '../host.ts';
-import { type FirstScreen, type Loaded, loadCache, loadShelf } from '../storage/load.ts';
+import { type FirstScreen, type LoadedCache, loadCache, loadFirstScreen } from '../storage/load.ts';
 import type { Lease, LockPort } from './locks.ts';
-import type { OwnState } from '../own/own-state.ts';
-import type { SavedStore } from '../storage/saved-store.ts';
+import type { LocalState } from '../own/own-state.ts';
+import type { ResilientStore } from '../storage/saved-store.ts';
 
 /** The maximum number of attempts to claim the data while another client is claiming it at the same time. */
 const CLAIMS_MAX = 3;
 /** A reloaded page reclaims its data within this time, so other tabs do not need to show a change. */
 export const RELOAD_MS_MAX = 1_000;
 
-export interface LifeParts {
-  readonly store: SavedStore;
-  readonly own: OwnState;
+export interface LifecycleOptions {
+  readonly store: ResilientStore;
+  readonly own: LocalState;
   /** Only called on the very first start, when the credential is the only way to identify the account. */
   credential(): Promise<Credential>;
   /** If absent, a takeover by another client is detected only through the fence, and the owner's exit is not detected at all. */
   readonly locks: LockPort | undefined;
   /** Returns the name of the lock for an account's data. */
-  readonly lockOf: (userId: UserId) => string;
+  readonly lockName: (userId: UserId) => string;
   readonly host: Pick<HostPort, 'after'>;
-  readonly hooks: LifeHooks;
+  readonly hooks: LifecycleHooks;
 }
 
 /** Listed in the order in which startup calls them. */
-export interface LifeHooks {
+export interface LifecycleHooks {
   /** Called once the account is known. */
-  identified(userId: UserId): void;
+  onIdentified(userId: UserId): void;
   /** Called with the first screen, if there is a shelf. */
   shelf(first: FirstScreen | undefined): void;
   loadOutbox(): Promise<void>;
   /** Called once the first screen can be shown and the user is allowed to write. */
-  running(): void;
+  onRunning(): void;
   /** Called with each batch of conversations loaded from the cache. */
-  logs(logs: readonly ConversationLog[]): void;
+  onLogs(logs: readonly ConversationLog[]): void;
   /** Called when the whole cache is loaded. The client may connect unless it has lost ownership in the meantime. */
-  loaded(loaded: Loaded): void;
+  onLoaded(loaded: LoadedCache): void;
   /** Called when another client has taken ownership, so writes must stop. Resolves like `halt`. */
-  becamePassive(): Promise<void>;
+  onPassive(): Promise<void>;
   /** Stops all activity but keeps the visible state. */
   halt(): Promise<void>;
   /** Called when the loaded state is invalid, so a new outbox and a new sync are needed. */
-  over(): void;
+  onReset(): void;
   /** Called when this client has taken over the data. */
-  tookOver(): void;
+  onTakeover(): void;
   /** Called when the previous owner has signed out and removed the data, so there is no account. */
   signedOut(): void;
 }
 
-export class Life {
-  readonly #parts: LifeParts;
-  readonly #hooks: LifeHooks;
+export class Lifecycle {
+  readonly #options: LifecycleOptions;
+  readonly #hooks: LifecycleHooks;
   #lease: Lease | undefined;
   /** True once the first screen is shown. From then on, the user can write if this tab owns the data. */
   #isRunning = false;
@@ -72,11 +72,11 @@ export class Life {
   /** Controls the wait for ownership while another tab has the data. */
   #waiting: AbortController | undefined;
   /** Incremented on each stop and takeover, which invalidates any earlier start. */
-  #number = 0;
+  #generation = 0;
 
-  constructor(parts: LifeParts) {
-    this.#parts = parts;
-    this.#hooks = parts.hooks;
+  constructor(options: LifecycleOptions) {
+    this.#options = options;
+    this.#hooks = options.hooks;
   }
 
   /** Whether another client owns the data. */
@@ -85,7 +85,7 @@ export class Life {
   }
 
   start(): Promise<void> {
-    this.#starting ??= this.#start(this.#number).catch((error: unknown) => {
+    this.#starting ??= this.#start(this.#generation).catch((error: unknown) => {
       this.#starting = undefined;
       throw error;
     });
@@ -103,18 +103,18 @@ export class Life {
    * would otherwise survive.
    */
   async stopAndWipe(userId: UserId): Promise<void> {
-    if (this.#isPassive) await this.#claim(userId, this.#number);
+    if (this.#isPassive) await this.#claim(userId, this.#generation);
     await this.#stop(async () => {
-      const { store, own } = this.#parts;
+      const { store, own } = this.#options;
       await store.open();
       await store.wipe('cache');
       await store.wipe('own');
-      own.forget();
+      own.clear();
     });
   }
 
   async #stop(last: () => Promise<void>): Promise<void> {
-    this.#number += 1;
+    this.#generation += 1;
     const starting = this.#starting;
     this.#starting = undefined;
     this.#isRunning = false;
@@ -125,12 +125,12 @@ export class Life {
       await this.#hooks.halt();
       // A start in progress will detect that it has been invalidated. Only the very first start can be blocked on a
       // credential.
-      if (this.#parts.own.identity !== undefined) await starting?.catch(() => undefined);
+      if (this.#options.own.identity !== undefined) await starting?.catch(() => undefined);
       await this.#takingOver?.catch(() => undefined);
       await this.#loading?.catch(() => undefined);
-      this.#hooks.over();
+      this.#hooks.onReset();
       await last();
-      await this.#parts.store.close();
+      await this.#options.store.close();
     } finally {
       lease?.release();
     }
@@ -142,7 +142,7 @@ export class Life {
     if (!this.#isRunning) this.#isLost = true;
     else if (!this.#isPassive) {
       this.#isPassive = true;
-      this.#halting = this.#hooks.becamePassive().catch(() => undefined);
+      this.#halting = this.#hooks.onPassive().catch(() => undefined);
       this.#wait();
     }
   }
@@ -160,8 +160,8 @@ export class Life {
   }
 
   async #takeOver(userId: UserId, granted: Lease | undefined): Promise<void> {
-    this.#number += 1;
-    const life = this.#number;
+    this.#generation += 1;
+    const life = this.#generation;
     this.#isRunning = false;
     this.#waiting?.abort();
     this.#lease?.release();
@@ -171,28 +171,28 @@ export class Life {
     await this.#halting;
     await this.#loading?.catch(() => undefined);
     await this.#claim(userId, life, granted);
-    if (life !== this.#number) return;
-    this.#hooks.over();
-    if (await this.#isSignedOut()) return this.#signedOut();
+    if (life !== this.#generation) return;
+    this.#hooks.onReset();
+    if (await this.#isSignedOut()) return this.#onSignedOut();
     await this.#load(life);
-    if (life === this.#number) this.#hooks.tookOver();
+    if (life === this.#generation) this.#hooks.onTakeover();
   }
 
   /** Whether the previous owner removed the data. This cannot be determined if the store has failed. */
   async #isSignedOut(): Promise<boolean> {
-    const { store, own } = this.#parts;
+    const { store, own } = this.#options;
     const { identity } = own;
     await own.loadIdentity();
     if (own.identity !== undefined || !store.isSaved) {
       own.identity ??= identity;
       return false;
     }
-    own.forget();
+    own.clear();
     return true;
   }
 
   /** Releases the lock, so that the next tab in line also learns of the sign-out. */
-  #signedOut(): void {
+  #onSignedOut(): void {
     this.#starting = undefined;
     this.#isPassive = false;
     this.#lease?.release();
@@ -202,26 +202,26 @@ export class Life {
 
   /** Queues for the lock if another tab has taken it. */
   #wait(): void {
-    const userId = this.#parts.own.identity?.userId;
+    const userId = this.#options.own.identity?.userId;
     if (this.#lease !== undefined || userId === undefined) return;
     this.#waiting?.abort();
     const waiting = new AbortController();
     this.#waiting = waiting;
     // The wait was aborted or the takeover failed. `takeOver` can recover from either.
-    this.#waitInLine(userId, waiting.signal).catch(() => undefined);
+    this.#waitForLock(userId, waiting.signal).catch(() => undefined);
   }
 
-  async #waitInLine(userId: UserId, signal: AbortSignal): Promise<void> {
-    const { locks, lockOf } = this.#parts;
+  async #waitForLock(userId: UserId, signal: AbortSignal): Promise<void> {
+    const { locks, lockName } = this.#options;
     while (!signal.aborted) {
-      const lease = await locks?.wait?.(lockOf(userId), signal);
+      const lease = await locks?.wait?.(lockName(userId), signal);
       if (lease === undefined) return;
-      if (await this.#isLeft(lease, signal)) return this.#takeOverOnce(userId, lease);
+      if (await this.#isAbandoned(lease, signal)) return this.#takeOverOnce(userId, lease);
     }
   }
 
   /** Resolves to false if the page that owned the data was reloaded, or if the wait was aborted. */
-  #isLeft(lease: Lease, signal: AbortSignal): Promise<boolean> {
+  #isAbandoned(lease: Lease, signal: AbortSignal): Promise<boolean> {
     return new Promise((resolve) => {
       let isOver = false;
       const end = (isLeft: boolean): void => {
@@ -231,24 +231,24 @@ export class Life {
         if (!isLeft) lease.release();
         resolve(isLeft);
       };
-      const cancel = this.#parts.host.after(RELOAD_MS_MAX, () => end(true));
+      const cancel = this.#options.host.after(RELOAD_MS_MAX, () => end(true));
       signal.addEventListener('abort', () => end(false), { once: true });
       lease.lost.then(() => end(false)).catch(() => undefined);
     });
   }
 
   async #start(life: number): Promise<void> {
-    const { store, own } = this.#parts;
+    const { store, own } = this.#options;
     await store.open();
     await own.loadIdentity();
     if (own.identity === undefined) {
-      const { userId, deviceId = '' } = await this.#parts.credential();
-      if (life !== this.#number) return;
+      const { userId, deviceId = '' } = await this.#options.credential();
+      if (life !== this.#generation) return;
       await this.#claim(userId, life);
-      if (life !== this.#number) return;
+      if (life !== this.#generation) return;
       own.setIdentity({ userId, deviceId });
     } else await this.#claim(own.identity.userId, life);
-    if (life === this.#number) await this.#load(life);
+    if (life === this.#generation) await this.#load(life);
   }
 
   /**
@@ -256,23 +256,24 @@ export class Life {
    * and both tabs would become passive. In that case, this tab takes both again.
    */
   async #claim(userId: UserId, life: number, granted?: Lease): Promise<void> {
-    const { locks, lockOf } = this.#parts;
+    const { locks, lockName } = this.#options;
     for (let i = 0; i < CLAIMS_MAX; i++) {
-      const lease = i === 0 && granted !== undefined ? granted : await locks?.take(lockOf(userId));
-      if (life !== this.#number) return lease?.release();
+      const lease =
+        i === 0 && granted !== undefined ? granted : await locks?.take(lockName(userId));
+      if (life !== this.#generation) return lease?.release();
       this.#lease = lease;
       this.#isLost = false;
       lease?.lost
         .then(() => {
-          if (this.#lease === lease) this.#lost();
+          if (this.#lease === lease) this.#onLeaseLost();
         })
         .catch(() => undefined);
-      await this.#parts.store.claim();
+      await this.#options.store.claim();
       if (!this.#isLost) return;
     }
   }
 
-  #lost(): void {
+  #onLeaseLost(): void {
     this.#lease = undefined;
     // The fence or the server may already have reported the loss.
     if (this.#isPassive) this.#wait();
@@ -284,17 +285,17 @@ export class Life {
    * in the background.
    */
   async #load(life: number): Promise<void> {
-    const { store, own } = this.#parts;
+    const { store, own } = this.#options;
     const userId = own.identity?.userId ?? '';
-    const [first] = await Promise.all([loadShelf(store, userId), own.load()]);
-    if (life !== this.#number) return;
-    this.#hooks.identified(userId);
+    const [first] = await Promise.all([loadFirstScreen(store, userId), own.load()]);
+    if (life !== this.#generation) return;
+    this.#hooks.onIdentified(userId);
     this.#hooks.shelf(first);
     await this.#hooks.loadOutbox();
-    if (life !== this.#number) return;
+    if (life !== this.#generation) return;
     this.#isRunning = true;
     this.#isPassive = false;
-    this.#hooks.running();
+    this.#hooks.onRunning();
     if (this.#isLost) this.becomePassive();
     this.#loading = this.#loadRest(life);
     // Any caller that awaits the promise still sees a failure.
@@ -304,9 +305,9 @@ export class Life {
   }
 
   async #loadRest(life: number): Promise<void> {
-    const loaded = await loadCache(this.#parts.store, (logs) => {
-      if (life === this.#number) this.#hooks.logs(logs);
+    const loaded = await loadCache(this.#options.store, (logs) => {
+      if (life === this.#generation) this.#hooks.onLogs(logs);
     });
-    if (life === this.#number) this.#hooks.loaded(loaded);
+    if (life === this.#generation) this.#hooks.onLoaded(loaded);
   }
 }

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { Tabs } from '../../test/tabs.ts';
-import { ANA, BO, say, texts } from '../../test/world.ts';
+import { TabsFixture } from '../../test/tabs.ts';
+import { ANA, BO, textContent, getTexts } from '../../test/world.ts';
 import { RELOAD_MS_MAX } from './life.ts';
 
 describe('when the tab that owns the client closes', () => {
   it('the first tab takes over automatically after the second tab closes (S11)', async () => {
-    const tabs = new Tabs();
+    const tabs = new TabsFixture();
     const first = await tabs.open();
     const second = await tabs.open();
     assert.equal(first.connection.get().passive, true);
     await second.stop();
-    tabs.world.server.say(tabs.world.server.direct(ANA, BO), BO, 'anybody there?');
+    tabs.world.server.postMessage(tabs.world.server.direct(ANA, BO), BO, 'anybody there?');
     await tabs.advance(RELOAD_MS_MAX + 1_000);
     const { phase, passive, readOnly } = first.connection.get();
     assert.deepEqual(
@@ -19,13 +19,13 @@ describe('when the tab that owns the client closes', () => {
       { phase: 'live', passive: false, readOnly: false },
     );
     const timeline = first.direct(BO).timeline();
-    first.direct(BO).send(say('yes'));
+    first.direct(BO).send(textContent('yes'));
     await tabs.advance(500);
-    assert.deepEqual(texts(timeline), ['anybody there?', 'yes']);
+    assert.deepEqual(getTexts(timeline), ['anybody there?', 'yes']);
   });
 
   it('waiting tabs take over one at a time', async () => {
-    const tabs = new Tabs();
+    const tabs = new TabsFixture();
     const [first, second, third] = [await tabs.open(), await tabs.open(), await tabs.open()];
     await third.stop();
     await tabs.advance(RELOAD_MS_MAX + 1_000);
@@ -37,7 +37,7 @@ describe('when the tab that owns the client closes', () => {
   });
 
   it('a tab that only reloads gets its data back, and the other tab stays passive', async () => {
-    const tabs = new Tabs();
+    const tabs = new TabsFixture();
     const first = await tabs.open();
     const second = await tabs.open();
     await second.stop();
@@ -54,7 +54,7 @@ describe('when the tab that owns the client closes', () => {
   });
 
   it('a stopped passive tab stops waiting, clears its timer and leaves the queue (S18)', async () => {
-    const tabs = new Tabs();
+    const tabs = new TabsFixture();
     const first = await tabs.open();
     const second = await tabs.open();
     await second.stop();
@@ -68,8 +68,8 @@ describe('when the tab that owns the client closes', () => {
 
   it('signing out in one tab clears the chats in all tabs, whichever tab owned the data', async () => {
     for (const who of ['owner', 'passive'] as const) {
-      const tabs = new Tabs();
-      await tabs.closeOneBefore();
+      const tabs = new TabsFixture();
+      await tabs.seedFromClosedTab();
       const all = [await tabs.open(), await tabs.open(), await tabs.open()];
       const out: string[] = [];
       for (const tab of all) tab.on('signedOut', ({ reason }) => out.push(reason));
@@ -88,7 +88,7 @@ describe('when the tab that owns the client closes', () => {
         [0, 0, 0],
         who,
       );
-      assert.equal(tabs.world.server.of(ANA).length, 0);
+      assert.equal(tabs.world.server.getConnections(ANA).length, 0);
     }
   });
 });

@@ -3,8 +3,8 @@ import { describe, it } from 'mocha';
 import type { Client } from '../client-interface.ts';
 import { ClientError } from '../protocol/errors.ts';
 import { type StorePort, under } from '../storage/store-port.ts';
-import { Tabs } from '../../test/tabs.ts';
-import { ANA, BO, say, texts, World } from '../../test/world.ts';
+import { TabsFixture } from '../../test/tabs.ts';
+import { ANA, BO, textContent, getTexts, ClientFixture } from '../../test/world.ts';
 
 /** Wraps the tabs' store so that selected calls from one tab block until the test releases them. */
 function slow(
@@ -38,30 +38,30 @@ function slow(
 
 /** Asserts that one tab owns the data and keeps working while the other stays passive, regardless of what either tab tries to write. */
 async function assertOneOwner(
-  tabs: Tabs,
+  tabs: TabsFixture,
   { owner, passive }: { owner: Client; passive: Client },
 ): Promise<void> {
   assert.throws(
-    () => passive.direct(BO).send(say('of the passive tab')),
+    () => passive.direct(BO).send(textContent('of the passive tab')),
     (error) => error instanceof ClientError && error.reason === 'REPLACED',
   );
-  owner.direct(BO).send(say('of the owner'));
+  owner.direct(BO).send(textContent('of the owner'));
   await tabs.advance(5_000);
   assert.equal(owner.connection.get().phase, 'live');
   assert.equal(owner.connection.get().passive, false);
   const { phase, reason, ...state } = passive.connection.get();
   assert.deepEqual({ phase, reason }, { phase: 'stopped', reason: 'REPLACED' });
   assert.equal(state.passive, true);
-  assert.equal(tabs.world.server.of(ANA).length, 1);
-  assert.equal(tabs.sent().at(-1), 'of the owner');
+  assert.equal(tabs.world.server.getConnections(ANA).length, 1);
+  assert.equal(tabs.getSentTexts().at(-1), 'of the owner');
 }
 
 /** Returns a tab whose storage is blocked during startup, and a second tab that starts in the meantime. */
 async function overtaken(
-  tabs: Tabs,
+  tabs: TabsFixture,
   held: ReturnType<typeof slow>,
-): Promise<readonly [ReturnType<Tabs['tab']>, ReturnType<Tabs['tab']>]> {
-  const first = tabs.tab({ store: held.store });
+): Promise<readonly [ReturnType<TabsFixture['createTab']>, ReturnType<TabsFixture['createTab']>]> {
+  const first = tabs.createTab({ store: held.store });
   const started = first.start();
   await tabs.advance(100);
   const second = await tabs.open();
@@ -73,11 +73,11 @@ async function overtaken(
 
 describe('owner', () => {
   it('a second tab takes over, the first tab reports it, and only one connection remains (S11, web case 16)', async () => {
-    const tabs = new Tabs();
+    const tabs = new TabsFixture();
     const first = await tabs.open();
     const replaced: unknown[] = [];
     first.on('replaced', (x) => replaced.push(x));
-    first.direct(BO).send(say('from the first'));
+    first.direct(BO).send(textContent('from the first'));
     await tabs.advance(300);
     const second = await tabs.open();
     assert.equal(second.connection.get().phase, 'live');
@@ -88,39 +88,39 @@ describe('owner', () => {
     assert.equal(state.phase, 'stopped');
     assert.equal(state.reason, 'REPLACED');
     assert.equal(replaced.length, 1);
-    assert.equal(tabs.world.server.of(ANA).length, 1);
+    assert.equal(tabs.world.server.getConnections(ANA).length, 1);
     assert.throws(
-      () => first.direct(BO).send(say('too late')),
+      () => first.direct(BO).send(textContent('too late')),
       (error) => error instanceof ClientError && error.reason === 'REPLACED',
     );
     const timeline = second.direct(BO).timeline();
     await tabs.advance(100);
-    assert.deepEqual(texts(timeline), ['from the first']);
+    assert.deepEqual(getTexts(timeline), ['from the first']);
   });
 
   it('loading ends when a page arrives after another tab has taken over', async () => {
-    const world = new World();
-    const direct = world.server.direct(ANA, BO);
-    for (let i = 1; i <= 200; i++) world.server.say(direct, BO, `m${i}`);
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const direct = fixture.server.direct(ANA, BO);
+    for (let i = 1; i <= 200; i++) fixture.server.postMessage(direct, BO, `m${i}`);
+    const ana = await fixture.startDevice(ANA);
     const timeline = ana.client.direct(BO).timeline();
-    await world.advance(500);
-    world.server.onRequest = (frame) => {
+    await fixture.advance(500);
+    fixture.server.onRequest = (frame) => {
       if (frame.call?.method === 'Messages.List') ana.store.claim().catch(() => undefined);
       return undefined;
     };
     const more = timeline.more('older');
-    await world.advance(1_000);
+    await fixture.advance(1_000);
     await more;
     assert.equal(timeline.get().loading, undefined);
   });
 
   it('the passive tab takes over again and sees everything that happened in between', async () => {
-    const tabs = new Tabs();
+    const tabs = new TabsFixture();
     const first = await tabs.open();
     const timeline = first.direct(BO).timeline();
     const second = await tabs.open();
-    second.direct(BO).send(say('from the second'));
+    second.direct(BO).send(textContent('from the second'));
     await tabs.advance(300);
     await first.takeOver();
     await tabs.advance(1_000);
@@ -128,15 +128,15 @@ describe('owner', () => {
     assert.equal(first.connection.get().passive, false);
     assert.equal(second.connection.get().passive, true);
     await timeline.moveTo('latest');
-    assert.deepEqual(texts(timeline), ['from the second']);
-    first.direct(BO).send(say('from the first'));
+    assert.deepEqual(getTexts(timeline), ['from the second']);
+    first.direct(BO).send(textContent('from the first'));
     await tabs.advance(300);
-    assert.deepEqual(texts(timeline), ['from the second', 'from the first']);
+    assert.deepEqual(getTexts(timeline), ['from the second', 'from the first']);
     assert.equal(tabs.world.server.direct(ANA, BO).head, 2);
   });
 
   it('20 alternating sends from two tabs arrive in order, once each (web case 16)', async () => {
-    const tabs = new Tabs();
+    const tabs = new TabsFixture();
     const both = [await tabs.open(), await tabs.open()];
     const expected: string[] = [];
     for (let i = 0; i < 20; i++) {
@@ -145,15 +145,15 @@ describe('owner', () => {
       await tab.takeOver();
       await tabs.advance(100);
       expected.push(`m${i}`);
-      tab.direct(BO).send(say(`m${i}`));
+      tab.direct(BO).send(textContent(`m${i}`));
       await tabs.advance(150);
     }
     await tabs.advance(2_000);
-    assert.deepEqual(tabs.sent(), expected);
+    assert.deepEqual(tabs.getSentTexts(), expected);
   });
 
   it('an in-flight write from the former owner has no effect (S11)', async () => {
-    const tabs = new Tabs();
+    const tabs = new TabsFixture();
     const first = await tabs.open();
     const chat = first.direct(BO);
     chat.draft.set({ text: 'typed in the first' });
@@ -165,33 +165,33 @@ describe('owner', () => {
   });
 
   it('without locks and with a different device, the fence alone makes a tab passive (S11)', async () => {
-    const world = new World();
-    const first = await world.started(ANA, { deviceId: 'dev_1' });
-    const second = await world.started(ANA, { deviceId: 'dev_2', store: first.store });
+    const fixture = new ClientFixture();
+    const first = await fixture.startDevice(ANA, { deviceId: 'dev_1' });
+    const second = await fixture.startDevice(ANA, { deviceId: 'dev_2', store: first.store });
     first.client.direct(BO).draft.set({ text: 'from the first' });
-    await world.advance(1_000);
+    await fixture.advance(1_000);
     assert.equal(first.client.connection.get().passive, true);
     assert.equal(second.client.connection.get().phase, 'live');
     assert.deepEqual(await first.store.readOwn('drafts', under()), []);
   });
 
   it('without locks, REPLACED from the server makes a tab passive (case 23)', async () => {
-    const tabs = new Tabs();
+    const tabs = new TabsFixture();
     const first = await tabs.open({ withLocks: false });
     await tabs.open({ withLocks: false });
     await tabs.advance(500);
     assert.equal(first.connection.get().passive, true);
-    assert.equal(tabs.world.server.of(ANA).length, 1);
+    assert.equal(tabs.world.server.getConnections(ANA).length, 1);
     const { attempts } = tabs.world.server;
     await tabs.advance(60_000);
     assert.equal(tabs.world.server.attempts, attempts);
   });
 
   it('a tab that loses ownership before its first screen becomes passive and never connects (S11)', async () => {
-    const tabs = new Tabs();
-    await tabs.closeOneBefore();
+    const tabs = new TabsFixture();
+    await tabs.seedFromClosedTab();
     const held = slow(tabs.store, (method, table) => method === 'readCache' && table === 'meta');
-    const first = tabs.tab({ store: held.store });
+    const first = tabs.createTab({ store: held.store });
     const started = first.start();
     await tabs.advance(100);
     const second = await tabs.open();
@@ -204,12 +204,12 @@ describe('owner', () => {
   });
 
   it('a tab that loses ownership while the remaining data loads shows all of it and never connects (S11)', async () => {
-    const tabs = new Tabs();
-    await tabs.closeOneBefore();
+    const tabs = new TabsFixture();
+    await tabs.seedFromClosedTab();
     const isRest = (method: string, table: unknown, from: unknown): boolean =>
       method === 'readCache' && table === 'conversations' && (from as unknown[]).length === 0;
     const held = slow(tabs.store, isRest);
-    const first = tabs.tab({ store: held.store });
+    const first = tabs.createTab({ store: held.store });
     await first.start();
     const second = await tabs.open();
     const { attempts } = tabs.world.server;
@@ -221,22 +221,22 @@ describe('owner', () => {
   });
 
   it('one tab ends up with both the lock and the fence if the lock is lost before the fence arrives (S11)', async () => {
-    const tabs = new Tabs();
-    await tabs.closeOneBefore();
+    const tabs = new TabsFixture();
+    await tabs.seedFromClosedTab();
     const held = slow(tabs.store, (method) => method === 'claim');
     const [first, second] = await overtaken(tabs, held);
     await assertOneOwner(tabs, { owner: first, passive: second });
   });
 
   it('on a new device with two tabs, the tab that cannot write its outbox id still starts', async () => {
-    const tabs = new Tabs();
+    const tabs = new TabsFixture();
     const held = slow(tabs.store, (method, key) => method === 'writeOwn' && key === 'outbox');
     const [first, second] = await overtaken(tabs, held);
     await assertOneOwner(tabs, { owner: second, passive: first });
   });
 
   it('two concurrent takeOver calls are coalesced', async () => {
-    const tabs = new Tabs();
+    const tabs = new TabsFixture();
     let claims = 0;
     const counted = slow(tabs.store, (method) => {
       if (method === 'claim') claims += 1;
@@ -251,7 +251,7 @@ describe('owner', () => {
   });
 
   it('a client stopped during a takeover holds nothing and does not connect (S18)', async () => {
-    const tabs = new Tabs();
+    const tabs = new TabsFixture();
     const first = await tabs.open();
     const second = await tabs.open();
     const taking = first.takeOver();
@@ -260,35 +260,35 @@ describe('owner', () => {
     await tabs.advance(2_000);
     assert.equal(first.connection.get().phase, 'stopped');
     assert.equal(second.connection.get().phase, 'live');
-    assert.equal(tabs.world.server.of(ANA).length, 1);
+    assert.equal(tabs.world.server.getConnections(ANA).length, 1);
   });
 
   it("a passive tab neither cancels nor retries the owner's sends (S6, S11)", async () => {
-    const tabs = new Tabs();
+    const tabs = new TabsFixture();
     const first = await tabs.open();
     tabs.world.server.isUp = false;
     tabs.world.server.cut();
     await tabs.advance(300);
-    const ref = first.direct(BO).send(say('regretted too late'));
+    const ref = first.direct(BO).send(textContent('regretted too late'));
     await tabs.advance(300);
     await tabs.open();
     assert.equal(ref.cancel(), false);
     ref.retry();
     const timeline = first.direct(BO).timeline();
     await tabs.advance(100);
-    assert.deepEqual(texts(timeline), ['regretted too late']);
+    assert.deepEqual(getTexts(timeline), ['regretted too late']);
     tabs.world.server.isUp = true;
     await tabs.advance(60_000);
-    assert.deepEqual(tabs.sent(), ['regretted too late']);
+    assert.deepEqual(tabs.getSentTexts(), ['regretted too late']);
   });
 
   it('a queued send resolves for its sender after ownership moves to another tab and back (S6)', async () => {
-    const tabs = new Tabs();
+    const tabs = new TabsFixture();
     const first = await tabs.open();
     tabs.world.server.isUp = false;
     tabs.world.server.cut();
     await tabs.advance(300);
-    const ref = first.direct(BO).send(say('waits'));
+    const ref = first.direct(BO).send(textContent('waits'));
     await tabs.advance(300);
     await tabs.open();
     await first.takeOver();
@@ -299,12 +299,12 @@ describe('owner', () => {
   });
 
   it('a send that another tab completed in the meantime is reported to its sender as unknown (S6)', async () => {
-    const tabs = new Tabs();
+    const tabs = new TabsFixture();
     const first = await tabs.open();
     tabs.world.server.isUp = false;
     tabs.world.server.cut();
     await tabs.advance(300);
-    const ref = first.direct(BO).send(say('sent by the second'));
+    const ref = first.direct(BO).send(textContent('sent by the second'));
     await tabs.advance(300);
     await tabs.open();
     tabs.world.server.isUp = true;
@@ -318,6 +318,6 @@ describe('owner', () => {
     ref.retry();
     assert.equal(ref.cancel(), false);
     await tabs.advance(2_000);
-    assert.deepEqual(tabs.sent(), ['sent by the second']);
+    assert.deepEqual(tabs.getSentTexts(), ['sent by the second']);
   });
 });

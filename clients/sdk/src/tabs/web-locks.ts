@@ -1,5 +1,5 @@
 /** The browser's Web Locks, with a fallback for browsers that lack them. */
-import { type ChannelConstructor, channelLocks } from './channel-locks.ts';
+import { type ChannelConstructor, createChannelLocks } from './channel-locks.ts';
 import { platformHost } from '../host.ts';
 import type { Lease, LockPort } from './locks.ts';
 
@@ -24,21 +24,21 @@ export function webLocks(): LockPort | undefined {
   const manager = platform.navigator?.locks;
   if (manager !== undefined)
     return {
-      take: (name) => request(manager, name, { steal: true }),
-      wait: (name, signal) => request(manager, name, { signal }),
+      take: (name) => requestLock(manager, name, { steal: true }),
+      wait: (name, signal) => requestLock(manager, name, { signal }),
     };
   const channel = platform.BroadcastChannel;
-  return channel === undefined ? undefined : channelLocks(channel, platformHost());
+  return channel === undefined ? undefined : createChannelLocks(channel, platformHost());
 }
 
-function request(manager: LockManagerLike, name: string, options: LockOptions): Promise<Lease> {
+function requestLock(manager: LockManagerLike, name: string, options: LockOptions): Promise<Lease> {
   return new Promise((resolve, reject) => {
     let release = (): void => undefined;
     let isReleased = false;
     let wasGranted = false;
-    let tellLost = (): void => undefined;
+    let notifyLost = (): void => undefined;
     const lost = new Promise<void>((done) => {
-      tellLost = done;
+      notifyLost = done;
     });
     const held = new Promise<void>((done) => {
       release = () => {
@@ -55,7 +55,7 @@ function request(manager: LockManagerLike, name: string, options: LockOptions): 
       // When a lock is stolen, the request that held it is rejected.
       .catch((error: unknown) => {
         if (!wasGranted) reject(error as Error);
-        else if (!isReleased) tellLost();
+        else if (!isReleased) notifyLost();
       });
   });
 }

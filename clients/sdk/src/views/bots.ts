@@ -10,7 +10,7 @@ interface BotsContext extends ServerCalls {
   readonly url: string;
 }
 
-interface HookAnswer extends Omit<Webhook, 'url'> {
+interface WebhookResponse extends Omit<Webhook, 'url'> {
   readonly path?: string;
 }
 
@@ -24,32 +24,40 @@ export class LiveBots implements Bots {
   }
 
   async press(sequence: Sequence, buttonId: string): Promise<void> {
-    await this.#ask('Bots.Press', { sequence, buttonId, requestId: this.#newId() });
+    await this.#request('Bots.Press', { sequence, buttonId, requestId: this.#createId() });
   }
 
   async run(userId: UserId, text: string): Promise<void> {
-    await this.#ask('Bots.Run', { userId, text, requestId: this.#newId() });
+    await this.#request('Bots.Run', { userId, text, requestId: this.#createId() });
   }
 
   async webhooks(): Promise<readonly Webhook[]> {
-    const { hooks = [] } = await this.#ask<{ hooks?: readonly Webhook[] }>('Bots.ListHooks', {});
+    const { hooks = [] } = await this.#request<{ hooks?: readonly Webhook[] }>(
+      'Bots.ListHooks',
+      {},
+    );
     return hooks;
   }
 
   async createWebhook(name: string): Promise<Webhook> {
-    const { path = '', ...hook } = await this.#ask<HookAnswer>('Bots.CreateHook', { name });
+    const { path = '', ...hook } = await this.#request<WebhookResponse>('Bots.CreateHook', {
+      name,
+    });
     return { ...hook, url: `${this.#context.url.replace(/\/$/, '')}${path}` };
   }
 
   async revokeWebhook(hookId: UserId): Promise<void> {
-    await this.#ask('Bots.RevokeHook', { hookId });
+    await this.#request('Bots.RevokeHook', { hookId });
   }
 
-  #ask<T>(method: string, request: object): Promise<T> {
-    return this.#context.ask<T>(method, { conversationId: this.#conversationId, ...request });
+  #request<T>(method: string, request: object): Promise<T> {
+    return this.#context.callWhenReady<T>(method, {
+      conversationId: this.#conversationId,
+      ...request,
+    });
   }
 
-  #newId(): string {
+  #createId(): string {
     return newUuid(this.#context.host);
   }
 }

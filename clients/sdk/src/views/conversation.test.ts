@@ -1,116 +1,116 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { decodeId } from '../protocol/ids.ts';
-import { ANA, BO, CY, texts, World } from '../../test/world.ts';
+import { ANA, BO, CY, getTexts, ClientFixture } from '../../test/world.ts';
 
 describe('conversation views', () => {
   it('load the peer’s display name for a DM automatically', async () => {
-    const world = new World();
-    world.server.say(world.server.direct(ANA, BO), BO, 'hi');
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'hi');
+    const ana = await fixture.startDevice(ANA);
     const list = ana.client.conversations({ filter: 'all' });
-    await world.advance(300);
+    await fixture.advance(300);
     assert.equal(list.get().rows[0]?.name, 'Bo');
     assert.equal(ana.client.conversations({ filter: 'all', text: 'bo' }).get().total, 1);
     assert.equal(ana.client.conversations({ filter: 'all', text: 'zz' }).get().total, 0);
   });
 
   it('remove an archived conversation from the list but still find it by name', async () => {
-    const world = new World();
-    world.server.say(world.server.direct(ANA, BO), BO, 'hi');
-    const { client } = await world.started(ANA);
+    const fixture = new ClientFixture();
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'hi');
+    const { client } = await fixture.startDevice(ANA);
     const list = client.conversations({ filter: 'all' });
-    await world.advance(300);
+    await fixture.advance(300);
     assert.equal(list.get().total, 1);
     client.direct(BO).arrange({ archived: true });
-    await world.advance(300);
+    await fixture.advance(300);
     assert.equal(list.get().total, 0);
     assert.equal(client.conversations({ filter: 'all', text: 'bo' }).get().total, 1);
   });
 
   it('show a preview in the list even if the resource arrived without one and before the row', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    world.server.onFrame = (frame) => {
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.onFrame = (frame) => {
       const items = frame.conversations?.items?.map(
         ({ lastMessage: _lastMessage, ...rest }) => rest,
       );
       return [items === undefined ? frame : { conversations: { items } }];
     };
-    world.server.say(world.server.direct(ANA, BO), BO, 'first words');
-    await world.advance(300);
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'first words');
+    await fixture.advance(300);
     const list = ana.client.conversations({ filter: 'all' });
     assert.equal(list.get().rows[0]?.last?.text, 'first words');
     assert.equal(list.get().rows[0]?.unread, 1);
   });
 
   it('show the fallback for an unknown kind and tolerate an unknown frame (web case 43)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const timeline = ana.client.direct(BO).timeline();
-    const talk = world.server.direct(ANA, BO);
-    world.server.toUser(ANA, { hologram: { x: 1 } } as object);
-    world.server.append(talk, BO, { poll: { fallback: 'A poll: tea?' } } as object);
-    await world.advance(300);
-    assert.deepEqual(texts(timeline), ['A poll: tea?']);
+    const talk = fixture.server.direct(ANA, BO);
+    fixture.server.pushToUser(ANA, { hologram: { x: 1 } } as object);
+    fixture.server.append(talk, BO, { poll: { fallback: 'A poll: tea?' } } as object);
+    await fixture.advance(300);
+    assert.deepEqual(getTexts(timeline), ['A poll: tea?']);
   });
 
   it('apply conversation settings immediately, keep them while offline and send them to the server', async () => {
-    const world = new World();
-    world.server.say(world.server.direct(ANA, BO), BO, 'hi');
-    const ana = await world.started(ANA);
-    world.server.isUp = false;
-    world.server.cut();
-    await world.advance(100);
+    const fixture = new ClientFixture();
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'hi');
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    await fixture.advance(100);
     ana.client.direct(BO).notify('none');
     ana.client.direct(BO).markUnread();
     assert.equal(ana.client.direct(BO).info.get().notify, 'none');
     await ana.client.stop();
-    world.server.isUp = true;
-    const again = await world.started(ANA, { store: ana.store });
-    await world.advance(1_000);
+    fixture.server.isUp = true;
+    const again = await fixture.startDevice(ANA, { store: ana.store });
+    await fixture.advance(1_000);
     assert.equal(again.client.direct(BO).info.get().notify, 'none');
     assert.equal(again.client.direct(BO).info.get().markedUnread, true);
-    const resource = world.server.direct(ANA, BO).resource(ANA);
+    const resource = fixture.server.direct(ANA, BO).getResource(ANA);
     assert.equal(resource.me?.notify, 'none');
     again.client.direct(BO).markRead(1);
-    await world.advance(500);
-    assert.equal(world.server.direct(ANA, BO).resource(ANA).me?.markedUnread, false);
+    await fixture.advance(500);
+    assert.equal(fixture.server.direct(ANA, BO).getResource(ANA).me?.markedUnread, false);
   });
 
   it('show typing for at most 6 s and clear it when the message arrives (S10)', async () => {
-    const world = new World();
-    world.server.say(world.server.direct(ANA, BO), BO, 'hi');
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'hi');
+    const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
     const frame = { typing: { conversationId: chat.id, userId: BO, state: 'typing' as const } };
-    world.server.toUser(ANA, frame);
-    await world.advance(100);
+    fixture.server.pushToUser(ANA, frame);
+    await fixture.advance(100);
     assert.deepEqual(chat.typing.get(), [BO]);
-    await world.advance(6_100);
+    await fixture.advance(6_100);
     assert.deepEqual(chat.typing.get(), []);
-    world.server.toUser(ANA, frame);
-    await world.advance(100);
-    world.server.say(world.server.direct(ANA, BO), BO, 'done');
-    await world.advance(100);
+    fixture.server.pushToUser(ANA, frame);
+    await fixture.advance(100);
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'done');
+    await fixture.advance(100);
     assert.deepEqual(chat.typing.get(), []);
   });
 
   it('fill a member list that was opened offline once the server is reachable', async () => {
-    const world = new World();
-    world.server.say(world.server.direct(ANA, BO), BO, 'hi');
-    const ana = await world.started(ANA);
-    world.server.isUp = false;
-    world.server.cut();
-    await world.advance(100);
+    const fixture = new ClientFixture();
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'hi');
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    await fixture.advance(100);
     const { members } = ana.client.direct(BO);
     members.subscribe(() => undefined);
     const closed = ana.client.direct(CY).members;
     closed.subscribe(() => undefined)();
-    await world.advance(100);
+    await fixture.advance(100);
     assert.deepEqual(members.get(), { items: [], complete: false });
-    world.server.isUp = true;
-    await world.advance(5_000);
+    fixture.server.isUp = true;
+    await fixture.advance(5_000);
     assert.deepEqual(
       members.get().items.map((member) => member.userId),
       [ANA, BO],
@@ -120,44 +120,44 @@ describe('conversation views', () => {
   });
 
   it('load receipts that were opened offline once the server is reachable', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    const crew = world.server.group(ANA, 'crew', { name: 'Crew', members: [BO, CY] });
-    const { sequence } = world.server.say(crew, ANA, 'all here?');
-    await world.advance(300);
-    world.server.isUp = false;
-    world.server.cut();
-    await world.advance(100);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    const crew = fixture.server.group(ANA, 'crew', { name: 'Crew', members: [BO, CY] });
+    const { sequence } = fixture.server.postMessage(crew, ANA, 'all here?');
+    await fixture.advance(300);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    await fixture.advance(100);
     Object.assign(crew.members.get(BO) ?? {}, { delivered: sequence, read: sequence });
     const chat = ana.client.conversation(crew.id);
     const watched = chat.receipts(sequence);
     const seen: number[] = [];
     watched.subscribe(() => seen.push(watched.get().read));
-    await world.advance(100);
+    await fixture.advance(100);
     assert.equal(watched.get().of, 0);
     let asked = 0;
-    world.server.onRequest = (frame) => {
+    fixture.server.onRequest = (frame) => {
       if (frame.call?.method === 'Messages.ListReceipts') asked++;
       return undefined;
     };
-    world.server.isUp = true;
-    await world.advance(5_000);
+    fixture.server.isUp = true;
+    await fixture.advance(5_000);
     assert.deepEqual(watched.get(), { of: 2, queued: 0, delivered: 1, read: 1 });
     assert.deepEqual(seen, [1]);
     // The receipts are fetched only once, not again on the next connection.
-    world.server.cut();
-    await world.advance(5_000);
+    fixture.server.cut();
+    await fixture.advance(5_000);
     assert.equal(asked, 1);
   });
 
   it('find groups and users regardless of how their names are typed', async () => {
-    const world = new World();
-    world.server.users.set(CY, 'Łukasz O’Malley');
-    world.server.say(world.server.direct(ANA, CY), CY, 'hi');
-    world.server.group(ANA, 'club', { name: 'Crêpe Club', members: [BO] });
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    fixture.server.users.set(CY, 'Łukasz O’Malley');
+    fixture.server.postMessage(fixture.server.direct(ANA, CY), CY, 'hi');
+    fixture.server.group(ANA, 'club', { name: 'Crêpe Club', members: [BO] });
+    const ana = await fixture.startDevice(ANA);
     ana.client.conversations({ filter: 'all' });
-    await world.advance(300);
+    await fixture.advance(300);
     const found = (text: string): (string | undefined)[] =>
       ana.client
         .conversations({ filter: 'all', text })
@@ -172,11 +172,11 @@ describe('conversation views', () => {
   });
 
   it('exclude a muted conversation from the total until the mute expires', async () => {
-    const world = new World();
-    const talk = world.server.direct(ANA, BO);
-    for (const text of ['one', 'two', 'three']) world.server.say(talk, BO, text);
-    world.server.say(world.server.direct(ANA, CY), CY, 'loud');
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const talk = fixture.server.direct(ANA, BO);
+    for (const text of ['one', 'two', 'three']) fixture.server.postMessage(talk, BO, text);
+    fixture.server.postMessage(fixture.server.direct(ANA, CY), CY, 'loud');
+    const ana = await fixture.startDevice(ANA);
     const totals: number[] = [];
     ana.client.unread.subscribe(() => totals.push(ana.client.unread.get().messages));
     const chat = ana.client.direct(BO);
@@ -193,42 +193,42 @@ describe('conversation views', () => {
     chat.notify('all');
     assert.equal(ana.client.unread.get().messages, 4);
     // Another client sets only the mute time.
-    await world.advance(300);
-    talk.setMine(ANA, { me: { muteUntilMs: ana.host.nowMs() + 60_000 } });
-    world.server.toUser(ANA, { conversations: { items: [talk.resource(ANA)] } });
-    await world.advance(300);
+    await fixture.advance(300);
+    talk.setSettings(ANA, { me: { muteUntilMs: ana.host.nowMs() + 60_000 } });
+    fixture.server.pushToUser(ANA, { conversations: { items: [talk.getResource(ANA)] } });
+    await fixture.advance(300);
     assert.deepEqual([ana.client.unread.get().messages, row()], [1, true]);
-    await world.advance(60_000);
+    await fixture.advance(60_000);
     assert.deepEqual([totals.at(-1), row()], [4, false]);
     chat.notify('none', new Date(ana.host.nowMs() + 90 * 24 * 3_600_000));
     assert.equal(ana.client.unread.get().messages, 1);
-    await world.advance(300);
+    await fixture.advance(300);
     await ana.client.stop();
     assert.equal(ana.host.timerCount, 0);
   });
 
   it('count mentions in a conversation that is muted except for mentions', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    const crew = world.server.group(ANA, 'crew', { name: 'Crew', members: [BO] });
-    await world.advance(100);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    const crew = fixture.server.group(ANA, 'crew', { name: 'Crew', members: [BO] });
+    await fixture.advance(100);
     ana.client.conversation(crew.id).notify('mentions');
-    await world.advance(300);
-    world.server.say(crew, BO, 'all of you');
+    await fixture.advance(300);
+    fixture.server.postMessage(crew, BO, 'all of you');
     const entities = [{ type: 'mention' as const, offset: 0, length: 4, userId: ANA }];
-    world.server.append(crew, BO, { message: { text: { body: '@ana you', entities } } });
-    await world.advance(300);
+    fixture.server.append(crew, BO, { message: { text: { body: '@ana you', entities } } });
+    await fixture.advance(300);
     assert.deepEqual(ana.client.unread.get(), { messages: 1, mentions: 1 });
   });
 
   it("show reactions immediately, add them to other users' reactions and list who reacted", async () => {
-    const world = new World();
-    const talk = world.server.direct(ANA, BO);
-    world.server.say(talk, BO, 'tea?');
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const talk = fixture.server.direct(ANA, BO);
+    fixture.server.postMessage(talk, BO, 'tea?');
+    const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
-    await world.advance(300);
+    await fixture.advance(300);
     const reactions = (): unknown => {
       const [row] = timeline.get().rows;
       return row?.is === 'message' ? row.reactions : undefined;
@@ -236,14 +236,14 @@ describe('conversation views', () => {
     const key = timeline.get().rows[0]?.key ?? '';
     const reacted = chat.react(key, '👍', true);
     assert.deepEqual(reactions(), [{ emoji: '👍', count: 1, me: true }]);
-    await world.advance(300);
+    await fixture.advance(300);
     assert.equal((await reacted.accepted).sequence, 2);
-    world.server.append(talk, BO, { reaction: { target: { sequence: 1 }, emoji: '👍' } });
-    await world.advance(300);
+    fixture.server.append(talk, BO, { reaction: { target: { sequence: 1 }, emoji: '👍' } });
+    await fixture.advance(300);
     assert.deepEqual(reactions(), [{ emoji: '👍', count: 2, me: true }]);
     assert.equal(chat.info.get().unread, 1);
     const who = chat.reactors(key);
-    await world.advance(300);
+    await fixture.advance(300);
     assert.deepEqual(await who, [
       { userId: ANA, emojis: ['👍'] },
       { userId: BO, emojis: ['👍'] },
@@ -251,16 +251,16 @@ describe('conversation views', () => {
   });
 
   it('send a reaction in the form already on the message, or else in its canonical form', async () => {
-    const world = new World();
-    const talk = world.server.direct(ANA, BO);
-    world.server.say(talk, BO, 'tea?');
-    world.server.append(talk, BO, { reaction: { target: { sequence: 1 }, emoji: '☕\ufe0f' } });
-    const chat = (await world.started(ANA)).client.direct(BO);
+    const fixture = new ClientFixture();
+    const talk = fixture.server.direct(ANA, BO);
+    fixture.server.postMessage(talk, BO, 'tea?');
+    fixture.server.append(talk, BO, { reaction: { target: { sequence: 1 }, emoji: '☕\ufe0f' } });
+    const chat = (await fixture.startDevice(ANA)).client.direct(BO);
     const timeline = chat.timeline();
-    await world.advance(300);
+    await fixture.advance(300);
     const key = timeline.get().rows[0]?.key ?? '';
     for (const emoji of ['☕', '👍\ufe0f']) chat.react(key, emoji, true);
-    await world.advance(300);
+    await fixture.advance(300);
     const [row] = timeline.get().rows;
     assert.deepEqual(row?.is === 'message' && row.reactions, [
       { emoji: '☕\ufe0f', count: 2, me: true },
@@ -269,30 +269,30 @@ describe('conversation views', () => {
   });
 
   it('pin a message for everyone, and forward it without its reply target and mentions', async () => {
-    const world = new World();
-    const talk = world.server.direct(ANA, BO);
+    const fixture = new ClientFixture();
+    const talk = fixture.server.direct(ANA, BO);
     const entities = [
       { type: 'mention', offset: 0, length: 1, userId: ANA },
       { type: 'bold', length: 1 },
     ];
     const message = { text: { body: 'a plan', entities }, replyTo: 1 };
-    world.server.say(talk, ANA, 'what now?');
-    world.server.append(talk, BO, { message });
-    const ana = await world.started(ANA);
+    fixture.server.postMessage(talk, ANA, 'what now?');
+    fixture.server.append(talk, BO, { message });
+    const ana = await fixture.startDevice(ANA);
     const [chat, notes] = [ana.client.direct(BO), ana.client.direct(CY)];
     const timeline = chat.timeline();
-    await world.advance(300);
+    await fixture.advance(300);
     const row = timeline.get().rows[1];
     notes.draft.set({ text: 'still writing' });
     const pinned = chat.pin(row?.key ?? '', true);
     const sent = chat.forward(row?.key ?? '', notes);
-    await world.advance(300);
+    await fixture.advance(300);
     assert.equal((await pinned.accepted).sequence, 3);
-    world.server.toUser(ANA, { conversations: { items: [talk.resource(ANA)] } });
-    await world.advance(300);
+    fixture.server.pushToUser(ANA, { conversations: { items: [talk.getResource(ANA)] } });
+    await fixture.advance(300);
     assert.deepEqual(chat.info.get().pins, [2]);
     await sent.accepted;
-    const [there] = world.server.direct(ANA, CY).rows;
+    const [there] = fixture.server.direct(ANA, CY).rows;
     const { forwardOf = '', ...rest } = there?.body?.message ?? {};
     assert.deepEqual(rest, { text: { body: 'a plan', entities: [{ type: 'bold', length: 1 }] } });
     const raw = decodeId('msg', forwardOf) ?? assert.fail();

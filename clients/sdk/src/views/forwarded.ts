@@ -1,7 +1,13 @@
 import type { Content } from '../message-interface.ts';
 
 /** Returns the content to forward, without the reply target or mentions. */
-export function forwarded({ text, attachments, card, custom, fallback }: Content): Content {
+export function toForwardedContent({
+  text,
+  attachments,
+  card,
+  custom,
+  fallback,
+}: Content): Content {
   const entities = text?.entities?.filter(({ type }) => !type.startsWith('mention'));
   return {
     ...(text === undefined ? {} : { text: { body: text.body, ...(entities && { entities }) } }),

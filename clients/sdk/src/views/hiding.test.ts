@@ -1,20 +1,28 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { ANA, BO, messages, say, texts, World, type Phone } from '../../test/world.ts';
+import {
+  ANA,
+  BO,
+  messages,
+  textContent,
+  getTexts,
+  ClientFixture,
+  type TestDevice,
+} from '../../test/world.ts';
 
 /** Sets up three messages from Bo, and Ana's phone. */
-async function told(): Promise<{ world: World; ana: Phone }> {
-  const world = new World();
+async function setUpMessages(): Promise<{ world: ClientFixture; ana: TestDevice }> {
+  const fixture = new ClientFixture();
   for (const text of ['one', 'two', 'three'])
-    world.server.say(world.server.direct(ANA, BO), BO, text);
-  return { world, ana: await world.started(ANA) };
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, text);
+  return { world: fixture, ana: await fixture.startDevice(ANA) };
 }
 
 describe('deleting for yourself', () => {
   it('hides a message immediately, even offline, and later on other devices, but not for other users', async () => {
-    const { world, ana } = await told();
-    const tablet = await world.started(ANA);
-    const bo = await world.started(BO);
+    const { world, ana } = await setUpMessages();
+    const tablet = await world.startDevice(ANA);
+    const bo = await world.startDevice(BO);
     const [here, there, his] = [
       ana.client.direct(BO).timeline(),
       tablet.client.direct(BO).timeline(),
@@ -27,71 +35,71 @@ describe('deleting for yourself', () => {
     const key = messages(here).at(-1)?.key ?? '';
     const ref = ana.client.direct(BO).remove(key, 'me');
     await world.advance(100);
-    assert.deepEqual(texts(here), ['one', 'two']);
+    assert.deepEqual(getTexts(here), ['one', 'two']);
     assert.deepEqual(ref.state.get(), { is: 'SENT' });
     world.server.isUp = true;
     await world.advance(40_000);
     const talk = world.server.direct(ANA, BO);
-    world.server.toUser(ANA, { conversations: { items: [talk.resource(ANA)] } });
+    world.server.pushToUser(ANA, { conversations: { items: [talk.getResource(ANA)] } });
     await world.advance(300);
     assert.deepEqual(
-      [texts(here), texts(there)],
+      [getTexts(here), getTexts(there)],
       [
         ['one', 'two'],
         ['one', 'two'],
       ],
     );
-    assert.deepEqual(texts(his), ['one', 'two', 'three']);
+    assert.deepEqual(getTexts(his), ['one', 'two', 'three']);
     const row = ana.client.conversations({ filter: 'all' }).get().rows[0];
     assert.equal(row?.last?.text, 'two');
   });
 
   it('keeps the message hidden after a restart from the cache and after an edit', async () => {
-    const { world, ana } = await told();
+    const { world, ana } = await setUpMessages();
     const first = ana.client.direct(BO).timeline();
     await world.advance(300);
     ana.client.direct(BO).remove(messages(first)[0]?.key ?? '', 'me');
     await world.advance(300);
     await ana.client.stop();
     const talk = world.server.direct(ANA, BO);
-    const again = await world.started(ANA, { store: ana.store });
+    const again = await world.startDevice(ANA, { store: ana.store });
     const timeline = again.client.direct(BO).timeline();
     const edit = { target: { sequence: 1 }, message: { text: { body: 'one again' } } };
     world.server.append(talk, BO, { edit });
     await world.advance(500);
-    assert.deepEqual(texts(timeline), ['two', 'three']);
+    assert.deepEqual(getTexts(timeline), ['two', 'three']);
   });
 
   it('cancels a message that has not been sent yet', async () => {
-    const { world, ana } = await told();
+    const { world, ana } = await setUpMessages();
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
     world.server.isUp = false;
     world.server.cut();
     await world.advance(100);
-    const ref = chat.send(say('a slip'));
+    const ref = chat.send(textContent('a slip'));
     ref.accepted.catch(() => undefined);
     await world.advance(50);
     chat.remove(ref.key, 'me');
     world.server.isUp = true;
     await world.advance(40_000);
-    assert.deepEqual(texts(timeline), ['one', 'two', 'three']);
+    assert.deepEqual(getTexts(timeline), ['one', 'two', 'three']);
     assert.equal(world.server.direct(ANA, BO).head, 3);
   });
 
   it('clears the whole history, marks it as read and shows later messages', async () => {
-    const { world, ana } = await told();
+    const { world, ana } = await setUpMessages();
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
     await world.advance(300);
     chat.clear();
     await world.advance(300);
-    assert.deepEqual(texts(timeline), []);
+    assert.deepEqual(getTexts(timeline), []);
     assert.deepEqual([chat.info.get().unread, chat.info.get().first], [0, 4]);
     const row = ana.client.conversations({ filter: 'all' }).get().rows[0];
     assert.equal(row?.last, undefined);
-    world.server.say(world.server.direct(ANA, BO), BO, 'a new leaf');
+    world.server.postMessage(world.server.direct(ANA, BO), BO, 'a new leaf');
     await world.advance(300);
-    assert.deepEqual(texts(timeline), ['a new leaf']);
+    assert.deepEqual(getTexts(timeline), ['a new leaf']);
   });
 });

@@ -13,7 +13,7 @@ import type { ConversationLog } from '../log/conversation-log.ts';
 import { notifyLevel } from './notify-level.ts';
 import type { OutboxEntry } from '../outbox/outbox-entry.ts';
 import type { Reason } from '../protocol/reasons.ts';
-import { keyOf, previewOf } from './timeline-rows.ts';
+import { getRowKey, toPreview } from './timeline-rows.ts';
 import { NOTHING_UNREAD, unreadCount } from '../log/unread.ts';
 
 /** The stored form of a group that was created on this device and does not exist on the server yet. */
@@ -29,7 +29,7 @@ export interface LocalGroup {
 
 export interface InfoContext {
   readonly me: UserId;
-  nameOf(id: UserId): string;
+  getName(id: UserId): string;
   /** Whether this user has blocked the given user. */
   isBlocked(id: UserId): boolean;
   readonly localGroup: LocalGroup | undefined;
@@ -41,7 +41,7 @@ export interface InfoContext {
 const NO_PINS: readonly Sequence[] = [];
 const EMPTY_SETTINGS: ConversationSettings = {};
 
-export function infoOf(
+export function buildInfo(
   id: ConversationId,
   log: ConversationLog | undefined,
   context: InfoContext,
@@ -62,7 +62,7 @@ export function infoOf(
   return {
     id,
     kind,
-    name: peer === undefined ? (resource?.name ?? '') : context.nameOf(peer),
+    name: peer === undefined ? (resource?.name ?? '') : context.getName(peer),
     description: resource?.description ?? '',
     ...(peer === undefined ? {} : { peer }),
     ...(resource?.pictureMediaId ? { picture: resource.pictureMediaId } : {}),
@@ -99,18 +99,19 @@ export function infoOf(
   };
 }
 
-export function listRowOf(
+export function buildListRow(
   info: Info,
   last: Message | undefined,
   context: InfoContext & {
     readonly pending: readonly { readonly entry: OutboxEntry; readonly ref: MessageRef }[];
     readonly draft: string;
     readonly typing: readonly UserId[];
-    tickOf(key: Key, sequence: Sequence): Store<SendState>;
+    getSendState(key: Key, sequence: Sequence): Store<SendState>;
   },
 ): ConversationRow {
   const newest = context.pending.at(-1);
-  const preview = newest === undefined ? committed(last, context) : pending(newest, context.me);
+  const preview =
+    newest === undefined ? toCommittedPreview(last, context) : toPendingPreview(newest, context.me);
   return {
     id: info.id,
     kind: info.kind,
@@ -133,7 +134,7 @@ export function listRowOf(
 
 type Preview = NonNullable<ConversationRow['last']>;
 
-function pending(
+function toPendingPreview(
   newest: { readonly entry: OutboxEntry; readonly ref: MessageRef },
   me: UserId,
 ): Preview {
@@ -143,27 +144,27 @@ function pending(
     key: entry.key,
     sender: me,
     mine: true,
-    ...previewOf({ sequence: 0, content: { message: content } }),
+    ...toPreview({ sequence: 0, content: { message: content } }),
     deleted: false,
     timeMs: entry.queuedTimeMs,
     state: ref.state,
   };
 }
 
-function committed(
+function toCommittedPreview(
   last: Message | undefined,
-  context: { me: UserId; tickOf(key: Key, sequence: Sequence): Store<SendState> },
+  context: { me: UserId; getSendState(key: Key, sequence: Sequence): Store<SendState> },
 ): Preview | undefined {
   if (last === undefined) return undefined;
   const mine = last.senderUserId === context.me;
-  const key = keyOf(last);
+  const key = getRowKey(last);
   return {
     key,
     sender: last.senderUserId ?? '',
     mine,
-    ...previewOf(last),
+    ...toPreview(last),
     deleted: last.deleted === true,
     timeMs: last.timeMs ?? 0,
-    ...(mine ? { state: context.tickOf(key, last.sequence) } : {}),
+    ...(mine ? { state: context.getSendState(key, last.sequence) } : {}),
   };
 }

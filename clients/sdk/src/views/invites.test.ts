@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { inviteCodeOf } from '../protocol/invite-code.ts';
-import { ANA, BO, World } from '../../test/world.ts';
+import { parseInviteCode } from '../protocol/invite-code.ts';
+import { ANA, BO, ClientFixture } from '../../test/world.ts';
 
 describe('invitations', () => {
   it('are created with their limits and include a shareable link', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const group = ana.client.createGroup({ name: 'Crew', members: [] });
     const asked: unknown[] = [];
-    world.server.onRequest = ({ call }) => {
+    fixture.server.onRequest = ({ call }) => {
       if (call?.method.endsWith('Invite') !== true) return undefined;
       asked.push(call.request);
       return { result: { inviteId: 'inv_1', code: 'abc', conversationId: group.id } };
     };
     const expires = new Date(5_000);
     const making = group.invites.create({ usesMax: 3, expires });
-    await world.advance(100);
+    await fixture.advance(100);
     assert.equal((await making).link, 'http://fake/join/abc');
     const { requestId, ...limits } = asked[0] as Record<string, unknown>;
     assert.match(String(requestId), /^[0-9a-f-]{36}$/);
@@ -27,27 +27,27 @@ describe('invitations', () => {
       targetUserId: '',
     });
     const ending = group.invites.revoke('inv_1');
-    await world.advance(100);
+    await fixture.advance(100);
     await ending;
     assert.deepEqual(asked[1], { conversationId: group.id, inviteId: 'inv_1' });
   });
 
   it('add the user to a group through their link, and the group is listed immediately', async () => {
-    const world = new World();
-    const crew = world.server.group(BO, '00000000-0000-4000-8000-000000000001', {
+    const fixture = new ClientFixture();
+    const crew = fixture.server.group(BO, '00000000-0000-4000-8000-000000000001', {
       name: 'Crew',
       members: [],
     });
-    const ana = await world.started(ANA);
-    world.server.onRequest = ({ call }) => {
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.onRequest = ({ call }) => {
       if (call?.method !== 'Conversations.AcceptInvite') return undefined;
       assert.deepEqual(call.request, { code: 'abc' });
       const member = { role: 'member' as const, joinSequence: 1, read: 1, delivered: 1 };
       crew.members.set(ANA, { ...member, historyFrom: 1 });
-      return { result: crew.resource(ANA) };
+      return { result: crew.getResource(ANA) };
     };
     const joining = ana.client.join('https://chat.example.org/join/abc');
-    await world.advance(200);
+    await fixture.advance(200);
     const group = await joining;
     assert.deepEqual([group.id, group.info.get().name], [crew.id, 'Crew']);
     assert.equal(ana.client.conversations({ filter: 'all' }).get().rows[0]?.name, 'Crew');
@@ -55,22 +55,22 @@ describe('invitations', () => {
 
   it('are identified by their link or their code', () => {
     for (const text of ['abc', ' abc ', 'https://x/join/abc', 'https://x/join/abc?from=mail#top'])
-      assert.equal(inviteCodeOf(text), 'abc');
+      assert.equal(parseInviteCode(text), 'abc');
   });
 });
 
 describe('features', () => {
   it('match those that the server reports', async () => {
-    const world = new World();
-    const phone = world.phone(ANA);
+    const fixture = new ClientFixture();
+    const phone = fixture.createDevice(ANA);
     assert.equal(phone.client.features.get(), undefined);
-    world.server.onFrame = (frame) => [
+    fixture.server.onFrame = (frame) => [
       frame.ready === undefined
         ? frame
         : { ...frame, ready: { ...frame.ready, features: ['edit'] } },
     ];
     await phone.client.start();
-    await world.advance(500);
+    await fixture.advance(500);
     assert.deepEqual([...(phone.client.features.get() ?? [])], ['edit']);
   });
 });

@@ -22,35 +22,35 @@ export class LiveInvites implements Invites {
   async create(
     o: { readonly usesMax?: number; readonly expires?: Date; readonly for?: UserId } = {},
   ): Promise<Invitation> {
-    const invite = await this.#context.ask<Invite>('Conversations.CreateInvite', {
+    const invite = await this.#context.callWhenReady<Invite>('Conversations.CreateInvite', {
       conversationId: this.#conversationId,
       requestId: newUuid(this.#context.host),
       usesMax: o.usesMax ?? 0,
       expireTimeMs: o.expires?.getTime() ?? 0,
       targetUserId: o.for ?? '',
     });
-    return this.#shown(invite);
+    return this.#toInvitation(invite);
   }
 
   async list(): Promise<readonly Invitation[]> {
-    const { invites = [] } = await this.#context.ask<{ invites?: readonly Invite[] }>(
+    const { invites = [] } = await this.#context.callWhenReady<{ invites?: readonly Invite[] }>(
       'Conversations.ListInvites',
       { conversationId: this.#conversationId },
     );
-    return invites.map((invite) => this.#shown(invite));
+    return invites.map((invite) => this.#toInvitation(invite));
   }
 
   async revoke(inviteId: string): Promise<void> {
     const conversationId = this.#conversationId;
-    await this.#context.ask('Conversations.RevokeInvite', { conversationId, inviteId });
+    await this.#context.callWhenReady('Conversations.RevokeInvite', { conversationId, inviteId });
   }
 
-  #shown(invite: Invite): Invitation {
-    return { ...invite, link: linkOf(this.#context.url, invite.code) };
+  #toInvitation(invite: Invite): Invitation {
+    return { ...invite, link: buildInviteLink(this.#context.url, invite.code) };
   }
 }
 
 /** The server's web client is served from its root. */
-function linkOf(url: string, code: string): string {
+function buildInviteLink(url: string, code: string): string {
   return `${url.replace(/\/$/, '')}/join/${code}`;
 }

@@ -1,15 +1,15 @@
 /** Handles this user's sends after they are committed but before they appear in the log. */
 import type { ConversationLog } from '../log/conversation-log.ts';
-import { spanOf } from '../log/ranges.ts';
+import { findSpan } from '../log/ranges.ts';
 import type { SettledRef } from '../outbox/outbox.ts';
 
 /**
  * Whether the log reflects an accepted send. A message must be cached or be in a recorded hole that a page will fill.
  * For a change, its row must have been applied.
  */
-export function hasLanded(settled: SettledRef, log: ConversationLog | undefined): boolean {
+export function isInLog(settled: SettledRef, log: ConversationLog | undefined): boolean {
   if (log === undefined) return true;
   const isPassed = log.cursor >= settled.sequence;
   if (settled.entry.action.is !== 'message') return isPassed;
-  return (settled.isCached && isPassed) || spanOf(log.ranges, settled.sequence) !== undefined;
+  return (settled.isCached && isPassed) || findSpan(log.ranges, settled.sequence) !== undefined;
 }

@@ -4,11 +4,11 @@ import type { ConversationRow, Filter, ListWindow } from '../conversation-interf
 import type { Store } from '../store.ts';
 import type { ConversationId } from '../protocol/contract.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
-import { queuedServerMs } from '../outbox/outbox-entry.ts';
+import { getQueuedServerMs } from '../outbox/outbox-entry.ts';
 import type { Outbox } from '../outbox/outbox.ts';
-import type { OwnState } from '../own/own-state.ts';
-import type { PeopleStore } from './people.ts';
-import { isFound } from '../protocol/search-words.ts';
+import type { LocalState } from '../own/own-state.ts';
+import type { UserStore } from './people.ts';
+import { matchesName } from '../protocol/search-words.ts';
 import { Cell, isShallowEqual } from '../store.ts';
 import { unreadCount } from '../log/unread.ts';
 
@@ -17,14 +17,14 @@ export interface ListSource {
   logs(): Iterable<ConversationLog>;
   row(id: ConversationId): ConversationRow;
   /** Returns the names that a text filter matches against. */
-  namesOf(log: ConversationLog): readonly string[];
+  getNames(log: ConversationLog): readonly string[];
   /** Returns when this user's newest pending message was written, in estimated server time, or undefined if there is none. */
   pendingTimeMs(id: ConversationId): number | undefined;
   /** Whether to list the conversation even though it does not exist on the server, because it has a draft or is a group created offline. */
-  isKept(id: ConversationId): boolean;
+  shouldList(id: ConversationId): boolean;
   freshness(): 'cached' | 'catching-up' | 'live';
   /** Schedules one call to `fn`, coalescing repeated requests. */
-  soon(fn: () => void): void;
+  schedule(fn: () => void): void;
   closed(window: LiveListWindow): void;
 }
 
@@ -48,7 +48,7 @@ export class LiveListWindow implements ListWindow {
     this.#source = source;
     this.#filter = query.filter;
     this.#text = query.text ?? '';
-    this.#order = this.#sorted();
+    this.#order = this.#computeOrder();
     this.#state = new Cell<State>(this.#compute(undefined), isShallowEqual);
   }
 
@@ -73,12 +73,12 @@ export class LiveListWindow implements ListWindow {
 
   /** Called when a row in the list may have changed. */
   changed(): void {
-    if (!this.#isClosed) this.#source.soon(this.#refreshNow);
+    if (!this.#isClosed) this.#source.schedule(this.#refreshNow);
   }
 
   #refresh(): void {
     if (this.#isClosed) return;
-    this.#order = this.#sorted();
+    this.#order = this.#computeOrder();
     this.#state.set(this.#compute(this.#state.get()));
   }
 
@@ -96,7 +96,7 @@ export class LiveListWindow implements ListWindow {
   }
 
   /** Sorts pinned conversations first, then by newest message, including this user's pending messages. */
-  #sorted(): readonly ConversationId[] {
+  #computeOrder(): readonly ConversationId[] {
     const found: { id: ConversationId; isPinned: boolean; timeMs: number }[] = [];
     for (const log of this.#source.logs()) {
       const pendingMs = this.#source.pendingTimeMs(log.id);
@@ -114,7 +114,7 @@ export class LiveListWindow implements ListWindow {
   }
 
   #isShown(log: ConversationLog, hasPending: boolean): boolean {
-    const isKept = log.isOnServer || hasPending || this.#source.isKept(log.id);
+    const isKept = log.isOnServer || hasPending || this.#source.shouldList(log.id);
     // A conversation that this user has left is not listed unless it still has their unsent messages. Searching by name
     // still finds it.
     const isLeft = log.resource.me?.role === '';
@@ -130,31 +130,35 @@ export class LiveListWindow implements ListWindow {
       if (this.#filter === 'mentions' ? unread.mentions === 0 : unread.messages === 0 && !isMarked)
         return false;
     }
-    return this.#text === '' || isFound(this.#text, ...this.#source.namesOf(log));
+    return this.#text === '' || matchesName(this.#text, ...this.#source.getNames(log));
   }
 }
 
 /** The client components that the list builds its rows from. */
-interface ListParts {
-  readonly own: OwnState;
-  readonly people: PeopleStore;
+interface ListDependencies {
+  readonly own: LocalState;
+  readonly people: UserStore;
   readonly connection: Store<ConnectionState>;
   /** Each start and takeover creates a new outbox. */
   outbox(): Outbox;
   logs(): Iterable<ConversationLog>;
 }
 
-export function listSource(parts: ListParts): Omit<ListSource, 'row' | 'soon' | 'closed'> {
-  const { own, people, connection } = parts;
+export function createListSource(
+  deps: ListDependencies,
+): Omit<ListSource, 'row' | 'schedule' | 'closed'> {
+  const { own, people, connection } = deps;
   return {
-    logs: () => parts.logs(),
-    namesOf: ({ resource }) =>
-      resource.kind === 'group' ? [resource.name ?? ''] : people.namesOf(resource.peerUserId ?? ''),
+    logs: () => deps.logs(),
+    getNames: ({ resource }) =>
+      resource.kind === 'group'
+        ? [resource.name ?? '']
+        : people.getNames(resource.peerUserId ?? ''),
     pendingTimeMs: (id) => {
-      const newest = parts.outbox().machine.entriesOf(id).at(-1);
-      return newest === undefined ? undefined : queuedServerMs(newest);
+      const newest = deps.outbox().machine.getEntries(id).at(-1);
+      return newest === undefined ? undefined : getQueuedServerMs(newest);
     },
-    isKept: (id) => own.drafts.has(id) || own.groups.has(id),
+    shouldList: (id) => own.drafts.has(id) || own.groups.has(id),
     freshness: () => {
       const { phase } = connection.get();
       return phase === 'live' || phase === 'catching-up' ? phase : 'cached';

@@ -16,7 +16,7 @@ export class LiveMembers implements Members {
   #isLoaded = false;
   #hasFailed = false;
   /** True if the members have never been fetched, or could not be refetched after a change. */
-  #isOwed = true;
+  #isStale = true;
   #loading: Promise<void> | undefined;
 
   constructor(context: ViewContext, id: ConversationId, watch: Watch) {
@@ -36,9 +36,9 @@ export class LiveMembers implements Members {
 
   subscribe(fn: () => void): () => void {
     const stop = this.#state.subscribe(fn);
-    const show = (): void => void this.#show().catch(() => undefined);
+    const show = (): void => void this.#publish().catch(() => undefined);
     const unwatch = this.#context.sealed?.watchReaders(this.#id, show);
-    if (this.#isOwed) this.load().catch(() => undefined);
+    if (this.#isStale) this.load().catch(() => undefined);
     if (unwatch !== undefined) show();
     return () => {
       stop();
@@ -47,11 +47,11 @@ export class LiveMembers implements Members {
   }
 
   load(): Promise<void> {
-    this.#isOwed = true;
+    this.#isStale = true;
     this.#loading ??= this.#load()
       .catch((error: unknown) => {
         this.#hasFailed = true;
-        this.#show().catch(() => undefined);
+        this.#publish().catch(() => undefined);
         throw error;
       })
       .finally(() => {
@@ -66,12 +66,12 @@ export class LiveMembers implements Members {
   }
 
   /** Called on reconnect. */
-  online(): void {
-    if (this.#isOwed && this.#state.isWatched) this.load().catch(() => undefined);
+  onOnline(): void {
+    if (this.#isStale && this.#state.isWatched) this.load().catch(() => undefined);
   }
 
   async add(users: readonly UserId[], role?: Role): Promise<void> {
-    await this.#context.ask('Conversations.AddMembers', {
+    await this.#context.callWhenReady('Conversations.AddMembers', {
       conversationId: this.#id,
       userIds: users,
       ...(role === undefined ? {} : { role }),
@@ -80,7 +80,7 @@ export class LiveMembers implements Members {
   }
 
   async remove(user: UserId): Promise<void> {
-    await this.#context.ask('Conversations.RemoveMember', {
+    await this.#context.callWhenReady('Conversations.RemoveMember', {
       conversationId: this.#id,
       userId: user,
     });
@@ -89,7 +89,7 @@ export class LiveMembers implements Members {
 
   async setRole(user: UserId, role: Role): Promise<void> {
     const request = { conversationId: this.#id, userId: user, role };
-    await this.#context.ask('Conversations.UpdateMember', request);
+    await this.#context.callWhenReady('Conversations.UpdateMember', request);
     await this.load();
   }
 
@@ -119,12 +119,12 @@ export class LiveMembers implements Members {
       if (pageToken === '') break;
     }
     this.#isLoaded = true;
-    this.#isOwed = false;
+    this.#isStale = false;
     this.#listed = { items, complete: pageToken === '' };
-    await this.#show();
+    await this.#publish();
   }
 
-  async #show(): Promise<void> {
+  async #publish(): Promise<void> {
     const listed = this.#listed;
     const { sealed } = this.#context;
     const shown = sealed === undefined ? listed : await sealed.withReaders(this.#id, listed);

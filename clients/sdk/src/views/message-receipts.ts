@@ -6,13 +6,13 @@ import type { Receipts, ReceiptsStore } from '../conversation-interface.ts';
 import type { ConversationId, Receipt, ReceiptCounts, Sequence } from '../protocol/contract.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
 import type { ViewContext } from './view-context.ts';
-import { isRefusedForGood } from '../protocol/errors.ts';
+import { isPermanentError } from '../protocol/errors.ts';
 import { Cell, isShallowEqual, type Watch } from '../store.ts';
 
 const KEPT_MAX = 64;
 const NONE: Receipts = { of: 0, queued: 0, delivered: 0, read: 0 };
 
-interface ReceiptsAnswer {
+interface ReceiptsResponse {
   readonly counts?: ReceiptCounts;
   readonly receipts?: readonly Receipt[];
 }
@@ -22,27 +22,31 @@ export class MessageReceipts {
   readonly #id: ConversationId;
   readonly #watch: Watch;
   /** Called when the conversation's receipts change. */
-  readonly #moved: () => void;
+  readonly #onChange: () => void;
   readonly #cells = new Map<Sequence, Cell<Receipts>>();
   /** Messages whose counts could not be fetched yet. */
-  readonly #owed = new Set<Sequence>();
-  readonly #reading = new Map<Sequence, Promise<ReceiptsAnswer>>();
+  readonly #pending = new Set<Sequence>();
+  readonly #inFlight = new Map<Sequence, Promise<ReceiptsResponse>>();
 
-  constructor(context: ViewContext, id: ConversationId, on: { watch: Watch; moved: () => void }) {
+  constructor(
+    context: ViewContext,
+    id: ConversationId,
+    on: { watch: Watch; onChange: () => void },
+  ) {
     this.#context = context;
     this.#id = id;
     this.#watch = on.watch;
-    this.#moved = on.moved;
+    this.#onChange = on.onChange;
   }
 
   open(sequence: Sequence): ReceiptsStore {
-    const cell = this.#cell(sequence);
+    const cell = this.#getCell(sequence);
     this.#read(sequence).catch(() => undefined);
     return {
       get: () => cell.get(),
       subscribe: (fn) => {
         const stop = cell.subscribe(fn);
-        if (this.#owed.has(sequence)) this.#read(sequence).catch(() => undefined);
+        if (this.#pending.has(sequence)) this.#read(sequence).catch(() => undefined);
         return stop;
       },
       who: async () => (await this.#read(sequence)).receipts ?? [],
@@ -50,74 +54,74 @@ export class MessageReceipts {
   }
 
   /** Called when the conversation's receipts change. */
-  moved(log: ConversationLog): void {
-    for (const [sequence, cell] of this.#cells) cell.set(countsIn(log, sequence));
+  onChange(log: ConversationLog): void {
+    for (const [sequence, cell] of this.#cells) cell.set(getCounts(log, sequence));
   }
 
   /** Called on reconnect. Fetches the counts sequentially, because there may be many. */
-  async online(): Promise<void> {
-    for (const sequence of [...this.#owed]) {
+  async onOnline(): Promise<void> {
+    for (const sequence of [...this.#pending]) {
       if (!this.#context.isReady()) return;
       await this.#read(sequence).catch(() => undefined);
     }
   }
 
-  #read(sequence: Sequence): Promise<ReceiptsAnswer> {
-    let reading = this.#reading.get(sequence);
+  #read(sequence: Sequence): Promise<ReceiptsResponse> {
+    let reading = this.#inFlight.get(sequence);
     if (reading === undefined) {
-      reading = this.#ask(sequence).finally(() => this.#reading.delete(sequence));
-      this.#reading.set(sequence, reading);
+      reading = this.#fetch(sequence).finally(() => this.#inFlight.delete(sequence));
+      this.#inFlight.set(sequence, reading);
     }
     return reading;
   }
 
-  async #ask(sequence: Sequence): Promise<ReceiptsAnswer> {
-    if (this.#cells.has(sequence)) this.#owed.add(sequence);
+  async #fetch(sequence: Sequence): Promise<ReceiptsResponse> {
+    if (this.#cells.has(sequence)) this.#pending.add(sequence);
     const request = { conversationId: this.#id, sequence };
     try {
-      const answer = await this.#context.call<ReceiptsAnswer>('Messages.ListReceipts', request);
-      this.#owed.delete(sequence);
-      this.#take(sequence, answer.counts);
+      const answer = await this.#context.call<ReceiptsResponse>('Messages.ListReceipts', request);
+      this.#pending.delete(sequence);
+      this.#applyCounts(sequence, answer.counts);
       return answer;
     } catch (error) {
-      if (isRefusedForGood(error)) this.#owed.delete(sequence);
+      if (isPermanentError(error)) this.#pending.delete(sequence);
       throw error;
     }
   }
 
-  #take(sequence: Sequence, counts: ReceiptCounts | undefined): void {
-    const log = this.#context.log(this.#id);
+  #applyCounts(sequence: Sequence, counts: ReceiptCounts | undefined): void {
+    const log = this.#context.getLog(this.#id);
     if (counts === undefined || log === undefined) return;
-    log.takeReceipts({ conversationId: this.#id, counts: [{ ...counts, sequence }] });
-    this.#moved();
+    log.applyReceipts({ conversationId: this.#id, counts: [{ ...counts, sequence }] });
+    this.#onChange();
   }
 
-  #cell(sequence: Sequence): Cell<Receipts> {
+  #getCell(sequence: Sequence): Cell<Receipts> {
     let cell = this.#cells.get(sequence);
     if (cell === undefined) {
-      const log = this.#context.log(this.#id);
-      const counts = log === undefined ? NONE : countsIn(log, sequence);
+      const log = this.#context.getLog(this.#id);
+      const counts = log === undefined ? NONE : getCounts(log, sequence);
       cell = new Cell<Receipts>(counts, isShallowEqual, this.#watch);
       this.#cells.set(sequence, cell);
-      this.#bound();
+      this.#evict();
     }
     return cell;
   }
 
   /** When the limit is exceeded, drops the oldest store that has no subscribers. Usually only one details view is open. */
-  #bound(): void {
+  #evict(): void {
     if (this.#cells.size <= KEPT_MAX) return;
     for (const [sequence, cell] of this.#cells)
       if (!cell.isWatched) {
         this.#cells.delete(sequence);
-        this.#owed.delete(sequence);
+        this.#pending.delete(sequence);
         return;
       }
   }
 }
 
-function countsIn(log: ConversationLog, sequence: Sequence): Receipts {
-  const counts = log.receipts.countsOf(sequence) ?? NONE;
+function getCounts(log: ConversationLog, sequence: Sequence): Receipts {
+  const counts = log.receipts.getCounts(sequence) ?? NONE;
   if (log.resource.kind !== 'direct') return counts;
   // In a direct conversation, the counts follow the other user's markers.
   const { delivered, read } = log.receipts.watermarks;

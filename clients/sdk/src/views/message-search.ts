@@ -11,13 +11,13 @@ interface Page {
 const NOTHING: Found = { hits: [], state: 'searching', hasMore: false };
 
 export class MessageSearch implements FoundStore {
-  readonly #context: Pick<ServerCalls, 'ask'>;
+  readonly #context: Pick<ServerCalls, 'callWhenReady'>;
   readonly #request: object;
   readonly #cell: Cell<Found>;
   #pageToken = '';
-  #asking: Promise<void> | undefined;
+  #inFlight: Promise<void> | undefined;
 
-  constructor(context: Pick<ServerCalls, 'ask'>, query: MessageQuery) {
+  constructor(context: Pick<ServerCalls, 'callWhenReady'>, query: MessageQuery) {
     this.#context = context;
     this.#request = {
       query: query.text,
@@ -41,20 +41,20 @@ export class MessageSearch implements FoundStore {
   }
 
   more(): Promise<void> {
-    this.#asking ??= this.#next().finally(() => {
-      this.#asking = undefined;
+    this.#inFlight ??= this.#fetchNext().finally(() => {
+      this.#inFlight = undefined;
     });
-    return this.#asking;
+    return this.#inFlight;
   }
 
   /** A page may be empty even though more results exist, in which case the next page is fetched immediately. */
-  async #next(): Promise<void> {
+  async #fetchNext(): Promise<void> {
     const before = this.get().hits;
     try {
       let hits = before;
       do {
         const request = { ...this.#request, pageToken: this.#pageToken };
-        const page = await this.#context.ask<Page>('Messages.Search', request);
+        const page = await this.#context.callWhenReady<Page>('Messages.Search', request);
         this.#pageToken = page.nextPageToken ?? '';
         const found = (page.hits ?? []).map((hit) => ({
           ...hit,

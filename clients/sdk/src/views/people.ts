@@ -5,7 +5,7 @@ import { Contacts } from '../own/contacts.ts';
 import type { ConversationId, Sequence, ServerFrame, User, UserId } from '../protocol/contract.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import type { HostPort } from '../host.ts';
-import type { SavedStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/saved-store.ts';
 import type { ServerCalls } from '../connection/connection.ts';
 import { Cell } from '../store.ts';
 import type { StoredPair } from '../storage/store-port.ts';
@@ -20,10 +20,10 @@ const IDS_MAX = 200;
 /** The number of times that a user returned by `get` is refreshed, even without a subscriber. */
 const REFRESHES_AFTER_GET = 6;
 /** The maximum number of users kept in memory. When it is exceeded, unwatched users are evicted. */
-export const HELD_MAX = 5_000;
+export const CACHED_MAX = 5_000;
 
-export interface PeopleParts {
-  readonly store: SavedStore;
+export interface UserStoreOptions {
+  readonly store: ResilientStore;
   readonly host: HostPort;
   readonly server: ServerCalls;
   /** Returns the users whose names are currently on the screen. */
@@ -32,7 +32,7 @@ export interface PeopleParts {
   changed(id: UserId): void;
 }
 
-interface Reported {
+interface AbuseReport {
   readonly userId?: UserId;
   readonly conversationId?: ConversationId;
   readonly sequences?: readonly Sequence[];
@@ -48,31 +48,31 @@ const SHOWN = [
   'statusText',
 ] as const satisfies readonly (keyof User)[];
 
-export class PeopleStore implements People {
-  readonly #store: SavedStore;
+export class UserStore implements People {
+  readonly #store: ResilientStore;
   readonly #host: HostPort;
-  readonly #server: PeopleParts['server'];
+  readonly #server: UserStoreOptions['server'];
   readonly #onScreen: () => Iterable<UserId>;
-  readonly #changed: (id: UserId) => void;
+  readonly #onChange: (id: UserId) => void;
   readonly #cells = new Map<UserId, Cell<User | undefined>>();
   /** Users that have been requested but not yet returned on this connection. */
-  readonly #wanted = new Set<UserId>();
+  readonly #pending = new Set<UserId>();
   readonly #fresh = new Set<UserId>();
   /** The remaining refresh count for each user that `get` returned. */
-  readonly #requested = new Map<UserId, number>();
+  readonly #refreshesLeft = new Map<UserId, number>();
   readonly #contacts: Contacts;
   #cancel: (() => void) | undefined;
   #cancelRefresh: (() => void) | undefined;
   /** The number of on-screen users refetched in this round. */
-  #refreshed = 0;
+  #refreshedCount = 0;
 
-  constructor(o: PeopleParts) {
+  constructor(o: UserStoreOptions) {
     this.#store = o.store;
     this.#host = o.host;
     this.#server = o.server;
     this.#onScreen = () => o.onScreen();
-    this.#changed = (id) => o.changed(id);
-    this.#contacts = new Contacts(o.store, o.server, this.#changed);
+    this.#onChange = (id) => o.changed(id);
+    this.#contacts = new Contacts(o.store, o.server, this.#onChange);
   }
 
   get contacts(): Store<ReadonlyMap<UserId, ContactState>> {
@@ -84,117 +84,118 @@ export class PeopleStore implements People {
   }
 
   report(userId: UserId, words: string): Promise<void> {
-    return this.tellOperator({ userId, text: words });
+    return this.createReport({ userId, text: words });
   }
 
-  async tellOperator(reported: Reported): Promise<void> {
+  async createReport(reported: AbuseReport): Promise<void> {
     const requestId = newUuid(this.#host);
-    await this.#server.ask('Reports.Create', { requestId, ...reported });
+    await this.#server.callWhenReady('Reports.Create', { requestId, ...reported });
   }
 
   /** Extracts contact updates from the frames, checks for changed users, and returns the remaining frames. */
-  heard(frames: readonly ServerFrame[]): readonly ServerFrame[] {
+  onFrames(frames: readonly ServerFrame[]): readonly ServerFrame[] {
     for (const { contacts, presence } of frames) {
       if (contacts?.items !== undefined) this.#contacts.take(contacts.items);
       for (const { userId, updateTimeMs = 0 } of presence?.users ?? [])
-        if (updateTimeMs > (this.#cells.get(userId)?.get()?.updateTimeMs ?? 0)) this.#want(userId);
+        if (updateTimeMs > (this.#cells.get(userId)?.get()?.updateTimeMs ?? 0))
+          this.#enqueue(userId);
     }
     return frames.filter(({ contacts }) => contacts === undefined);
   }
 
   load(pairs: readonly StoredPair[], contacts: StoredPair | undefined): void {
     this.#contacts.load(contacts);
-    this.recall(pairs.slice(0, HELD_MAX).map(({ value }) => value as User));
+    this.restore(pairs.slice(0, CACHED_MAX).map(({ value }) => value as User));
   }
 
   /** Restores users from storage. */
-  recall(users: readonly User[]): void {
-    for (const user of users) this.#cell(user.userId).set(user);
+  restore(users: readonly User[]): void {
+    for (const user of users) this.#getCell(user.userId).set(user);
   }
 
   get(id: UserId): Store<User | undefined> {
-    const cell = this.#cell(id);
-    if (this.#requested.size < HELD_MAX) this.#requested.set(id, REFRESHES_AFTER_GET);
-    if (!this.#fresh.has(id)) this.#want(id);
+    const cell = this.#getCell(id);
+    if (this.#refreshesLeft.size < CACHED_MAX) this.#refreshesLeft.set(id, REFRESHES_AFTER_GET);
+    if (!this.#fresh.has(id)) this.#enqueue(id);
     return cell;
   }
 
   /** Returns the cached user without refreshing it. An unknown user is queued for fetching. */
-  known(id: UserId): User | undefined {
+  getCached(id: UserId): User | undefined {
     const user = this.#cells.get(id)?.get();
-    if (user === undefined && !this.#fresh.has(id)) this.#want(id);
+    if (user === undefined && !this.#fresh.has(id)) this.#enqueue(id);
     return user;
   }
 
   /** Returns the user's names for text search. */
-  namesOf(id: UserId): readonly string[] {
-    const user = this.known(id);
+  getNames(id: UserId): readonly string[] {
+    const user = this.getCached(id);
     return [user?.displayName ?? '', user?.username ?? ''];
   }
 
   async search(text: string): Promise<readonly User[]> {
-    const answer = await this.#server.ask<{ users?: readonly User[] }>('Users.Search', {
+    const answer = await this.#server.callWhenReady<{ users?: readonly User[] }>('Users.Search', {
       query: text,
     });
     const users = answer.users ?? [];
-    this.learn(users);
+    this.upsert(users);
     return users;
   }
 
-  learn(users: readonly User[]): void {
-    const news: User[] = [];
+  upsert(users: readonly User[]): void {
+    const updated: User[] = [];
     for (const user of users) {
       this.#fresh.add(user.userId);
-      const cell = this.#cell(user.userId);
+      const cell = this.#getCell(user.userId);
       const held = cell.get();
       const isSame = held !== undefined && SHOWN.every((field) => held[field] === user[field]);
       const hasSameCommands = JSON.stringify(held?.commands) === JSON.stringify(user.commands);
       if (isSame && hasSameCommands && held.lastSeenTimeMs === user.lastSeenTimeMs) continue;
-      news.push(user);
+      updated.push(user);
       cell.set(user);
-      if (!isSame) this.#changed(user.userId);
+      if (!isSame) this.#onChange(user.userId);
     }
     this.#store
-      .writeCache(news.map((user) => ({ table: 'users', key: [user.userId], value: user })))
+      .writeCache(updated.map((user) => ({ table: 'users', key: [user.userId], value: user })))
       .catch(() => undefined);
-    if (this.#cells.size > HELD_MAX) this.#forget();
+    if (this.#cells.size > CACHED_MAX) this.#evict();
   }
 
   /** Called when the client connects, with the features that the server supports. */
-  online(features: readonly string[] = []): void {
+  onOnline(features: readonly string[] = []): void {
     // If this fails, the next connection reads the contacts again.
     if (features.includes('contacts')) this.#contacts.read().catch(() => undefined);
     this.#fresh.clear();
     for (const [id, cell] of this.#cells)
-      if (cell.isWatched || cell.get() === undefined) this.#want(id);
-    this.#refreshLater();
+      if (cell.isWatched || cell.get() === undefined) this.#enqueue(id);
+    this.#scheduleRefresh();
   }
 
-  #refreshLater(): void {
+  #scheduleRefresh(): void {
     this.#cancelRefresh?.();
     this.#cancelRefresh = this.#host.after(REFRESH_MS, () => {
       if (this.#server.isReady() && this.#host.isHidden?.() !== true) this.#refresh();
-      this.#refreshLater();
+      this.#scheduleRefresh();
     });
   }
 
   #refresh(): void {
     const ids = new Set(this.#onScreen());
     for (const [id, cell] of this.#cells) if (cell.isWatched) ids.add(id);
-    for (const [id, left] of this.#requested)
+    for (const [id, left] of this.#refreshesLeft)
       if (left > 0) {
         ids.add(id);
-        this.#requested.set(id, left - 1);
+        this.#refreshesLeft.set(id, left - 1);
       } else {
-        this.#requested.delete(id);
+        this.#refreshesLeft.delete(id);
         // The next `get` fetches the user again.
         this.#fresh.delete(id);
       }
     // Send at most one request. Users who do not fit in it are fetched in later rounds.
-    if (this.#refreshed >= ids.size) this.#refreshed = 0;
-    const end = this.#refreshed + IDS_MAX;
-    for (const id of [...ids].slice(this.#refreshed, end)) this.#want(id);
-    this.#refreshed = end;
+    if (this.#refreshedCount >= ids.size) this.#refreshedCount = 0;
+    const end = this.#refreshedCount + IDS_MAX;
+    for (const id of [...ids].slice(this.#refreshedCount, end)) this.#enqueue(id);
+    this.#refreshedCount = end;
   }
 
   stop(): void {
@@ -202,40 +203,42 @@ export class PeopleStore implements People {
     this.#cancelRefresh = undefined;
     this.#cancel?.();
     this.#cancel = undefined;
-    this.#wanted.clear();
+    this.#pending.clear();
   }
 
-  #want(id: UserId): void {
+  #enqueue(id: UserId): void {
     if (id === '') return;
-    this.#wanted.add(id);
-    if (this.#server.isReady()) this.#cancel ??= this.#host.after(BATCH_MS, () => this.#ask());
+    this.#pending.add(id);
+    if (this.#server.isReady())
+      this.#cancel ??= this.#host.after(BATCH_MS, () => this.#fetchPending());
   }
 
-  #ask(): void {
+  #fetchPending(): void {
     this.#cancel = undefined;
-    const ids = [...this.#wanted].slice(0, IDS_MAX);
-    for (const id of ids) this.#wanted.delete(id);
+    const ids = [...this.#pending].slice(0, IDS_MAX);
+    for (const id of ids) this.#pending.delete(id);
     if (ids.length === 0 || !this.#server.isReady()) return;
     // Include users that the server does not know, so that each is requested only once per connection.
     for (const id of ids) this.#fresh.add(id);
     this.#server
       .call<{ users?: readonly User[] }>('Users.Search', { ids })
-      .then((answer) => this.learn(answer.users ?? []))
+      .then((answer) => this.upsert(answer.users ?? []))
       // On failure, the users are requested again on the next connection or when they are next displayed.
       .catch(() => undefined);
-    if (this.#wanted.size > 0) this.#cancel = this.#host.after(BATCH_MS, () => this.#ask());
+    if (this.#pending.size > 0)
+      this.#cancel = this.#host.after(BATCH_MS, () => this.#fetchPending());
   }
 
-  #cell(id: UserId): Cell<User | undefined> {
+  #getCell(id: UserId): Cell<User | undefined> {
     let cell = this.#cells.get(id);
     if (cell === undefined) this.#cells.set(id, (cell = new Cell<User | undefined>(undefined)));
     return cell;
   }
 
-  #forget(): void {
+  #evict(): void {
     const forgotten: UserId[] = [];
     for (const [id, cell] of this.#cells) {
-      if (this.#cells.size <= HELD_MAX / 2) break;
+      if (this.#cells.size <= CACHED_MAX / 2) break;
       if (cell.isWatched) continue;
       this.#cells.delete(id);
       this.#fresh.delete(id);

@@ -2,29 +2,31 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Timeline } from '../conversation-interface.ts';
 import type { ServerFrame } from '../protocol/contract.ts';
-import { ANA, BO, messages, type Phone, World } from '../../test/world.ts';
+import { ANA, BO, messages, type TestDevice, ClientFixture } from '../../test/world.ts';
 
 const LIST = 'Messages.List';
 
 /** Creates a phone that, while offline, opened a screen of replies to messages that it has not cached. */
-async function opened(count: number): Promise<{ world: World; ana: Phone; timeline: Timeline }> {
-  const world = new World();
-  const talk = world.server.direct(ANA, BO);
-  for (let i = 1; i <= 400; i++) world.server.say(talk, BO, `m${i}`);
-  const ana = await world.started(ANA);
-  for (let i = 1; i <= count; i++) world.server.say(talk, BO, `re ${i}`, { replyTo: i });
-  await world.advance(300);
-  world.server.isUp = false;
-  world.server.cut();
-  await world.advance(100);
+async function opened(
+  count: number,
+): Promise<{ world: ClientFixture; ana: TestDevice; timeline: Timeline }> {
+  const fixture = new ClientFixture();
+  const talk = fixture.server.direct(ANA, BO);
+  for (let i = 1; i <= 400; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+  const ana = await fixture.startDevice(ANA);
+  for (let i = 1; i <= count; i++) fixture.server.postMessage(talk, BO, `re ${i}`, { replyTo: i });
+  await fixture.advance(300);
+  fixture.server.isUp = false;
+  fixture.server.cut();
+  await fixture.advance(100);
   const timeline = ana.client.direct(BO).timeline();
-  await world.advance(300);
+  await fixture.advance(300);
   while (messages(timeline).length < count)
-    await Promise.all([timeline.more('older'), world.advance(50)]);
+    await Promise.all([timeline.more('older'), fixture.advance(50)]);
   assert.equal(bare(timeline), count);
-  world.server.isUp = true;
-  ana.host.signal('online');
-  return { world, ana, timeline };
+  fixture.server.isUp = true;
+  ana.host.emitSignal('online');
+  return { world: fixture, ana, timeline };
 }
 
 function bare(timeline: Timeline): number {
@@ -33,9 +35,12 @@ function bare(timeline: Timeline): number {
 }
 
 /** Records the quote requests that the server receives. `answer` may reject a request. */
-function asked(world: World, answer: (sequence: number) => ServerFrame | undefined): number[] {
+function recordRequests(
+  fixture: ClientFixture,
+  answer: (sequence: number) => ServerFrame | undefined,
+): number[] {
   const sequences: number[] = [];
-  world.server.onRequest = (frame) => {
+  fixture.server.onRequest = (frame) => {
     const request = frame.call?.request as { sequence?: number } | undefined;
     if (frame.call?.method !== LIST || request?.sequence === undefined) return undefined;
     sequences.push(request.sequence);
@@ -46,44 +51,44 @@ function asked(world: World, answer: (sequence: number) => ServerFrame | undefin
 
 describe('quotes', () => {
   it('provide a store for a message that no row quotes, which loads on demand and follows changes', async () => {
-    const world = new World();
-    const talk = world.server.direct(ANA, BO);
+    const fixture = new ClientFixture();
+    const talk = fixture.server.direct(ANA, BO);
     const entities = [{ type: 'bold', length: 3 }];
-    world.server.append(talk, BO, { message: { text: { body: 'the rules', entities } } });
-    for (let i = 1; i <= 120; i++) world.server.say(talk, BO, `m${i}`);
-    const ana = await world.started(ANA);
+    fixture.server.append(talk, BO, { message: { text: { body: 'the rules', entities } } });
+    for (let i = 1; i <= 120; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+    const ana = await fixture.startDevice(ANA);
     const quote = ana.client.direct(BO).quote(1);
     assert.deepEqual(quote.get(), { sequence: 1 });
     let heard = 0;
     quote.subscribe(() => heard++);
-    await world.advance(300);
+    await fixture.advance(300);
     assert.equal(quote.get().text, 'the rules');
     assert.deepEqual(quote.get().entities, entities);
-    world.server.append(talk, BO, { delete: { target: { sequence: 1 } } });
-    await world.advance(300);
+    fixture.server.append(talk, BO, { delete: { target: { sequence: 1 } } });
+    await fixture.advance(300);
     assert.equal(quote.get().deleted, true);
     assert.equal(heard, 2);
   });
 
   it('stay deleted if requested before the message was deleted and returned afterwards (S7)', async () => {
-    const world = new World();
-    const talk = world.server.direct(ANA, BO);
-    for (let i = 1; i <= 120; i++) world.server.say(talk, BO, `m${i}`);
-    const ana = await world.started(ANA);
-    world.server.say(talk, BO, 'as I said', { replyTo: 3 });
+    const fixture = new ClientFixture();
+    const talk = fixture.server.direct(ANA, BO);
+    for (let i = 1; i <= 120; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.postMessage(talk, BO, 'as I said', { replyTo: 3 });
     let isOvertaken = false;
-    world.server.onRequest = (frame) => {
+    fixture.server.onRequest = (frame) => {
       const request = frame.call?.request as { sequence?: number } | undefined;
       if (frame.call?.method !== 'Messages.List' || request?.sequence !== 3) return undefined;
       // The page has been read, but the delete is pushed before the response.
-      const result = { messages: talk.page(3, 3), asOf: talk.head, first: 1, head: talk.head };
+      const result = { messages: talk.getPage(3, 3), asOf: talk.head, first: 1, head: talk.head };
       const answer = { result: structuredClone(result) };
       isOvertaken = true;
-      world.server.append(talk, BO, { delete: { target: { sequence: 3 } } });
+      fixture.server.append(talk, BO, { delete: { target: { sequence: 3 } } });
       return answer;
     };
     const timeline = ana.client.direct(BO).timeline();
-    await world.advance(2_000);
+    await fixture.advance(2_000);
     assert.ok(isOvertaken);
     const quote = messages(timeline).at(-1)?.quote;
     assert.equal(quote?.deleted, true);
@@ -92,7 +97,7 @@ describe('quotes', () => {
 
   it('load a few at a time when a whole screen is unresolved, leaving room for other calls (S14)', async () => {
     const { world, ana, timeline } = await opened(150);
-    const sequences = asked(world, () => undefined);
+    const sequences = recordRequests(world, () => undefined);
     const held: (() => void)[] = [];
     let most = 0;
     world.server.onFrame = (frame, connection) => {
@@ -118,7 +123,7 @@ describe('quotes', () => {
   it('load later on the same connection, once each, if the server was too busy', async () => {
     const { world, ana, timeline } = await opened(20);
     const atMs: number[] = [];
-    const sequences = asked(world, () => {
+    const sequences = recordRequests(world, () => {
       atMs.push(ana.host.monotonicMs());
       if (atMs.length > 4) return undefined;
       return { error: { reason: 'RATE_LIMITED', retryAfterMs: 6_000 } };
@@ -136,7 +141,7 @@ describe('quotes', () => {
 
   it('back off when one keeps failing, without delaying the others', async () => {
     const { world, timeline } = await opened(30);
-    const sequences = asked(world, (sequence) =>
+    const sequences = recordRequests(world, (sequence) =>
       sequence === 1 ? { error: { reason: 'INVARIANT' } } : undefined,
     );
     await world.advance(5_000);
@@ -153,7 +158,7 @@ describe('quotes', () => {
 
   it('stay unresolved and are not requested again after a permanent rejection', async () => {
     const { world, ana, timeline } = await opened(5);
-    const sequences = asked(world, (sequence) =>
+    const sequences = recordRequests(world, (sequence) =>
       sequence === 2 ? { error: { reason: 'MESSAGE_UNKNOWN' } } : undefined,
     );
     await world.advance(60_000);
@@ -165,7 +170,7 @@ describe('quotes', () => {
 
   it('leave no retry timer behind when the client stops', async () => {
     const { world, ana } = await opened(5);
-    asked(world, () => ({ error: { reason: 'OVERLOADED', retryAfterMs: 60_000 } }));
+    recordRequests(world, () => ({ error: { reason: 'OVERLOADED', retryAfterMs: 60_000 } }));
     await world.advance(5_000);
     await ana.client.stop();
     assert.equal(ana.host.timerCount, 0);

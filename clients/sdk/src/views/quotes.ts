@@ -6,21 +6,21 @@
 import type { Quote } from '../message-interface.ts';
 import type { ConversationId, Message, Sequence } from '../protocol/contract.ts';
 import type { ViewContext } from './view-context.ts';
-import { isRefusedForGood, retryAfterMsOf } from '../protocol/errors.ts';
-import { changeOf } from '../log/message-merge.ts';
-import { quoteOf } from './timeline-rows.ts';
+import { isPermanentError, getRetryAfterMs } from '../protocol/errors.ts';
+import { getVersion } from '../log/message-merge.ts';
+import { toQuote } from './timeline-rows.ts';
 import { Cell, type Store, type Watch } from '../store.ts';
 
 /** Enough for several full timelines. With a lower limit, visible quotes would be reloaded repeatedly. */
 const KEPT_MAX = 1000;
 /** The connection limits the total number of concurrent calls, so leave room for other modules. */
-const ASKED_AT_ONCE = 4;
+const IN_FLIGHT_MAX = 4;
 /** Exceeds the maximum number of pinned messages in a conversation. */
 const STORES_MAX = 64;
 const RETRY_MS = 2_000;
 const RETRY_MS_MAX = 30_000;
 
-interface Held {
+interface CachedQuote {
   readonly quote: Quote;
   /** The changeSequence of the quoted message, or 0 if the quote is bare. */
   readonly change: Sequence;
@@ -30,23 +30,23 @@ export class Quotes {
   readonly #context: ViewContext;
   readonly #id: ConversationId;
   /** Called when a quote has loaded or when waiting quotes can be fetched. Rows that show a quote then request it again. */
-  readonly #changed: () => void;
+  readonly #onChange: () => void;
   readonly #watch: Watch;
   /** Quotes that an application displays outside the rows. */
   readonly #stores = new Map<Sequence, Cell<Quote>>();
-  readonly #quotes = new Map<Sequence, Held>();
+  readonly #quotes = new Map<Sequence, CachedQuote>();
   /** Bare quotes to fetch from the server. Failed quotes are queued after those not yet tried. */
   readonly #waiting = new Set<Sequence>();
-  #askedCount = 0;
+  #inFlight = 0;
   /** The number of consecutive backoff delays without a successful response. */
-  #pauses = 0;
-  #endPause: (() => void) | undefined;
+  #backoffCount = 0;
+  #cancelBackoff: (() => void) | undefined;
 
   constructor(context: ViewContext, id: ConversationId, watch: Watch, changed: () => void) {
     this.#context = context;
     this.#id = id;
     this.#watch = watch;
-    this.#changed = () => {
+    this.#onChange = () => {
       this.#refresh();
       changed();
     };
@@ -75,8 +75,8 @@ export class Quotes {
     }
     const bare: Quote = { sequence };
     this.#quotes.set(sequence, { quote: bare, change: 0 });
-    if (this.#quotes.size > KEPT_MAX) this.#forget(this.#quotes.keys().next().value ?? 0);
-    this.#look(sequence).catch(() => this.#want(sequence));
+    if (this.#quotes.size > KEPT_MAX) this.#remove(this.#quotes.keys().next().value ?? 0);
+    this.#loadCached(sequence).catch(() => this.#enqueue(sequence));
     return bare;
   }
 
@@ -87,9 +87,9 @@ export class Quotes {
   take(message: Message): boolean {
     const { sequence } = message;
     const held = this.#quotes.get(sequence);
-    const change = changeOf(message);
+    const change = getVersion(message);
     if (held === undefined || change <= held.change) return false;
-    const quote = quoteOf(message, sequence);
+    const quote = toQuote(message, sequence);
     this.#quotes.set(sequence, { quote, change });
     this.#waiting.delete(sequence);
     this.#stores.get(sequence)?.set(quote);
@@ -97,24 +97,24 @@ export class Quotes {
   }
 
   /** Called on reconnect. Rows request their quotes again, after any current backoff delay. */
-  online(): void {
-    for (const sequence of [...this.#waiting]) this.#forget(sequence);
+  onOnline(): void {
+    for (const sequence of [...this.#waiting]) this.#remove(sequence);
     this.#refresh();
   }
 
   stop(): void {
-    this.#endPause?.();
-    this.#endPause = undefined;
+    this.#cancelBackoff?.();
+    this.#cancelBackoff = undefined;
   }
 
-  async #look(sequence: Sequence): Promise<void> {
+  async #loadCached(sequence: Sequence): Promise<void> {
     const range = { from: sequence, through: sequence, limit: 1, isNewest: true };
     const [message] = await this.#context.history.readMessages(this.#id, range);
-    if (message === undefined) this.#want(sequence);
-    else if (this.take(message)) this.#changed();
+    if (message === undefined) this.#enqueue(sequence);
+    else if (this.take(message)) this.#onChange();
   }
 
-  #want(sequence: Sequence): void {
+  #enqueue(sequence: Sequence): void {
     // The quote may have loaded in the meantime, or it may no longer be displayed.
     if (this.#quotes.get(sequence)?.change !== 0) return;
     this.#waiting.add(sequence);
@@ -122,45 +122,45 @@ export class Quotes {
   }
 
   #pump(): void {
-    if (!this.#context.isReady() || this.#endPause !== undefined) return;
+    if (!this.#context.isReady() || this.#cancelBackoff !== undefined) return;
     for (const sequence of this.#waiting) {
-      if (this.#askedCount >= ASKED_AT_ONCE) return;
+      if (this.#inFlight >= IN_FLIGHT_MAX) return;
       this.#waiting.delete(sequence);
-      this.#askedCount += 1;
+      this.#inFlight += 1;
       this.#context.history
         .readPage(this.#id, { sequence })
         .then(({ messages }) => {
-          this.#pauses = 0;
+          this.#backoffCount = 0;
           const [message] = messages ?? [];
-          if (message !== undefined && this.take(message)) this.#changed();
+          if (message !== undefined && this.take(message)) this.#onChange();
         })
-        .catch((error: unknown) => this.#failed(sequence, error))
+        .catch((error: unknown) => this.#onFailure(sequence, error))
         .finally(() => {
-          this.#askedCount -= 1;
+          this.#inFlight -= 1;
           this.#pump();
         });
     }
   }
 
-  #failed(sequence: Sequence, error: unknown): void {
-    if (isRefusedForGood(error)) return;
+  #onFailure(sequence: Sequence, error: unknown): void {
+    if (isPermanentError(error)) return;
     // While offline, the quote waits for the next connection.
-    if (this.#context.isReady()) this.#pause(retryAfterMsOf(error));
-    this.#want(sequence);
+    if (this.#context.isReady()) this.#backOff(getRetryAfterMs(error));
+    this.#enqueue(sequence);
   }
 
   /** Backs off before requesting more quotes, because those requests would fail in the same way. */
-  #pause(retryAfterMs: number): void {
-    if (this.#endPause !== undefined) return;
-    const waitMs = Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** this.#pauses);
-    this.#pauses += 1;
-    this.#endPause = this.#context.host.after(Math.max(waitMs, retryAfterMs), () => {
-      this.#endPause = undefined;
-      this.#changed();
+  #backOff(retryAfterMs: number): void {
+    if (this.#cancelBackoff !== undefined) return;
+    const waitMs = Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** this.#backoffCount);
+    this.#backoffCount += 1;
+    this.#cancelBackoff = this.#context.host.after(Math.max(waitMs, retryAfterMs), () => {
+      this.#cancelBackoff = undefined;
+      this.#onChange();
     });
   }
 
-  #forget(sequence: Sequence): void {
+  #remove(sequence: Sequence): void {
     this.#quotes.delete(sequence);
     this.#waiting.delete(sequence);
   }

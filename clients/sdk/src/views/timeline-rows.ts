@@ -21,7 +21,7 @@ import type {
   TextMessage,
   UserId,
 } from '../protocol/contract.ts';
-import { isControl, reacted } from '../log/message-merge.ts';
+import { isControl, applyReaction } from '../log/message-merge.ts';
 import type { OutboxEntry } from '../outbox/outbox-entry.ts';
 import type { Span } from '../log/ranges.ts';
 
@@ -38,48 +38,48 @@ export interface RowsInput {
   /** The user's pending messages, in the order they were written. */
   readonly pending: readonly { readonly entry: OutboxEntry; readonly ref: MessageRef }[];
   readonly me: UserId;
-  changeOf(message: Message | undefined, key: string): PendingChange | undefined;
-  quoteOf(sequence: Sequence): Quote;
-  tickOf(key: string, sequence: Sequence): Store<SendState>;
+  getChange(message: Message | undefined, key: string): PendingChange | undefined;
+  getQuote(sequence: Sequence): Quote;
+  getSendState(key: string, sequence: Sequence): Store<SendState>;
 }
 
-interface Made {
+interface CachedRow {
   readonly row: Row;
   readonly from: readonly unknown[];
 }
 
 /** Builds rows and caches them by key. */
-export class RowMaker {
-  #made = new Map<string, Made>();
+export class RowBuilder {
+  #cache = new Map<string, CachedRow>();
 
-  make(input: RowsInput): readonly Row[] {
-    const next = new Map<string, Made>();
+  build(input: RowsInput): readonly Row[] {
+    const next = new Map<string, CachedRow>();
     const rows: Row[] = [];
     const put = (key: string, from: readonly unknown[], make: (key: string) => Row): void => {
       const unique = next.has(key) ? `${key}.${next.size}` : key;
-      const held = this.#made.get(unique);
+      const held = this.#cache.get(unique);
       const isSame = held !== undefined && held.from.every((each, i) => Object.is(each, from[i]));
       const made = isSame ? held : { row: make(unique), from };
       next.set(unique, made);
       rows.push(made.row);
     };
-    this.#committed(input, put);
+    this.#addCommitted(input, put);
     for (const { entry, ref } of input.pending) {
       const replyTo = entry.action.is === 'message' ? entry.action.replyTo : undefined;
       const quote =
         replyTo !== undefined && 'sequence' in replyTo
-          ? input.quoteOf(replyTo.sequence)
+          ? input.getQuote(replyTo.sequence)
           : undefined;
-      const change = input.changeOf(undefined, entry.key);
-      put(entry.key, [entry, ref, ...partsOf(quote), change?.entry], () =>
-        pendingRow({ entry, ref, quote, change }, input.me),
+      const change = input.getChange(undefined, entry.key);
+      put(entry.key, [entry, ref, ...getQuoteFields(quote), change?.entry], () =>
+        buildPendingRow({ entry, ref, quote, change }, input.me),
       );
     }
-    this.#made = next;
+    this.#cache = next;
     return rows;
   }
 
-  #committed(
+  #addCommitted(
     input: RowsInput,
     put: (key: string, from: readonly unknown[], make: (key: string) => Row) => void,
   ): void {
@@ -94,27 +94,27 @@ export class RowMaker {
     for (const message of input.messages) {
       holeBefore(message.sequence);
       // The outbox still has this message and is about to settle it. Until then, show the pending row instead.
-      const key = keyOf(message);
+      const key = getRowKey(message);
       if (message.senderUserId === input.me && pendingKeys.has(key)) continue;
       if (isControl(message.content)) continue;
       if (isService(message)) {
-        put(key, [message], () => serviceRow(message, key));
+        put(key, [message], () => buildServiceRow(message, key));
         continue;
       }
       const replyTo = message.content?.message?.replyTo;
-      const quote = replyTo ? input.quoteOf(replyTo) : undefined;
-      const change = input.changeOf(message, key);
+      const quote = replyTo ? input.getQuote(replyTo) : undefined;
+      const change = input.getChange(message, key);
       const state =
-        message.senderUserId === input.me ? input.tickOf(key, message.sequence) : undefined;
-      put(key, [message, ...partsOf(quote), change?.entry, change?.ref, state], (unique) =>
-        messageRow({ message, key: unique, quote, change, state }, input.me),
+        message.senderUserId === input.me ? input.getSendState(key, message.sequence) : undefined;
+      put(key, [message, ...getQuoteFields(quote), change?.entry, change?.ref, state], (unique) =>
+        buildMessageRow({ message, key: unique, quote, change, state }, input.me),
       );
     }
     holeBefore(Number.POSITIVE_INFINITY);
   }
 }
 
-export function keyOf(message: Message): string {
+export function getRowKey(message: Message): string {
   if (isService(message)) return `row.${message.sequence}`;
   return message.clientMessageId || `row.${message.sequence}`;
 }
@@ -137,7 +137,7 @@ interface Preview {
 }
 
 /** Returns the part of a message that previews and quotes show. */
-export function previewOf(message: Message | undefined): Preview {
+export function toPreview(message: Message | undefined): Preview {
   const { text, attachments, fallback } = message?.content?.message ?? {};
   if (text?.body) {
     const { body, entities } = text;
@@ -147,13 +147,13 @@ export function previewOf(message: Message | undefined): Preview {
   return file === undefined ? { text: fallback || '' } : { text: file.name ?? '', file };
 }
 
-export function quoteOf(message: Message | undefined, sequence: Sequence): Quote {
+export function toQuote(message: Message | undefined, sequence: Sequence): Quote {
   if (message === undefined) return { sequence };
   return {
     sequence,
-    key: keyOf(message),
+    key: getRowKey(message),
     sender: message.senderUserId ?? '',
-    ...previewOf(message),
+    ...toPreview(message),
     deleted: message.deleted === true,
   };
 }
@@ -169,7 +169,7 @@ function putHole(
   put(`hole.${after}`, [after, before], make);
 }
 
-function messageRow(
+function buildMessageRow(
   o: {
     message: Message;
     key: string;
@@ -196,16 +196,16 @@ function messageRow(
     deleted: message.deleted === true,
     edited: (message.editCount ?? 0) > 0,
     reactions: message.reactions ?? [],
-    ...(message.content === undefined ? {} : { content: shown(message) }),
+    ...(message.content === undefined ? {} : { content: toTextMessage(message) }),
     ...(message.editTimeMs === undefined ? {} : { editTimeMs: message.editTimeMs }),
     ...(quote === undefined ? {} : { quote }),
     ...(state === undefined ? {} : { state }),
   };
-  return change === undefined ? row : changed(row, change);
+  return change === undefined ? row : applyChange(row, change);
 }
 
 /** Shows the fallback text if this version does not support the message kind. */
-function shown(message: Message): TextMessage {
+function toTextMessage(message: Message): TextMessage {
   const content = message.content?.message;
   if (content !== undefined)
     return content.text === undefined && content.fallback
@@ -215,7 +215,7 @@ function shown(message: Message): TextMessage {
   return { text: { body: typeof unknown?.fallback === 'string' ? unknown.fallback : '' } };
 }
 
-function pendingRow(
+function buildPendingRow(
   o: {
     entry: OutboxEntry;
     ref: MessageRef;
@@ -239,11 +239,11 @@ function pendingRow(
     state: ref.state,
     pending: ref,
   };
-  return change === undefined ? row : changed(row, change);
+  return change === undefined ? row : applyChange(row, change);
 }
 
 /** Applies the user's change optimistically. If the change failed, only its status is shown. */
-function changed(row: MessageRow, change: PendingChange): MessageRow {
+function applyChange(row: MessageRow, change: PendingChange): MessageRow {
   const withRef = { ...row, change: change.ref };
   const action = change.entry.action;
   if (change.entry.failed !== undefined) return withRef;
@@ -257,10 +257,10 @@ function changed(row: MessageRow, change: PendingChange): MessageRow {
   const mine = row.reactions.find((each) => each.emoji === action.emoji)?.me === true;
   if (mine === isAdded) return withRef;
   const change_ = { emoji: action.emoji, isAdded, isMine: true };
-  return { ...withRef, reactions: reacted(row.reactions, change_) };
+  return { ...withRef, reactions: applyReaction(row.reactions, change_) };
 }
 
-function serviceRow(message: Message, key: string): ServiceRow {
+function buildServiceRow(message: Message, key: string): ServiceRow {
   const { created, member, update, secured } = message.content ?? {};
   return {
     is: 'service',
@@ -290,6 +290,6 @@ function serviceRow(message: Message, key: string): ServiceRow {
   };
 }
 
-function partsOf(quote: Quote | undefined): readonly unknown[] {
+function getQuoteFields(quote: Quote | undefined): readonly unknown[] {
   return [quote?.sequence, quote?.key, quote?.text, quote?.entities, quote?.deleted];
 }

@@ -2,13 +2,23 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Timeline } from '../conversation-interface.ts';
 import { ROWS_MAX } from './timeline.ts';
-import { ANA, BO, CY, keys, messages, type Phone, say, texts, World } from '../../test/world.ts';
+import {
+  ANA,
+  BO,
+  CY,
+  getKeys,
+  messages,
+  type TestDevice,
+  textContent,
+  getTexts,
+  ClientFixture,
+} from '../../test/world.ts';
 
-async function withHistory(count: number): Promise<{ world: World; ana: Phone }> {
-  const world = new World();
-  const talk = world.server.direct(ANA, BO);
-  for (let i = 1; i <= count; i++) world.server.say(talk, BO, `m${i}`);
-  return { world, ana: await world.started(ANA) };
+async function withHistory(count: number): Promise<{ world: ClientFixture; ana: TestDevice }> {
+  const fixture = new ClientFixture();
+  const talk = fixture.server.direct(ANA, BO);
+  for (let i = 1; i <= count; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+  return { world: fixture, ana: await fixture.startDevice(ANA) };
 }
 
 function sequences(timeline: Timeline): number[] {
@@ -51,7 +61,7 @@ describe('timeline', () => {
     }
     assert.deepEqual(sequences(timeline), range(1, 170));
     // Page toward newer messages on a device that has nothing cached.
-    const other = await world.started(ANA);
+    const other = await world.startDevice(ANA);
     const middle = other.client.direct(BO).timeline({ sequence: 80 });
     await world.advance(300);
     assert.ok(sequences(middle).includes(80));
@@ -69,7 +79,7 @@ describe('timeline', () => {
     const { world, ana } = await withHistory(36);
     const talk = world.server.direct(ANA, BO);
     // These messages are pushed, so the device has all of them. It does not have the earlier ones.
-    for (let i = 37; i <= 258; i++) world.server.say(talk, BO, `m${i}`);
+    for (let i = 37; i <= 258; i++) world.server.postMessage(talk, BO, `m${i}`);
     await world.advance(300);
     const timeline = ana.client.direct(BO).timeline();
     await world.advance(300);
@@ -95,7 +105,7 @@ describe('timeline', () => {
     assert.equal(again.get().failed, 'BACKEND_UNAVAILABLE');
     assert.equal(again.get().rows[0]?.is, 'hole');
     world.server.isUp = true;
-    ana.host.signal('online');
+    ana.host.emitSignal('online');
     await world.advance(2_000);
     assert.equal(again.get().failed, undefined);
     await Promise.all([again.more('older'), world.advance(200)]);
@@ -137,16 +147,17 @@ describe('timeline', () => {
   });
 
   it('closes the oldest timeline when a fourth is opened (S14)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    for (const user of [BO, CY]) world.server.say(world.server.direct(ANA, user), user, 'hi');
-    await world.advance(300);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    for (const user of [BO, CY])
+      fixture.server.postMessage(fixture.server.direct(ANA, user), user, 'hi');
+    await fixture.advance(300);
     const first = ana.client.direct(BO).timeline();
-    await world.advance(100);
+    await fixture.advance(100);
     for (let i = 0; i < 3; i++) ana.client.direct(CY).timeline();
-    world.server.say(world.server.direct(ANA, BO), BO, 'more');
-    await world.advance(100);
-    assert.ok(!texts(first).includes('more'));
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'more');
+    await fixture.advance(100);
+    assert.ok(!getTexts(first).includes('more'));
   });
 
   it('keeps the same object for an unchanged row, whatever else changes (S3)', async () => {
@@ -159,7 +170,7 @@ describe('timeline', () => {
     });
     await world.advance(100);
     const after = timeline.get().rows;
-    assert.deepEqual(keys(after), keys(before));
+    assert.deepEqual(getKeys(after), getKeys(before));
     assert.deepEqual(
       after.map((row, i) => row === before[i]),
       [true, true, false, true, true],
@@ -167,12 +178,12 @@ describe('timeline', () => {
   });
 
   it('marks a note to self as read as soon as the server accepts it', async () => {
-    const world = new World();
-    const chat = (await world.started(ANA)).client.direct(ANA);
+    const fixture = new ClientFixture();
+    const chat = (await fixture.startDevice(ANA)).client.direct(ANA);
     const timeline = chat.timeline();
-    const sent = chat.send(say('buy milk'));
+    const sent = chat.send(textContent('buy milk'));
     assert.equal(sent.state.get().is, 'SENDING');
-    await world.advance(300);
+    await fixture.advance(300);
     assert.equal(sent.state.get().is, 'READ');
     assert.deepEqual(
       messages(timeline).map((row) => row.state?.get().is),
@@ -181,27 +192,27 @@ describe('timeline', () => {
   });
 
   it('updates ticks on receipts without re-rendering rows (S10)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
-    for (let i = 0; i < 5; i++) chat.send(say(`m${i}`));
-    await world.advance(300);
+    for (let i = 0; i < 5; i++) chat.send(textContent(`m${i}`));
+    await fixture.advance(300);
     let rowsTold = 0;
     timeline.subscribe(() => {
       rowsTold += 1;
     });
     const told: number[] = [];
     for (const row of messages(timeline)) row.state?.subscribe(() => told.push(row.sequence ?? 0));
-    world.server.mark(BO, 'delivered', { conversationId: chat.id, sequence: 3 });
-    await world.advance(100);
+    fixture.server.setMarker(BO, 'delivered', { conversationId: chat.id, sequence: 3 });
+    await fixture.advance(100);
     assert.deepEqual(
       told.sort((a, b) => a - b),
       [1, 2, 3],
     );
-    world.server.mark(BO, 'delivered', { conversationId: chat.id, sequence: 2 });
-    world.server.mark(BO, 'read', { conversationId: chat.id, sequence: 5 });
-    await world.advance(100);
+    fixture.server.setMarker(BO, 'delivered', { conversationId: chat.id, sequence: 2 });
+    fixture.server.setMarker(BO, 'read', { conversationId: chat.id, sequence: 5 });
+    await fixture.advance(100);
     assert.equal(told.length, 3 + 5);
     assert.equal(rowsTold, 0);
     assert.deepEqual(
@@ -228,32 +239,32 @@ describe('timeline', () => {
   });
 
   it('opens at the first unread message and keeps the unread line in place while the user reads', async () => {
-    const world = new World();
-    const talk = world.server.direct(ANA, BO);
-    for (let i = 1; i <= 100; i++) world.server.say(talk, BO, `m${i}`);
-    world.server.mark(ANA, 'read', { conversationId: talk.id, sequence: 60 });
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const talk = fixture.server.direct(ANA, BO);
+    for (let i = 1; i <= 100; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+    fixture.server.setMarker(ANA, 'read', { conversationId: talk.id, sequence: 60 });
+    const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline('first-unread');
-    await world.advance(300);
+    await fixture.advance(300);
     assert.equal(timeline.get().newFrom, 61);
     assert.ok(sequences(timeline).includes(61) && sequences(timeline).includes(60));
     chat.markRead(100);
-    await world.advance(300);
+    await fixture.advance(300);
     assert.equal(timeline.get().newFrom, 61);
   });
 
   it("draws no unread line for the user's own messages from another device", async () => {
-    const world = new World();
-    const talk = world.server.direct(ANA, BO);
-    for (let i = 1; i <= 3; i++) world.server.say(talk, BO, `m${i}`);
-    world.server.mark(ANA, 'read', { conversationId: talk.id, sequence: 3 });
-    world.server.say(talk, ANA, 'from my other device');
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const talk = fixture.server.direct(ANA, BO);
+    for (let i = 1; i <= 3; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+    fixture.server.setMarker(ANA, 'read', { conversationId: talk.id, sequence: 3 });
+    fixture.server.postMessage(talk, ANA, 'from my other device');
+    const ana = await fixture.startDevice(ANA);
     const timeline = ana.client.direct(BO).timeline('first-unread');
-    await world.advance(300);
+    await fixture.advance(300);
     assert.equal(timeline.get().newFrom, undefined);
-    assert.equal(texts(timeline).at(-1), 'from my other device');
+    assert.equal(getTexts(timeline).at(-1), 'from my other device');
   });
 
   it('keeps its position while the user reads history, and counts new messages below instead of adding rows (web case 27)', async () => {
@@ -263,14 +274,15 @@ describe('timeline', () => {
     await world.advance(300);
     const before = timeline.get().rows;
     timeline.follow(false);
-    for (let i = 0; i < 50; i++) world.server.say(world.server.direct(ANA, BO), BO, `new ${i}`);
+    for (let i = 0; i < 50; i++)
+      world.server.postMessage(world.server.direct(ANA, BO), BO, `new ${i}`);
     await world.advance(200);
     assert.equal(timeline.get().rows, before);
     assert.equal(timeline.get().below, 50);
     timeline.follow(true);
     await world.advance(200);
     assert.equal(timeline.get().below, 0);
-    assert.equal(texts(timeline).at(-1), 'new 49');
+    assert.equal(getTexts(timeline).at(-1), 'new 49');
   });
 
   it('moves the window to the end on send', async () => {
@@ -279,12 +291,12 @@ describe('timeline', () => {
     const timeline = chat.timeline();
     await world.advance(300);
     timeline.follow(false);
-    world.server.say(world.server.direct(ANA, BO), BO, 'meanwhile');
+    world.server.postMessage(world.server.direct(ANA, BO), BO, 'meanwhile');
     await world.advance(100);
-    chat.send(say('mine'));
-    assert.equal(texts(timeline).at(-1), 'mine');
+    chat.send(textContent('mine'));
+    assert.equal(getTexts(timeline).at(-1), 'mine');
     await world.advance(300);
-    assert.deepEqual(texts(timeline).slice(-2), ['meanwhile', 'mine']);
+    assert.deepEqual(getTexts(timeline).slice(-2), ['meanwhile', 'mine']);
   });
 
   it('fills a gap from a long absence automatically, one page at a time, under one key', async () => {
@@ -294,15 +306,16 @@ describe('timeline', () => {
     world.server.isUp = false;
     world.server.cut();
     await world.advance(50);
-    for (let i = 0; i < 300; i++) world.server.say(world.server.direct(ANA, BO), BO, `away ${i}`);
+    for (let i = 0; i < 300; i++)
+      world.server.postMessage(world.server.direct(ANA, BO), BO, `away ${i}`);
     const holeKeys = new Set<string>();
     timeline.subscribe(() => {
       for (const row of timeline.get().rows) if (row.is === 'hole') holeKeys.add(row.key);
     });
     world.server.isUp = true;
-    ana.host.signal('online');
+    ana.host.emitSignal('online');
     await world.advance(3_000);
-    assert.equal(texts(timeline).at(-1), 'away 299');
+    assert.equal(getTexts(timeline).at(-1), 'away 299');
     assert.equal(messages(timeline).length, ROWS_MAX);
     const all = sequences(timeline);
     assert.deepEqual(all, range(all[0] ?? 0, 330));
@@ -311,7 +324,7 @@ describe('timeline', () => {
 
   it('loads a quoted message with its reply, even from far back in the history', async () => {
     const { world, ana } = await withHistory(120);
-    world.server.say(world.server.direct(ANA, BO), BO, 'as I said', { replyTo: 3 });
+    world.server.postMessage(world.server.direct(ANA, BO), BO, 'as I said', { replyTo: 3 });
     const timeline = ana.client.direct(BO).timeline();
     await world.advance(500);
     const quote = messages(timeline).at(-1)?.quote;
@@ -325,7 +338,7 @@ describe('timeline', () => {
 
   it('resolves a quote on the next connection if it could not be loaded offline', async () => {
     const { world, ana } = await withHistory(120);
-    world.server.say(world.server.direct(ANA, BO), BO, 'as I said', { replyTo: 3 });
+    world.server.postMessage(world.server.direct(ANA, BO), BO, 'as I said', { replyTo: 3 });
     await world.advance(300);
     world.server.isUp = false;
     world.server.cut();
@@ -334,7 +347,7 @@ describe('timeline', () => {
     await world.advance(300);
     assert.deepEqual(messages(timeline).at(-1)?.quote, { sequence: 3 });
     world.server.isUp = true;
-    ana.host.signal('online');
+    ana.host.emitSignal('online');
     await world.advance(5_000);
     assert.equal(messages(timeline).at(-1)?.quote?.text, 'm3');
     // After one read the data is on the device, so later connections do not request it again.
@@ -347,13 +360,13 @@ describe('timeline', () => {
   });
 
   it('gives two senders with the same clientMessageId two rows with different keys (S1)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
-    const ref = chat.send(say('mine'));
-    await world.advance(300);
-    const talk = world.server.direct(ANA, BO);
+    const ref = chat.send(textContent('mine'));
+    await fixture.advance(300);
+    const talk = fixture.server.direct(ANA, BO);
     const row = talk.add({
       sequence: 2,
       timeMs: 1,
@@ -361,25 +374,25 @@ describe('timeline', () => {
       clientMessageId: ref.key,
       body: { message: { text: { body: 'copycat' } } },
     });
-    world.server.touch(talk);
-    world.server.fanOut(talk, row, undefined);
-    await world.advance(300);
-    assert.deepEqual(texts(timeline), ['mine', 'copycat']);
-    assert.equal(new Set(keys(timeline.get().rows)).size, 2);
+    fixture.server.touch(talk);
+    fixture.server.fanOut(talk, row, undefined);
+    await fixture.advance(300);
+    assert.deepEqual(getTexts(timeline), ['mine', 'copycat']);
+    assert.equal(new Set(getKeys(timeline.get().rows)).size, 2);
     assert.equal(messages(timeline)[0]?.key, ref.key);
   });
 
   it('does not settle an in-flight message with another user’s row that has the same key (S6)', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    world.server.onRequest = (frame) =>
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.onRequest = (frame) =>
       frame.send === undefined
         ? undefined
         : { error: { reason: 'OVERLOADED', retryAfterMs: 60_000 } };
     const chat = ana.client.direct(BO);
-    const ref = chat.send(say('mine'));
-    await world.advance(100);
-    const talk = world.server.direct(ANA, BO);
+    const ref = chat.send(textContent('mine'));
+    await fixture.advance(100);
+    const talk = fixture.server.direct(ANA, BO);
     const row = talk.add({
       sequence: 1,
       timeMs: 1,
@@ -387,9 +400,9 @@ describe('timeline', () => {
       clientMessageId: ref.key,
       body: { message: { text: { body: 'forged' } } },
     });
-    world.server.touch(talk);
-    world.server.fanOut(talk, row, undefined);
-    await world.advance(300);
+    fixture.server.touch(talk);
+    fixture.server.fanOut(talk, row, undefined);
+    await fixture.advance(300);
     assert.equal(ref.state.get().is, 'SENDING');
   });
 
@@ -400,7 +413,7 @@ describe('timeline', () => {
         ? undefined
         : { error: { reason: 'OVERLOADED', retryAfterMs: 60_000 } };
     const chat = ana.client.direct(BO);
-    const ref = chat.send(say('mine'));
+    const ref = chat.send(textContent('mine'));
     const held = world.server.direct(ANA, BO).messages.get(70);
     assert.ok(held);
     world.server.direct(ANA, BO).messages.set(70, { ...held, clientMessageId: ref.key });
@@ -411,17 +424,17 @@ describe('timeline', () => {
   });
 
   it('gives service rows, tombstones and encrypted messages their own kinds', async () => {
-    const world = new World();
-    const ana = await world.started(ANA);
-    const group = world.server.group(BO, '11111111-1111-4111-8111-111111111111', {
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    const group = fixture.server.group(BO, '11111111-1111-4111-8111-111111111111', {
       name: 'Crew',
       members: [ANA],
     });
-    await world.advance(300);
+    await fixture.advance(300);
     const timeline = ana.client.conversation(group.id).timeline();
-    world.server.append(group, BO, { member: { change: 'added', userIds: [CY], by: BO } });
-    world.server.append(group, BO, { sealed: { scheme: 'mls', countable: true } });
-    await world.advance(300);
+    fixture.server.append(group, BO, { member: { change: 'added', userIds: [CY], by: BO } });
+    fixture.server.append(group, BO, { sealed: { scheme: 'mls', countable: true } });
+    await fixture.advance(300);
     assert.deepEqual(
       timeline.get().rows.map((row) => row.is),
       ['service', 'service', 'waiting'],
@@ -434,7 +447,7 @@ describe('timeline', () => {
     await world.advance(300);
     world.server.append(world.server.direct(ANA, BO), BO, { trim: { from: 1, through: 3 } });
     await world.advance(300);
-    assert.deepEqual(texts(timeline), ['m4', 'm5', 'm6']);
+    assert.deepEqual(getTexts(timeline), ['m4', 'm5', 'm6']);
     const stored = await ana.store.readCache('messages', { from: [], through: ['\uffff'] });
     assert.ok(stored.every((pair) => Number(pair.key[1]) > 3));
   });

@@ -6,12 +6,12 @@ import type { Place, Timeline, TimelineState } from '../conversation-interface.t
 import type { ListMessagesAnswer, Message, Sequence } from '../protocol/contract.ts';
 import type { ViewContext } from './view-context.ts';
 import { isAtEdge, type PageRequest } from '../sync/covers.ts';
-import { ClientError, reasonOf } from '../protocol/errors.ts';
-import { isCountable, newer } from '../log/message-merge.ts';
-import { holesIn, type Span, spanOf } from '../log/ranges.ts';
+import { ClientError, getReason } from '../protocol/errors.ts';
+import { isCountable, pickNewer } from '../log/message-merge.ts';
+import { findHoles, type Span, findSpan } from '../log/ranges.ts';
 import type { Reason } from '../protocol/reasons.ts';
 import { Cell, isShallowEqual } from '../store.ts';
-import { keyOf, RowMaker, type RowsInput } from './timeline-rows.ts';
+import { getRowKey, RowBuilder, type RowsInput } from './timeline-rows.ts';
 import { unreadCount } from '../log/unread.ts';
 
 export const ROWS_MAX = 200;
@@ -31,12 +31,12 @@ type Loading = 'older' | 'newer' | 'jump';
 export class WindowTimeline implements Timeline {
   readonly #context: ViewContext;
   readonly #owner: TimelineOwner;
-  readonly #maker = new RowMaker();
+  readonly #builder = new RowBuilder();
   readonly #state: Cell<TimelineState>;
   /** The messages in the window, by sequence. */
   #messages = new Map<Sequence, Message>();
   /** Messages that changed while a jump was loading. The jump's response is older and must not overwrite them. */
-  #meanwhile = new Map<Sequence, Message>();
+  #changedDuringJump = new Map<Sequence, Message>();
   /** The range of sequences covered. `#through` applies only while the window is not at the end. */
   #from: Sequence = 1;
   #through: Sequence = 0;
@@ -44,18 +44,18 @@ export class WindowTimeline implements Timeline {
   #isFollowing = true;
   #isClosed = false;
   #isFilling = false;
-  #fills = 0;
-  #below = 0;
+  #fillCount = 0;
+  #belowCount = 0;
   #loading: Loading | undefined;
-  #failed: Reason | undefined;
+  #failure: Reason | undefined;
   #newFrom: Sequence | undefined;
   /** Incremented on each jump, so that the response to an earlier jump is ignored. */
-  #jump = 0;
+  #jumpId = 0;
 
   constructor(context: ViewContext, owner: TimelineOwner) {
     this.#context = context;
     this.#owner = owner;
-    const log = context.log(owner.id);
+    const log = context.getLog(owner.id);
     const unread = log?.unread;
     // Check the unread count, because the user's own messages and service rows can follow the read marker without being
     // unread.
@@ -76,12 +76,12 @@ export class WindowTimeline implements Timeline {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#jump += 1;
+    this.#jumpId += 1;
     this.#messages.clear();
     this.#owner.closed(this);
   }
 
-  shown(): Span {
+  getSpan(): Span {
     const isWhole = this.#isAtEnd || this.#loading === 'jump';
     return { from: this.#from, through: isWhole ? Number.MAX_SAFE_INTEGER : this.#through };
   }
@@ -89,51 +89,51 @@ export class WindowTimeline implements Timeline {
   follow(isFollowing: boolean): void {
     if (this.#isFollowing === isFollowing || this.#isClosed) return;
     this.#isFollowing = isFollowing;
-    const log = this.#context.log(this.#owner.id);
+    const log = this.#context.getLog(this.#owner.id);
     if (!isFollowing && this.#isAtEnd && log !== undefined) {
       this.#isAtEnd = false;
-      this.#through = Math.max(log.cursor, this.#newestHeld());
-      this.#below = 0;
+      this.#through = Math.max(log.cursor, this.#getNewestSequence());
+      this.#belowCount = 0;
     } else if (isFollowing && !this.#isAtEnd) this.#catchUp();
   }
 
   /** Moves the window to the end after this user sends a message. */
-  sent(): void {
+  onSent(): void {
     this.follow(true);
     if (!this.#isAtEnd) this.moveTo('latest').catch(() => undefined);
     this.refresh();
   }
 
   async moveTo(place: Place): Promise<void> {
-    const jump = ++this.#jump;
-    this.#meanwhile = new Map();
-    this.#show('jump');
+    const jump = ++this.#jumpId;
+    this.#changedDuringJump = new Map();
+    this.#setLoading('jump');
     try {
-      await this.#go(place, jump);
-      if (jump === this.#jump) this.#failed = undefined;
+      await this.#jumpTo(place, jump);
+      if (jump === this.#jumpId) this.#failure = undefined;
     } catch (error) {
-      if (jump === this.#jump) this.#failed = reasonOf(error);
+      if (jump === this.#jumpId) this.#failure = getReason(error);
     }
-    if (jump !== this.#jump) return;
-    this.#show(undefined);
+    if (jump !== this.#jumpId) return;
+    this.#setLoading(undefined);
     this.#fill();
   }
 
   async more(edge: 'older' | 'newer'): Promise<void> {
     if (this.#isClosed || this.#loading !== undefined) return;
-    const jump = this.#jump;
-    this.#fills = 0;
-    this.#show(edge);
+    const jump = this.#jumpId;
+    this.#fillCount = 0;
+    this.#setLoading(edge);
     try {
-      if (edge === 'older') await this.#older();
-      else await this.#newer();
-      this.#failed = undefined;
+      if (edge === 'older') await this.#loadOlder();
+      else await this.#loadNewer();
+      this.#failure = undefined;
     } catch (error) {
-      this.#failed = reasonOf(error);
+      this.#failure = getReason(error);
     }
-    if (jump !== this.#jump) return;
+    if (jump !== this.#jumpId) return;
     this.#trim(edge === 'older' ? 'newest' : 'oldest');
-    this.#show(undefined);
+    this.#setLoading(undefined);
     this.#fill();
   }
 
@@ -141,10 +141,10 @@ export class WindowTimeline implements Timeline {
   take(changed: ReadonlyMap<Sequence, Message>): void {
     const me = this.#context.me();
     for (const [sequence, message] of changed) {
-      if (this.#loading === 'jump') this.#meanwhile.set(sequence, message);
+      if (this.#loading === 'jump') this.#changedDuringJump.set(sequence, message);
       if (sequence < this.#from) continue;
       if (this.#isWithin(message)) this.#put(message);
-      else if (message.senderUserId !== me && isCountable(message.content)) this.#below += 1;
+      else if (message.senderUserId !== me && isCountable(message.content)) this.#belowCount += 1;
     }
     // While older messages are loading, the user is looking at the oldest rows, so the newest are trimmed afterwards
     // instead.
@@ -165,54 +165,54 @@ export class WindowTimeline implements Timeline {
   }
 
   /** Called on reconnect. Retries anything that failed while offline. */
-  online(): void {
+  onOnline(): void {
     if (this.#isClosed) return;
-    this.#failed = undefined;
-    this.#fills = 0;
+    this.#failure = undefined;
+    this.#fillCount = 0;
     this.refresh();
     this.#fill();
   }
 
-  async #go(place: Place, jump: number): Promise<void> {
-    if (place === 'latest') return this.#latest(jump);
+  async #jumpTo(place: Place, jump: number): Promise<void> {
+    if (place === 'latest') return this.#loadLatest(jump);
     if (place === 'first-unread') {
-      if (this.#newFrom === undefined) return this.#latest(jump);
-      return this.#around(this.#newFrom, jump);
+      if (this.#newFrom === undefined) return this.#loadLatest(jump);
+      return this.#loadAround(this.#newFrom, jump);
     }
-    if ('sequence' in place) return this.#around(place.sequence, jump);
-    if ('key' in place) return this.#atKey(place.key, jump);
+    if ('sequence' in place) return this.#loadAround(place.sequence, jump);
+    if ('key' in place) return this.#loadAtKey(place.key, jump);
     const atTimeMs = place.at.getTime();
     const { messages } = await this.#context.history.readPage(this.#owner.id, { atTimeMs });
     const found = messages?.findLast(({ timeMs = 0 }) => timeMs <= atTimeMs) ?? messages?.[0];
-    return found === undefined ? this.#latest(jump) : this.#around(found.sequence, jump);
+    return found === undefined ? this.#loadLatest(jump) : this.#loadAround(found.sequence, jump);
   }
 
-  async #latest(jump: number): Promise<void> {
-    const log = this.#context.log(this.#owner.id);
+  async #loadLatest(jump: number): Promise<void> {
+    const log = this.#context.getLog(this.#owner.id);
     const range = { from: log?.first ?? 1, through: Number.MAX_SAFE_INTEGER };
     const messages = await this.#context.history.readMessages(this.#owner.id, {
       ...range,
       limit: PAGE_ROWS,
       isNewest: true,
     });
-    if (jump !== this.#jump) return;
+    if (jump !== this.#jumpId) return;
     this.#isAtEnd = true;
     this.#isFollowing = true;
-    this.#below = 0;
+    this.#belowCount = 0;
     const oldest = messages[0]?.sequence;
     const isFull = messages.length >= PAGE_ROWS && oldest !== undefined;
     const spanFrom = log?.ranges[0]?.from ?? (log?.cursor ?? 0) + 1;
     this.#replace(messages, isFull ? oldest : Math.min(spanFrom, oldest ?? spanFrom));
-    this.#context.wantSync(this.#owner.id);
+    this.#context.syncNow(this.#owner.id);
   }
 
-  async #around(sequence: Sequence, jump: number): Promise<void> {
+  async #loadAround(sequence: Sequence, jump: number): Promise<void> {
     const id = this.#owner.id;
-    const log = this.#context.log(id);
-    if (log !== undefined && spanOf(log.ranges, sequence) === undefined && sequence <= log.head)
-      await this.#page({ around: sequence, limit: PAGE_ROWS });
-    const span = log === undefined ? undefined : spanOf(log.ranges, sequence);
-    if (log === undefined || span === undefined) return this.#latest(jump);
+    const log = this.#context.getLog(id);
+    if (log !== undefined && findSpan(log.ranges, sequence) === undefined && sequence <= log.head)
+      await this.#fetchPage({ around: sequence, limit: PAGE_ROWS });
+    const span = log === undefined ? undefined : findSpan(log.ranges, sequence);
+    if (log === undefined || span === undefined) return this.#loadLatest(jump);
     const half = PAGE_ROWS / 2;
     const earlier = await this.#context.history.readMessages(id, {
       from: span.from,
@@ -226,20 +226,20 @@ export class WindowTimeline implements Timeline {
       limit: half,
       isNewest: false,
     });
-    if (jump !== this.#jump) return;
+    if (jump !== this.#jumpId) return;
     this.#through = later.length < half ? span.through : (later.at(-1)?.sequence ?? sequence);
     this.#isAtEnd = this.#through >= log.cursor;
     this.#isFollowing = this.#isAtEnd;
-    this.#below = this.#isAtEnd ? 0 : log.head - this.#through;
+    this.#belowCount = this.#isAtEnd ? 0 : log.head - this.#through;
     this.#replace(
       [...earlier, ...later],
       earlier.length < half ? span.from : (earlier[0]?.sequence ?? sequence),
     );
   }
 
-  async #atKey(key: string, jump: number): Promise<void> {
+  async #loadAtKey(key: string, jump: number): Promise<void> {
     for (const message of this.#messages.values())
-      if (keyOf(message) === key) return this.#around(message.sequence, jump);
+      if (getRowKey(message) === key) return this.#loadAround(message.sequence, jump);
     // LIMIT: a key is found only among the latest 200 cached messages. A sequence can be found anywhere.
     const newest = await this.#context.history.readMessages(this.#owner.id, {
       from: 1,
@@ -247,15 +247,15 @@ export class WindowTimeline implements Timeline {
       limit: ROWS_MAX,
       isNewest: true,
     });
-    const found = newest.find((message) => keyOf(message) === key);
-    return found === undefined ? this.#latest(jump) : this.#around(found.sequence, jump);
+    const found = newest.find((message) => getRowKey(message) === key);
+    return found === undefined ? this.#loadLatest(jump) : this.#loadAround(found.sequence, jump);
   }
 
-  async #older(): Promise<void> {
-    const log = this.#context.log(this.#owner.id);
+  async #loadOlder(): Promise<void> {
+    const log = this.#context.getLog(this.#owner.id);
     if (log === undefined || this.#from <= log.first) return;
-    const isSame = this.#top();
-    const span = spanOf(log.ranges, this.#from - 1);
+    const isSame = this.#createTopGuard();
+    const span = findSpan(log.ranges, this.#from - 1);
     if (span === undefined) return this.#fillTop();
     const messages = await this.#context.history.readMessages(this.#owner.id, {
       from: span.from,
@@ -272,17 +272,17 @@ export class WindowTimeline implements Timeline {
 
   /** Fetches the page above the window from the server. */
   async #fillTop(): Promise<void> {
-    const isSame = this.#top();
+    const isSame = this.#createTopGuard();
     const before = this.#from;
     const request = { before, limit: PAGE_ROWS };
-    const answer = await this.#page(request);
-    const log = this.#context.log(this.#owner.id);
+    const answer = await this.#fetchPage(request);
+    const log = this.#context.getLog(this.#owner.id);
     if (!isSame() || log === undefined) return;
     for (const message of answer.messages ?? []) this.#put(message);
     const isStart = isAtEdge(request, answer);
     const oldest = answer.messages?.[0]?.sequence;
     this.#from = Math.min(before, isStart ? log.first : (oldest ?? log.first));
-    const isStillSame = this.#top();
+    const isStillSame = this.#createTopGuard();
     // A message that was stored in the meantime is newer than the response.
     const stored = await this.#context.history.readMessages(this.#owner.id, {
       from: this.#from,
@@ -298,32 +298,32 @@ export class WindowTimeline implements Timeline {
    * Returns a function that checks that the start of the window has not moved since this call. Loaded rows are
    * discarded if it has moved.
    */
-  #top(): () => boolean {
-    const jump = this.#jump;
+  #createTopGuard(): () => boolean {
+    const jump = this.#jumpId;
     const from = this.#from;
-    return () => jump === this.#jump && from === this.#from;
+    return () => jump === this.#jumpId && from === this.#from;
   }
 
-  async #newer(): Promise<void> {
-    const log = this.#context.log(this.#owner.id);
+  async #loadNewer(): Promise<void> {
+    const log = this.#context.getLog(this.#owner.id);
     if (log === undefined || this.#isAtEnd) return;
-    const jump = this.#jump;
+    const jump = this.#jumpId;
     const next = this.#through + 1;
-    if (spanOf(log.ranges, next) === undefined && next <= log.cursor)
-      await this.#page({ after: this.#through, limit: PAGE_ROWS });
-    const span = spanOf(log.ranges, next);
+    if (findSpan(log.ranges, next) === undefined && next <= log.cursor)
+      await this.#fetchPage({ after: this.#through, limit: PAGE_ROWS });
+    const span = findSpan(log.ranges, next);
     const messages = await this.#context.history.readMessages(this.#owner.id, {
       from: next,
       through: span?.through ?? log.head,
       limit: PAGE_ROWS,
       isNewest: false,
     });
-    if (jump !== this.#jump) return;
+    if (jump !== this.#jumpId) return;
     for (const message of messages) this.#put(message);
     const newest = messages.at(-1)?.sequence ?? this.#through;
     this.#through = messages.length >= PAGE_ROWS ? newest : (span?.through ?? newest);
     this.#isAtEnd = this.#through >= log.cursor;
-    this.#below = this.#isAtEnd ? 0 : Math.min(this.#below, log.head - this.#through);
+    this.#belowCount = this.#isAtEnd ? 0 : Math.min(this.#belowCount, log.head - this.#through);
     if (this.#isAtEnd) this.#isFollowing = true;
   }
 
@@ -332,13 +332,13 @@ export class WindowTimeline implements Timeline {
    * window, and jumps to them otherwise.
    */
   #catchUp(): void {
-    const log = this.#context.log(this.#owner.id);
+    const log = this.#context.getLog(this.#owner.id);
     const isNear = log !== undefined && log.cursor - this.#through <= ROWS_MAX;
-    const jump = this.#jump;
-    const go = isNear ? this.#newer() : this.moveTo('latest');
+    const jump = this.#jumpId;
+    const go = isNear ? this.#loadNewer() : this.moveTo('latest');
     go.then(
       () => {
-        if (jump !== this.#jump) return;
+        if (jump !== this.#jumpId) return;
         this.#trim('oldest');
         this.refresh();
       },
@@ -346,12 +346,12 @@ export class WindowTimeline implements Timeline {
     );
   }
 
-  async #page(request: PageRequest): Promise<ListMessagesAnswer> {
+  async #fetchPage(request: PageRequest): Promise<ListMessagesAnswer> {
     if (!this.#context.isReady()) throw new ClientError('BACKEND_UNAVAILABLE', 'not connected');
     const answer = await this.#context.history.readPage(this.#owner.id, request);
     // A page that was truncated for size counts as the corresponding fraction of a page.
     const part = (answer.messages?.length ?? 0) / PAGE_ROWS;
-    if (answer.cut === true) this.#fills = Math.max(0, this.#fills - 1 + part);
+    if (answer.cut === true) this.#fillCount = Math.max(0, this.#fillCount - 1 + part);
     return answer;
   }
 
@@ -364,43 +364,44 @@ export class WindowTimeline implements Timeline {
       this.#loading !== undefined
     )
       return;
-    if (this.#fills >= FILLS_MAX) return;
-    const log = this.#context.log(this.#owner.id);
+    if (this.#fillCount >= FILLS_MAX) return;
+    const log = this.#context.getLog(this.#owner.id);
     if (log === undefined || !log.isOnServer || log.resource.me?.role === '') return;
     // The hole above the window is not filled until the user scrolls there, unless the window is nearly empty.
-    const hole = this.#holes().findLast((each) => each.through >= this.#from);
+    const hole = this.#findHoles().findLast((each) => each.through >= this.#from);
     const isThin = this.#messages.size < PAGE_ROWS && this.#from > log.first;
     if (hole === undefined && !isThin) return;
     this.#isFilling = true;
-    this.#fills += 1;
+    this.#fillCount += 1;
     const isTop = hole === undefined || hole.from < this.#from;
-    const jump = this.#jump;
+    const jump = this.#jumpId;
     const fetched = isTop
-      ? this.#older()
-      : this.#page({ before: hole.through + 1, limit: PAGE_ROWS }).then(() => undefined);
+      ? this.#loadOlder()
+      : this.#fetchPage({ before: hole.through + 1, limit: PAGE_ROWS }).then(() => undefined);
     fetched
       .then(() => {
-        if (jump === this.#jump) this.#failed = undefined;
+        if (jump === this.#jumpId) this.#failure = undefined;
       })
       .catch((error: unknown) => {
-        if (jump !== this.#jump) return;
-        this.#failed = reasonOf(error);
-        this.#fills = Math.max(this.#fills, FILLS_MAX - RETRIES_MAX + 1);
+        if (jump !== this.#jumpId) return;
+        this.#failure = getReason(error);
+        this.#fillCount = Math.max(this.#fillCount, FILLS_MAX - RETRIES_MAX + 1);
       })
       .finally(() => {
         this.#isFilling = false;
         this.refresh();
-        if (this.#failed === undefined) this.#fill();
+        if (this.#failure === undefined) this.#fill();
       });
   }
 
   /** Returns the holes in the window and the hole that ends directly above it. */
-  #holes(): readonly Span[] {
-    const log = this.#context.log(this.#owner.id);
+  #findHoles(): readonly Span[] {
+    const log = this.#context.getLog(this.#owner.id);
     if (log === undefined || !log.isOnServer) return [];
     const through = this.#isAtEnd ? log.cursor : this.#through;
-    const inside = holesIn(log.ranges, { from: this.#from, through });
-    if (this.#from <= log.first || spanOf(log.ranges, this.#from - 1) !== undefined) return inside;
+    const inside = findHoles(log.ranges, { from: this.#from, through });
+    if (this.#from <= log.first || findSpan(log.ranges, this.#from - 1) !== undefined)
+      return inside;
     const below = log.ranges.filter((span) => span.through < this.#from).at(-1);
     const top = { from: (below?.through ?? log.first - 1) + 1, through: this.#from - 1 };
     // Merge the two parts of a hole that crosses the edge of the window.
@@ -411,18 +412,18 @@ export class WindowTimeline implements Timeline {
   }
 
   #replace(messages: readonly Message[], from: Sequence): void {
-    const meanwhile = this.#meanwhile;
-    this.#meanwhile = new Map();
+    const meanwhile = this.#changedDuringJump;
+    this.#changedDuringJump = new Map();
     this.#messages = new Map();
     this.#from = Math.max(1, from);
-    this.#fills = 0;
+    this.#fillCount = 0;
     for (const message of messages) this.#put(message);
     for (const message of meanwhile.values()) if (this.#isWithin(message)) this.#put(message);
   }
 
   /** A message read from the cache may be older than one received in the meantime. */
   #put(message: Message): void {
-    this.#messages.set(message.sequence, newer(this.#messages.get(message.sequence), message));
+    this.#messages.set(message.sequence, pickNewer(this.#messages.get(message.sequence), message));
   }
 
   #isWithin(message: Message): boolean {
@@ -430,7 +431,7 @@ export class WindowTimeline implements Timeline {
     return this.#isAtEnd || message.sequence <= this.#through;
   }
 
-  #newestHeld(): Sequence {
+  #getNewestSequence(): Sequence {
     return Math.max(0, ...this.#messages.keys());
   }
 
@@ -444,25 +445,25 @@ export class WindowTimeline implements Timeline {
       return;
     }
     for (const sequence of sorted.slice(-excess)) this.#messages.delete(sequence);
-    const log = this.#context.log(this.#owner.id);
+    const log = this.#context.getLog(this.#owner.id);
     this.#through = sorted.at(-excess - 1) ?? this.#through;
     this.#isAtEnd = false;
     this.#isFollowing = false;
-    this.#below = (log?.head ?? this.#through) - this.#through;
+    this.#belowCount = (log?.head ?? this.#through) - this.#through;
   }
 
-  #show(loading: Loading | undefined): void {
+  #setLoading(loading: Loading | undefined): void {
     this.#loading = loading;
     this.refresh();
   }
 
   #compute(): TimelineState {
-    const log = this.#context.log(this.#owner.id);
+    const log = this.#context.getLog(this.#owner.id);
     const messages = [...this.#messages.values()].sort((a, b) => a.sequence - b.sequence);
-    const rows = this.#maker.make({
+    const rows = this.#builder.build({
       ...this.#owner.rowsInput(),
       messages,
-      holes: this.#holes(),
+      holes: this.#findHoles(),
     });
     const held = this.#state?.get().rows;
     const isSame = held?.length === rows.length && held.every((row, i) => row === rows[i]);
@@ -470,11 +471,11 @@ export class WindowTimeline implements Timeline {
       rows: isSame ? held : rows,
       first: log?.first ?? 1,
       head: log?.head ?? 0,
-      below: this.#below,
+      below: this.#belowCount,
       atEnd: this.#isAtEnd,
       ...(this.#newFrom === undefined ? {} : { newFrom: this.#newFrom }),
       ...(this.#loading === undefined ? {} : { loading: this.#loading }),
-      ...(this.#failed === undefined ? {} : { failed: this.#failed }),
+      ...(this.#failure === undefined ? {} : { failed: this.#failure }),
     };
   }
 }

@@ -25,39 +25,39 @@ export interface UnreadCounts {
 
 export class Views {
   readonly unread: Derived<UnreadCounts>;
-  readonly #make: (id: ConversationId) => LiveConversation;
+  readonly #create: (id: ConversationId) => LiveConversation;
   readonly #conversations = new Map<ConversationId, WeakRef<LiveConversation>>();
   /** The number of watched stores for each conversation. */
   readonly #watched = new Map<object, number>();
   readonly #windows = new Set<LiveListWindow>();
   /** In the order they were opened. */
   readonly #timelines = new Map<OpenTimeline, LiveConversation>();
-  readonly #due = new Set<() => void>();
-  #isDue = false;
+  readonly #scheduled = new Set<() => void>();
+  #isScheduled = false;
 
   constructor(make: (id: ConversationId) => LiveConversation, unread: () => UnreadCounts) {
-    this.#make = make;
+    this.#create = make;
     this.unread = new Derived(unread);
   }
 
   conversation(id: ConversationId): LiveConversation {
-    const held = this.#held(id);
+    const held = this.#find(id);
     if (held !== undefined) return held;
-    if (this.#conversations.size % SWEEP_AT === SWEEP_AT - 1) this.#all();
-    const made = this.#make(id);
+    if (this.#conversations.size % SWEEP_AT === SWEEP_AT - 1) this.#getAll();
+    const made = this.#create(id);
     this.#conversations.set(id, new WeakRef(made));
     return made;
   }
 
   list(
-    source: Omit<ListSource, 'row' | 'soon' | 'closed'>,
+    source: Omit<ListSource, 'row' | 'schedule' | 'closed'>,
     query: { readonly filter: Filter; readonly text?: string },
   ): LiveListWindow {
     const window = new LiveListWindow(
       {
         ...source,
         row: (id) => this.conversation(id).row(),
-        soon: (fn) => this.#soon(fn),
+        schedule: (fn) => this.#schedule(fn),
         closed: (closed) => this.#windows.delete(closed),
       },
       query,
@@ -66,69 +66,69 @@ export class Views {
     return window;
   }
 
-  listsChanged(): void {
+  refreshLists(): void {
     for (const list of this.#windows) list.changed();
   }
 
   /** Called when the conversation changes. */
   changed(id: ConversationId): void {
-    this.#held(id)?.changed(undefined);
-    this.listsChanged();
+    this.#find(id)?.changed(undefined);
+    this.refreshLists();
     this.unread.invalidate();
   }
 
-  allChanged(): void {
-    for (const conversation of this.#all()) conversation.changed(undefined);
-    this.listsChanged();
+  refreshAll(): void {
+    for (const conversation of this.#getAll()) conversation.changed(undefined);
+    this.refreshLists();
     this.unread.invalidate();
   }
 
   /** Applies the outcome of a batch of pushes, pages and responses. */
-  synced(outcome: SyncOutcome, messages: MessageBatch): void {
+  onSynced(outcome: SyncOutcome, messages: MessageBatch): void {
     const changed = messages.changed();
-    for (const id of outcome.touched) this.#held(id)?.changed(changed.get(id));
+    for (const id of outcome.touched) this.#find(id)?.changed(changed.get(id));
     for (const { conversationId, span } of outcome.trimmed)
-      this.#held(conversationId)?.erased(span);
+      this.#find(conversationId)?.onErased(span);
     for (const { conversationId } of outcome.begunAnew)
-      this.#held(conversationId)?.erased({ from: 1, through: Number.MAX_SAFE_INTEGER });
-    for (const id of outcome.resources) this.#held(id)?.members.changed();
+      this.#find(conversationId)?.onErased({ from: 1, through: Number.MAX_SAFE_INTEGER });
+    for (const id of outcome.resources) this.#find(id)?.members.changed();
     for (const each of outcome.typing)
-      this.#held(each.conversationId)?.heardTyping(each.userId, each.isTyping);
-    this.listsChanged();
+      this.#find(each.conversationId)?.onTyping(each.userId, each.isTyping);
+    this.refreshLists();
     this.unread.invalidate();
   }
 
   /** Called when the conversation has been removed from the cache. */
-  begunAnew(id: ConversationId): void {
-    this.#held(id)?.beginAnew();
+  onReset(id: ConversationId): void {
+    this.#find(id)?.beginAnew();
   }
 
-  outboxChanged(id: ConversationId, settled: SettledRef | undefined): void {
+  onOutboxChange(id: ConversationId, settled: SettledRef | undefined): void {
     // A settled send's state store is reused for its row. The sender may only have a reference to that store, so create
     // the conversation object if necessary.
-    const conversation = settled === undefined ? this.#held(id) : this.conversation(id);
-    conversation?.outboxChanged(settled);
-    this.listsChanged();
+    const conversation = settled === undefined ? this.#find(id) : this.conversation(id);
+    conversation?.onOutboxChange(settled);
+    this.refreshLists();
   }
 
   /** Called when an accepted send is in the cache. */
-  outboxCached(id: ConversationId): void {
-    if (this.#held(id)?.outboxCached() === true) this.listsChanged();
+  onSendCached(id: ConversationId): void {
+    if (this.#find(id)?.onSendCached() === true) this.refreshLists();
   }
 
   /** Called when the other user in this direct conversation changes their name. */
-  nameChanged(direct: ConversationId): void {
-    this.#held(direct)?.namesChanged();
-    this.listsChanged();
+  onNameChange(direct: ConversationId): void {
+    this.#find(direct)?.onNameChange();
+    this.refreshLists();
   }
 
   /** Called when the client is connected. */
-  online(): void {
-    for (const conversation of this.#all()) conversation.online();
+  onOnline(): void {
+    for (const conversation of this.#getAll()) conversation.onOnline();
   }
 
   stop(): void {
-    for (const conversation of this.#all()) conversation.stop();
+    for (const conversation of this.#getAll()) conversation.stop();
   }
 
   opened(timeline: OpenTimeline, id: ConversationId): void {
@@ -150,7 +150,7 @@ export class Views {
 
   isShown(page: { readonly conversationId: ConversationId; readonly span: Span }): boolean {
     for (const [timeline, conversation] of this.#timelines) {
-      const { from, through } = timeline.shown();
+      const { from, through } = timeline.getSpan();
       if (conversation.id !== page.conversationId) continue;
       if (from <= page.span.through && page.span.from <= through) return true;
     }
@@ -178,11 +178,11 @@ export class Views {
   }
 
   /** Returns the conversation if an application still holds it. */
-  #held(id: ConversationId): LiveConversation | undefined {
+  #find(id: ConversationId): LiveConversation | undefined {
     return this.#conversations.get(id)?.deref();
   }
 
-  #all(): LiveConversation[] {
+  #getAll(): LiveConversation[] {
     const all: LiveConversation[] = [];
     for (const [id, ref] of this.#conversations) {
       const conversation = ref.deref();
@@ -193,14 +193,14 @@ export class Views {
   }
 
   /** Calls `fn` once in a microtask, regardless of how many changes occurred. */
-  #soon(fn: () => void): void {
-    this.#due.add(fn);
-    if (this.#isDue) return;
-    this.#isDue = true;
+  #schedule(fn: () => void): void {
+    this.#scheduled.add(fn);
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
     queueMicrotask(() => {
-      this.#isDue = false;
-      const due = [...this.#due];
-      this.#due.clear();
+      this.#isScheduled = false;
+      const due = [...this.#scheduled];
+      this.#scheduled.clear();
       for (const each of due) each();
     });
   }

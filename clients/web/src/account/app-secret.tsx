@@ -1,20 +1,20 @@
 /** The setup data for an authenticator app: a QR code, and the same secret for manual entry. */
 import type { ReactNode } from 'react';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 import { QrCode } from './qr-code.tsx';
 
-interface AppSecretProps {
+interface TotpSecretProps {
   readonly uri: string;
   readonly secret: string;
 }
 
 const GROUP = /.{4}(?=.)/g;
 
-export function AppSecret({ uri, secret }: AppSecretProps): ReactNode {
+export function TotpSecret({ uri, secret }: TotpSecretProps): ReactNode {
   return (
     <div className="app-secret">
-      <QrCode text={uri} label={words.pictureForApp} />
-      <p className="note">{words.typeSecret}</p>
+      <QrCode text={uri} label={strings.pictureForApp} />
+      <p className="note">{strings.typeSecret}</p>
       <code>{secret.replaceAll(GROUP, '$& ')}</code>
     </div>
   );

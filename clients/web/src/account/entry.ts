@@ -1,16 +1,16 @@
 /** Validates the sign-in form's values before they are sent, and maps server errors to form errors. */
-import { codePoints } from '../text/form-text.ts';
+import { countCodePoints } from '../text/form-text.ts';
 import {
-  fieldOf,
-  forOperator,
-  mendOf,
-  passwordErrorText,
-  reasonOf,
-  sentenceOf,
+  getInvalidField,
+  formatOperatorHint,
+  getSuggestedFix,
+  describePasswordError,
+  getReason,
+  describeReason,
 } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 
-export interface Entry {
+export interface SignInValues {
   readonly mode: 'sign-in' | 'sign-up';
   readonly username: string;
   readonly password: string;
@@ -20,7 +20,7 @@ export interface Entry {
   readonly email?: string | undefined;
 }
 
-export interface Trouble {
+export interface FormError {
   readonly field?: 'username' | 'password' | 'inviteCode' | 'email';
   readonly text: string;
 }
@@ -31,34 +31,44 @@ const EMAIL = /^[^\s@]+@[^\s@]+$/;
 const PASSWORD_MIN = 8;
 const PASSWORD_MAX = 128;
 
-export function judge({ mode, username, password, inviteCode, email }: Entry): Trouble | undefined {
-  if (mode === 'sign-up' && inviteCode === '') return { field: 'inviteCode', text: words.typeCode };
+export function validateForm({
+  mode,
+  username,
+  password,
+  inviteCode,
+  email,
+}: SignInValues): FormError | undefined {
+  if (mode === 'sign-up' && inviteCode === '')
+    return { field: 'inviteCode', text: strings.typeCode };
   if (mode === 'sign-up' && email !== undefined && !EMAIL.test(email))
-    return { field: 'email', text: words.badEmail };
-  if (!USERNAME.test(username)) return { field: 'username', text: words.badUsername };
-  const count = codePoints(password);
-  if (mode === 'sign-in' && count === 0) return { field: 'password', text: words.typePassword };
+    return { field: 'email', text: strings.badEmail };
+  if (!USERNAME.test(username)) return { field: 'username', text: strings.badUsername };
+  const count = countCodePoints(password);
+  if (mode === 'sign-in' && count === 0) return { field: 'password', text: strings.typePassword };
   if (mode === 'sign-up' && (count < PASSWORD_MIN || count > PASSWORD_MAX))
-    return { field: 'password', text: sentenceOf('WEAK_PASSWORD') };
+    return { field: 'password', text: describeReason('WEAK_PASSWORD') };
   return undefined;
 }
 
 /** Returns the error to show for a rejected form. */
-export function troubleOf(error: unknown, entry: Entry): Trouble {
-  const reason = reasonOf(error);
-  const mend = mendOf(error);
-  if (reason === 'ORIGIN_DENIED' && mend !== undefined)
-    return { text: `${words.originDenied} ${forOperator(mend)}` };
-  const text = sentenceOf(reason ?? 'BACKEND_UNAVAILABLE');
+export function toFormError(error: unknown, entry: SignInValues): FormError {
+  const reason = getReason(error);
+  const fix = getSuggestedFix(error);
+  if (reason === 'ORIGIN_DENIED' && fix !== undefined)
+    return { text: `${strings.originDenied} ${formatOperatorHint(fix)}` };
+  const text = describeReason(reason ?? 'BACKEND_UNAVAILABLE');
   if (reason === 'USERNAME_TAKEN') return { field: 'username', text };
-  if (fieldOf(error) === 'email')
-    return { field: 'email', text: reason === 'NOT_ADMITTED' ? words.wrongDomain : words.badEmail };
-  if (reason === 'WEAK_PASSWORD') return { field: 'password', text: passwordErrorText(error) };
-  if (reason === 'SIGNUP_CLOSED' && fieldOf(error) === 'inviteCode') {
+  if (getInvalidField(error) === 'email')
+    return {
+      field: 'email',
+      text: reason === 'NOT_ADMITTED' ? strings.wrongDomain : strings.badEmail,
+    };
+  if (reason === 'WEAK_PASSWORD') return { field: 'password', text: describePasswordError(error) };
+  if (reason === 'SIGNUP_CLOSED' && getInvalidField(error) === 'inviteCode') {
     const isMissing = (entry.inviteCode ?? '') === '';
     return {
       field: 'inviteCode',
-      text: isMissing ? words.codeMissing : words.codeUnknown,
+      text: isMissing ? strings.codeMissing : strings.codeUnknown,
     };
   }
   return { text };

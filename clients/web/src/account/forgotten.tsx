@@ -2,50 +2,50 @@
 import type { User } from '@parley/sdk';
 import type { Auth, WantedStep } from '@parley/sdk/auth';
 import { type ReactNode, useState } from 'react';
-import { fieldText } from '../text/form-text.ts';
-import { words } from '../words/words.ts';
+import { readField } from '../text/form-text.ts';
+import { strings } from '../words/words.ts';
 import { Field } from './field.tsx';
-import { GateForm } from './gate-form.tsx';
-import { orNext } from './or-next.ts';
+import { AuthForm } from './gate-form.tsx';
+import { handleSignIn } from './or-next.ts';
 
-interface ForgottenProps {
+interface ForgotPasswordProps {
   readonly auth: Auth;
   readonly username: string | undefined;
-  readonly back: () => void;
+  readonly onBack: () => void;
 }
 
-export function Forgotten({ auth, username, back }: ForgottenProps): ReactNode {
+export function ForgotPassword({ auth, username, onBack }: ForgotPasswordProps): ReactNode {
   const [isSent, setSent] = useState(false);
   if (isSent)
     return (
-      <GateForm
-        title={words.checkMail}
-        text={words.linkSent}
-        act={words.done}
-        back={back}
-        submit={async () => back()}
+      <AuthForm
+        title={strings.checkMail}
+        text={strings.linkSent}
+        act={strings.done}
+        onBack={onBack}
+        submit={async () => onBack()}
       />
     );
   return (
-    <GateForm
-      title={words.forgotten}
-      text={words.forgottenMore}
-      act={words.sendLink}
-      back={back}
+    <AuthForm
+      title={strings.forgotten}
+      text={strings.forgottenMore}
+      act={strings.sendLink}
+      onBack={onBack}
       submit={async (form) => {
-        const account = fieldText(form, 'account');
+        const account = readField(form, 'account');
         await auth.forgotPassword({ account, language: document.documentElement.lang });
         setSent(true);
       }}
     >
       <Field
-        label={words.usernameOrEmail}
+        label={strings.usernameOrEmail}
         name="account"
         autoComplete="username"
         defaultValue={username}
         isFirst
       />
-    </GateForm>
+    </AuthForm>
   );
 }
 
@@ -53,34 +53,40 @@ export interface NewPasswordProps {
   readonly auth: Auth;
   /** The ticket from the reset link. */
   readonly ticket: string;
-  readonly entered: (user: User) => void;
+  readonly onSignedIn: (user: User) => void;
   /** Called if the account has 2FA. */
-  readonly next: (step: WantedStep) => void;
-  readonly back: () => void;
+  readonly onNextStep: (step: WantedStep) => void;
+  readonly onBack: () => void;
 }
 
-export function NewPassword({ auth, ticket, entered, next, back }: NewPasswordProps): ReactNode {
+export function NewPassword({
+  auth,
+  ticket,
+  onSignedIn,
+  onNextStep,
+  onBack,
+}: NewPasswordProps): ReactNode {
   return (
-    <GateForm
-      title={words.chooseNewPassword}
-      text={words.newPasswordNote}
-      act={words.setPassword}
-      back={back}
+    <AuthForm
+      title={strings.chooseNewPassword}
+      text={strings.newPasswordNote}
+      act={strings.setPassword}
+      onBack={onBack}
       submit={(form) =>
-        orNext(
-          auth.resetPassword({ ticket, newPassword: fieldText(form, 'password') }),
-          entered,
-          next,
+        handleSignIn(
+          auth.resetPassword({ ticket, newPassword: readField(form, 'password') }),
+          onSignedIn,
+          onNextStep,
         )
       }
     >
       <Field
-        label={words.newPassword}
+        label={strings.newPassword}
         name="password"
         type="password"
         autoComplete="new-password"
         isFirst
       />
-    </GateForm>
+    </AuthForm>
   );
 }

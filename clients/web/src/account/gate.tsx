@@ -3,41 +3,46 @@ import type { User } from '@parley/sdk';
 import type { Auth, SignUp, WantedStep } from '@parley/sdk/auth';
 import { lazy, type ReactNode, Suspense, useEffect, useState } from 'react';
 import { Splash } from '../art/splash.tsx';
-import { loadRareWords, loadChatWords } from '../words/words.ts';
-import type { Entry } from './entry.ts';
-import { joinCodeIn, leaveJoinPage } from './join-link.ts';
-import { keepUsername, readUsername } from './kept-session.ts';
-import { orNext } from './or-next.ts';
-import { leaveResetPage, resetTicketIn } from './reset-link.ts';
+import { loadRareStrings, loadChatStrings } from '../words/words.ts';
+import type { SignInValues } from './entry.ts';
+import { parseJoinCode, leaveJoinPage } from './join-link.ts';
+import { saveUsername, readUsername } from './kept-session.ts';
+import { handleSignIn } from './or-next.ts';
+import { leaveResetPage, parseResetTicket } from './reset-link.ts';
 import { SignIn } from './sign-in.tsx';
-import { askSignupTerms, inviteIn, type SignupTerms, usernameIn } from './signup-terms.ts';
+import {
+  fetchSignupPolicy,
+  readInviteParam,
+  type SignupPolicy,
+  readUsernameParam,
+} from './signup-terms.ts';
 
-const Invited = lazy(async () => {
-  const [screen] = await Promise.all([import('./invited.tsx'), loadGateWords()]);
-  return { default: screen.Invited };
+const InvitePage = lazy(async () => {
+  const [screen] = await Promise.all([import('./invited.tsx'), loadAuthStrings()]);
+  return { default: screen.InvitePage };
 });
 const NextStep = lazy(async () => {
-  const [screen] = await Promise.all([import('./next-step.tsx'), loadGateWords()]);
+  const [screen] = await Promise.all([import('./next-step.tsx'), loadAuthStrings()]);
   return { default: screen.NextStep };
 });
-const Forgotten = lazy(async () => {
-  const [screen] = await Promise.all([import('./forgotten.tsx'), loadGateWords()]);
-  return { default: screen.Forgotten };
+const ForgotPassword = lazy(async () => {
+  const [screen] = await Promise.all([import('./forgotten.tsx'), loadAuthStrings()]);
+  return { default: screen.ForgotPassword };
 });
 const NewPassword = lazy(async () => {
-  const [screen] = await Promise.all([import('./forgotten.tsx'), loadGateWords()]);
+  const [screen] = await Promise.all([import('./forgotten.tsx'), loadAuthStrings()]);
   return { default: screen.NewPassword };
 });
 
-async function loadGateWords(): Promise<void> {
-  await Promise.all([loadChatWords(), loadRareWords()]);
+async function loadAuthStrings(): Promise<void> {
+  await Promise.all([loadChatStrings(), loadRareStrings()]);
 }
 
-interface GateProps {
+interface AuthGateProps {
   readonly auth: Auth;
   /** Explains why a previously signed-in user is back on this page. */
   readonly notice: string | undefined;
-  readonly entered: (user: User) => void;
+  readonly onSignedIn: (user: User) => void;
 }
 
 type Screen =
@@ -46,21 +51,21 @@ type Screen =
   | { readonly is: 'step'; readonly step: WantedStep }
   | { readonly is: 'new-password'; readonly ticket: string };
 
-export function Gate({ auth, notice, entered }: GateProps): ReactNode {
-  const terms = useSignupTerms();
-  const [screen, setScreen] = useState<Screen>(firstScreen);
+export function AuthGate({ auth, notice, onSignedIn }: AuthGateProps): ReactNode {
+  const terms = useSignupPolicy();
+  const [screen, setScreen] = useState<Screen>(getInitialScreen);
   if (terms === undefined) return <Splash />;
-  const back = (): void => {
+  const onBack = (): void => {
     leaveResetPage();
     setScreen({ is: 'form' });
   };
   const enter = (user: User): void => {
     leaveResetPage();
-    leaveUsedInvitation();
-    if (user.username !== undefined) keepUsername(user.username);
-    entered(user);
+    clearUsedInvitation();
+    if (user.username !== undefined) saveUsername(user.username);
+    onSignedIn(user);
   };
-  const next = (step: WantedStep): void => {
+  const onNextStep = (step: WantedStep): void => {
     leaveResetPage();
     setScreen({ is: 'step', step });
   };
@@ -69,64 +74,66 @@ export function Gate({ auth, notice, entered }: GateProps): ReactNode {
       <SignIn
         auth={auth}
         notice={notice}
-        username={usernameIn(location.search) ?? readUsername()}
+        username={readUsernameParam(location.search) ?? readUsername()}
         terms={terms}
-        invite={inviteIn(location.search)}
-        isAwaited={usernameIn(location.search) !== undefined}
-        entered={enter}
+        invite={readInviteParam(location.search)}
+        isAwaited={readUsernameParam(location.search) !== undefined}
+        onSignedIn={enter}
         forgotten={() => setScreen({ is: 'forgotten' })}
-        enter={(entry) => orNext(asked(auth, entry), enter, next)}
+        onSubmit={(entry) => handleSignIn(authenticate(auth, entry), enter, onNextStep)}
       />
     );
   return (
     <Suspense fallback={<Splash />}>
       {screen.is === 'invited' && (
-        <Invited
+        <InvitePage
           auth={auth}
           code={screen.code}
           hasGuests={terms.hasGuests}
-          withAccount={back}
-          joined={(guest) => {
+          onUseAccount={onBack}
+          onJoined={(guest) => {
             leaveJoinPage();
-            entered(guest);
+            onSignedIn(guest);
           }}
         />
       )}
       {screen.is === 'step' && (
         <NextStep
           key={screen.step.ticket}
-          {...{ auth, step: screen.step, entered: enter, next, back }}
+          {...{ auth, step: screen.step, onSignedIn: enter, onNextStep, onBack }}
         />
       )}
-      {screen.is === 'forgotten' && <Forgotten auth={auth} username={readUsername()} back={back} />}
+      {screen.is === 'forgotten' && (
+        <ForgotPassword auth={auth} username={readUsername()} onBack={onBack} />
+      )}
       {screen.is === 'new-password' && (
-        <NewPassword {...{ auth, ticket: screen.ticket, entered: enter, next, back }} />
+        <NewPassword {...{ auth, ticket: screen.ticket, onSignedIn: enter, onNextStep, onBack }} />
       )}
     </Suspense>
   );
 }
 
-function firstScreen(): Screen {
-  const ticket = resetTicketIn(location);
+function getInitialScreen(): Screen {
+  const ticket = parseResetTicket(location);
   if (ticket !== undefined) return { is: 'new-password', ticket };
-  const code = joinCodeIn(location.pathname);
+  const code = parseJoinCode(location.pathname);
   return code === undefined ? { is: 'form' } : { is: 'invited', code };
 }
 
-function asked(auth: Auth, entry: Entry): Promise<User> {
+function authenticate(auth: Auth, entry: SignInValues): Promise<User> {
   const { username, password } = entry;
   return entry.mode === 'sign-up'
-    ? auth.signUp(signUpOf(entry))
+    ? auth.signUp(toSignUp(entry))
     : auth.logIn({ username, password });
 }
 
 /** Removes a used invitation from the URL and the browser history. */
-function leaveUsedInvitation(): void {
-  if (inviteIn(location.search) !== undefined)
+function clearUsedInvitation(): void {
+  if (readInviteParam(location.search) !== undefined)
     history.replaceState(null, '', location.pathname + location.hash);
 }
 
-function signUpOf({ username, password, displayName, inviteCode, email }: Entry): SignUp {
+function toSignUp({ username, password, displayName, inviteCode, email }: SignInValues): SignUp {
   return {
     username,
     password,
@@ -137,11 +144,11 @@ function signUpOf({ username, password, displayName, inviteCode, email }: Entry)
 }
 
 /** Returns undefined until the server has responded. */
-function useSignupTerms(): SignupTerms | undefined {
-  const [terms, setTerms] = useState<SignupTerms | undefined>(undefined);
+function useSignupPolicy(): SignupPolicy | undefined {
+  const [terms, setTerms] = useState<SignupPolicy | undefined>(undefined);
   useEffect(() => {
     let isGone = false;
-    void askSignupTerms().then((told) => !isGone && setTerms(told));
+    void fetchSignupPolicy().then((fetched) => !isGone && setTerms(fetched));
     return () => {
       isGone = true;
     };

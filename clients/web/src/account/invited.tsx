@@ -3,52 +3,52 @@ import type { InvitePreview, User } from '@parley/sdk';
 import type { Auth } from '@parley/sdk/auth';
 import { type SubmitEvent, type ReactNode, useId, useState } from 'react';
 import { Flag } from '../art/flag.tsx';
-import { groupOf } from '../art/flag-pattern.ts';
+import { getInvitedGroupId } from '../art/flag-pattern.ts';
 import { Splash } from '../art/splash.tsx';
-import { fieldText } from '../text/form-text.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { readField } from '../text/form-text.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 import { useInvitation } from './use-invitation.ts';
 
-export interface InvitedProps {
+export interface InvitePageProps {
   readonly auth: Auth;
   readonly code: string;
   readonly hasGuests: boolean;
   /** Switches to the sign-in and sign-up form. */
-  readonly withAccount: () => void;
-  readonly joined: (guest: User) => void;
+  readonly onUseAccount: () => void;
+  readonly onJoined: (guest: User) => void;
 }
 
-export function Invited(props: InvitedProps): ReactNode {
-  const { preview, trouble } = useInvitation(props.auth, props.code);
-  if (preview === undefined && trouble === undefined) return <Splash />;
+export function InvitePage(props: InvitePageProps): ReactNode {
+  const { preview, trouble: error } = useInvitation(props.auth, props.code);
+  if (preview === undefined && error === undefined) return <Splash />;
   return (
     <main className="gate">
       <div className="gate-main">
         <div className="gate-card">
-          {trouble !== undefined && (
+          {error !== undefined && (
             <>
-              <p role="alert">{trouble}</p>
-              <button type="button" className="button primary" onClick={props.withAccount}>
-                {words.notIn}
+              <p role="alert">{error}</p>
+              <button type="button" className="button primary" onClick={props.onUseAccount}>
+                {strings.notIn}
               </button>
             </>
           )}
           {preview !== undefined && (
             <>
-              <InvitedTo code={props.code} preview={preview} />
+              <GroupPreview code={props.code} preview={preview} />
               <button
                 type="button"
                 className="button primary"
                 autoFocus
-                onClick={props.withAccount}
+                onClick={props.onUseAccount}
               >
-                {words.joinWithAccount}
+                {strings.joinWithAccount}
               </button>
               {props.hasGuests && preview.encrypted === true && (
-                <p className="note">{words.noGuestsHere}</p>
+                <p className="note">{strings.noGuestsHere}</p>
               )}
-              {props.hasGuests && preview.encrypted !== true && <AsGuest {...props} />}
+              {props.hasGuests && preview.encrypted !== true && <GuestForm {...props} />}
             </>
           )}
         </div>
@@ -57,46 +57,46 @@ export function Invited(props: InvitedProps): ReactNode {
   );
 }
 
-interface InvitedToProps {
+interface GroupPreviewProps {
   readonly code: string;
   readonly preview: InvitePreview;
 }
 
-export function InvitedTo({ code, preview }: InvitedToProps): ReactNode {
+export function GroupPreview({ code, preview }: GroupPreviewProps): ReactNode {
   return (
     <div className="pane-who">
       <Flag
-        id={groupOf(code)}
+        id={getInvitedGroupId(code)}
         name={preview.name}
         group
         size="big"
         src={preview.pictureUrl || undefined}
       />
       <h1>
-        <bdi>{preview.name || words.group}</bdi>
+        <bdi>{preview.name || strings.group}</bdi>
       </h1>
-      <p className="muted">{words.invitedTo(preview.memberCount)}</p>
-      {preview.encrypted === true && <p className="muted">{words.encrypted}</p>}
+      <p className="muted">{strings.invitedTo(preview.memberCount)}</p>
+      {preview.encrypted === true && <p className="muted">{strings.encrypted}</p>}
     </div>
   );
 }
 
-function AsGuest({ auth, code, joined }: InvitedProps): ReactNode {
+function GuestForm({ auth, code, onJoined }: InvitePageProps): ReactNode {
   const id = useId();
-  const [trouble, setTrouble] = useState<string | undefined>(undefined);
+  const [problem, setError] = useState<string | undefined>(undefined);
   const join = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
     e.preventDefault();
-    const displayName = fieldText(e.currentTarget, 'displayName').trim();
+    const displayName = readField(e.currentTarget, 'displayName').trim();
     try {
-      joined(await auth.joinAsGuest({ invitation: code, displayName }));
+      onJoined(await auth.joinAsGuest({ invitation: code, displayName }));
     } catch (error) {
-      setTrouble(sentenceOf(reasonOf(error)));
+      setError(describeReason(getReason(error)));
     }
   };
   return (
     <form className="gate-guest" onSubmit={(e) => void join(e)}>
       <div className="field">
-        <label htmlFor={id}>{words.yourName}</label>
+        <label htmlFor={id}>{strings.yourName}</label>
         <input
           id={id}
           className="input"
@@ -109,14 +109,14 @@ function AsGuest({ auth, code, joined }: InvitedProps): ReactNode {
         />
         <p
           id={`${id}-note`}
-          className={trouble === undefined ? 'note' : 'error'}
-          role={trouble === undefined ? undefined : 'alert'}
+          className={problem === undefined ? 'note' : 'error'}
+          role={problem === undefined ? undefined : 'alert'}
         >
-          {trouble ?? words.guestNote}
+          {problem ?? strings.guestNote}
         </p>
       </div>
       <button type="submit" className="button outline">
-        {words.joinAsGuest}
+        {strings.joinAsGuest}
       </button>
     </form>
   );

@@ -7,7 +7,7 @@ import type { SessionStore, StoredSession } from '@parley/sdk/auth';
 const SESSION = 'parley.session';
 const USERNAME = 'parley.username';
 
-export function keptSessions(): SessionStore {
+export function createSessionStore(): SessionStore {
   return {
     load: async () => readSession(),
     save: async (session) => {
@@ -33,7 +33,7 @@ export function readUsername(): string | undefined {
   return localStorage.getItem(USERNAME) ?? undefined;
 }
 
-export function keepUsername(username: string | undefined): void {
+export function saveUsername(username: string | undefined): void {
   if (username === undefined) localStorage.removeItem(USERNAME);
   else localStorage.setItem(USERNAME, username);
 }

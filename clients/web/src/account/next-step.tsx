@@ -2,105 +2,105 @@
 import type { User } from '@parley/sdk';
 import type { Auth, Entered, SecondFactorStep, WantedStep } from '@parley/sdk/auth';
 import { type ReactNode, useState } from 'react';
-import { fieldText } from '../text/form-text.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
-import { AppSecret } from './app-secret.tsx';
+import { readField } from '../text/form-text.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
+import { TotpSecret } from './app-secret.tsx';
 import { Field } from './field.tsx';
-import { GateForm } from './gate-form.tsx';
-import { orNext } from './or-next.ts';
-import { askPasskey } from './passkey.ts';
+import { AuthForm } from './gate-form.tsx';
+import { handleSignIn } from './or-next.ts';
+import { requestPasskey } from './passkey.ts';
 import { RecoveryCodes } from './recovery-codes.tsx';
 
 export interface NextStepProps {
   readonly auth: Auth;
   readonly step: WantedStep;
-  readonly entered: (user: User) => void;
+  readonly onSignedIn: (user: User) => void;
   /** Called if another step is required. */
-  readonly next: (step: WantedStep) => void;
-  readonly back: () => void;
+  readonly onNextStep: (step: WantedStep) => void;
+  readonly onBack: () => void;
 }
 
-export function NextStep({ auth, step, entered, next, back }: NextStepProps): ReactNode {
+export function NextStep({ auth, step, onSignedIn, onNextStep, onBack }: NextStepProps): ReactNode {
   const [made, setMade] = useState<Entered | undefined>(undefined);
   if (made?.recoveryCodes !== undefined)
     return (
-      <GateForm
-        title={words.recoveryCodes}
-        act={words.savedThem}
-        submit={async () => entered(made)}
+      <AuthForm
+        title={strings.recoveryCodes}
+        act={strings.savedThem}
+        submit={async () => onSignedIn(made)}
       >
         <RecoveryCodes codes={made.recoveryCodes} />
-      </GateForm>
+      </AuthForm>
     );
   const { ticket } = step;
   const enter = (user: Entered): void =>
-    user.recoveryCodes === undefined ? entered(user) : setMade(user);
+    user.recoveryCodes === undefined ? onSignedIn(user) : setMade(user);
   const submit = (form: HTMLFormElement): Promise<void> =>
-    orNext(auth.continueSignIn({ ticket, code: fieldText(form, 'code') }), enter, next);
+    handleSignIn(auth.continueSignIn({ ticket, code: readField(form, 'code') }), enter, onNextStep);
   if (step.wants === 'email-code')
     return (
-      <GateForm
-        title={words.checkMail}
-        text={words.codeSent(step.email)}
-        act={words.goOn}
-        back={back}
+      <AuthForm
+        title={strings.checkMail}
+        text={strings.codeSent(step.email)}
+        act={strings.goOn}
+        onBack={onBack}
         submit={submit}
       >
-        <Field label={words.code} name="code" autoComplete="one-time-code" isCode isFirst />
-      </GateForm>
+        <Field label={strings.code} name="code" autoComplete="one-time-code" isCode isFirst />
+      </AuthForm>
     );
   const isNew = step.setUp !== undefined;
   return (
-    <GateForm
-      title={isNew ? words.setUpFactor : words.secondFactor}
-      text={isNew ? words.setUpFactorMore : words.secondFactorMore}
-      act={words.goOn}
-      back={back}
+    <AuthForm
+      title={isNew ? strings.setUpFactor : strings.secondFactor}
+      text={isNew ? strings.setUpFactorMore : strings.secondFactorMore}
+      act={strings.goOn}
+      onBack={onBack}
       submit={submit}
     >
-      {step.setUp !== undefined && <AppSecret {...step.setUp} />}
+      {step.setUp !== undefined && <TotpSecret {...step.setUp} />}
       {step.passkey !== undefined && (
-        <WithPasskey auth={auth} step={step} options={step.passkey} entered={enter} />
+        <PasskeyButton auth={auth} step={step} options={step.passkey} onSignedIn={enter} />
       )}
       <Field
-        label={step.hasApp || isNew ? words.appCode : words.recoveryCodeField}
+        label={step.hasApp || isNew ? strings.appCode : strings.recoveryCodeField}
         name="code"
         autoComplete="one-time-code"
-        note={step.hasApp ? words.orRecoveryCode : undefined}
+        note={step.hasApp ? strings.orRecoveryCode : undefined}
         isFirst
       />
-    </GateForm>
+    </AuthForm>
   );
 }
 
-interface WithPasskeyProps {
+interface PasskeyButtonProps {
   readonly auth: Auth;
   readonly step: SecondFactorStep;
   readonly options: string;
-  readonly entered: (user: Entered) => void;
+  readonly onSignedIn: (user: Entered) => void;
 }
 
-function WithPasskey({ auth, step, options, entered }: WithPasskeyProps): ReactNode {
-  const [trouble, setTrouble] = useState<string | undefined>(undefined);
+function PasskeyButton({ auth, step, options, onSignedIn }: PasskeyButtonProps): ReactNode {
+  const [problem, setError] = useState<string | undefined>(undefined);
   const use = async (): Promise<void> => {
-    setTrouble(undefined);
-    const passkey = await askPasskey(options);
-    if (passkey === undefined) return setTrouble(words.noPasskey);
+    setError(undefined);
+    const passkey = await requestPasskey(options);
+    if (passkey === undefined) return setError(strings.noPasskey);
     try {
-      entered(await auth.continueSignIn({ ticket: step.ticket, passkey }));
+      onSignedIn(await auth.continueSignIn({ ticket: step.ticket, passkey }));
     } catch (error) {
-      setTrouble(sentenceOf(reasonOf(error)));
+      setError(describeReason(getReason(error)));
     }
   };
   return (
     <>
       <button type="button" className="button outline" onClick={() => void use()}>
-        {words.usePasskey}
+        {strings.usePasskey}
       </button>
-      {trouble !== undefined && (
+      {problem !== undefined && (
         <p className="error" role="alert">
-          {trouble}
+          {problem}
         </p>
       )}
     </>

@@ -2,7 +2,7 @@
 import { type Entered, type WantedStep, wantedStep } from '@parley/sdk/auth';
 
 /** Rejects if the sign-in fails with a final error. */
-export async function orNext(
+export async function handleSignIn(
   work: Promise<Entered>,
   entered: (user: Entered) => void,
   next: (step: WantedStep) => void,

@@ -2,46 +2,46 @@
 import type { User } from '@parley/sdk';
 import type { Auth } from '@parley/sdk/auth';
 import type { ReactNode } from 'react';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
-import type { Trouble } from './entry.ts';
-import { askPasskey, hasPasskeys } from './passkey.ts';
-import type { SignupTerms } from './signup-terms.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
+import type { FormError } from './entry.ts';
+import { requestPasskey, hasPasskeys } from './passkey.ts';
+import type { SignupPolicy } from './signup-terms.ts';
 
-interface OtherWaysProps {
+interface SignInAlternativesProps {
   readonly auth: Auth;
-  readonly terms: SignupTerms;
-  readonly entered: (user: User) => void;
+  readonly terms: SignupPolicy;
+  readonly onSignedIn: (user: User) => void;
   readonly forgotten: () => void;
   /** Called with undefined when a new attempt starts. */
-  readonly refused: (trouble: Trouble | undefined) => void;
+  readonly onError: (formError: FormError | undefined) => void;
 }
 
-export function OtherWays(props: OtherWaysProps): ReactNode {
-  const { auth, terms, entered, forgotten, refused } = props;
+export function SignInAlternatives(props: SignInAlternativesProps): ReactNode {
+  const { auth, terms, onSignedIn, forgotten, onError } = props;
   const enter = async (): Promise<void> => {
-    refused(undefined);
+    onError(undefined);
     try {
       const { ticket, options } = await auth.beginPasskey();
-      const passkey = await askPasskey(options);
+      const passkey = await requestPasskey(options);
       // No error is needed if the user dismissed the browser's prompt.
-      if (passkey !== undefined) entered(await auth.continueSignIn({ ticket, passkey }));
+      if (passkey !== undefined) onSignedIn(await auth.continueSignIn({ ticket, passkey }));
     } catch (error) {
-      const reason = reasonOf(error);
-      const text = reason === 'CODE_WRONG' ? words.unknownPasskey : sentenceOf(reason);
-      refused({ text: reason === 'STEP_UP_REQUIRED' ? words.passkeyNeedsPassword : text });
+      const reason = getReason(error);
+      const text = reason === 'CODE_WRONG' ? strings.unknownPasskey : describeReason(reason);
+      onError({ text: reason === 'STEP_UP_REQUIRED' ? strings.passkeyNeedsPassword : text });
     }
   };
   return (
     <p className="gate-other">
       {hasPasskeys() && (
         <button type="button" className="link-button" onClick={() => void enter()}>
-          {words.usePasskey}
+          {strings.usePasskey}
         </button>
       )}
       {terms.emails && (
         <button type="button" className="link-button" onClick={forgotten}>
-          {words.forgotten}
+          {strings.forgotten}
         </button>
       )}
     </p>

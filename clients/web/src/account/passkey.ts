@@ -8,20 +8,22 @@ export function hasPasskeys(): boolean {
 }
 
 /** Returns undefined if the user cancelled or has no passkey on this device. */
-export async function askPasskey(options: string): Promise<string | undefined> {
-  const asked = JSON.parse(options) as PublicKeyCredentialRequestOptionsJSON;
-  const publicKey = PublicKeyCredential.parseRequestOptionsFromJSON(asked);
-  return answerOf(navigator.credentials.get({ publicKey }));
+export async function requestPasskey(options: string): Promise<string | undefined> {
+  const parsed = JSON.parse(options) as PublicKeyCredentialRequestOptionsJSON;
+  const publicKey = PublicKeyCredential.parseRequestOptionsFromJSON(parsed);
+  return serializeCredential(navigator.credentials.get({ publicKey }));
 }
 
-export async function makePasskey(options: string): Promise<string | undefined> {
-  const asked = JSON.parse(options) as PublicKeyCredentialCreationOptionsJSON;
-  const publicKey = PublicKeyCredential.parseCreationOptionsFromJSON(asked);
-  return answerOf(navigator.credentials.create({ publicKey }));
+export async function createPasskey(options: string): Promise<string | undefined> {
+  const parsed = JSON.parse(options) as PublicKeyCredentialCreationOptionsJSON;
+  const publicKey = PublicKeyCredential.parseCreationOptionsFromJSON(parsed);
+  return serializeCredential(navigator.credentials.create({ publicKey }));
 }
 
-async function answerOf(asked: Promise<Credential | null>): Promise<string | undefined> {
-  const credential = await asked.catch(() => null);
+async function serializeCredential(
+  parsed: Promise<Credential | null>,
+): Promise<string | undefined> {
+  const credential = await parsed.catch(() => null);
   return credential instanceof PublicKeyCredential
     ? JSON.stringify(credential.toJSON())
     : undefined;

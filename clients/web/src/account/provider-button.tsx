@@ -1,9 +1,9 @@
 /** A button that opens the single sign-on provider's sign-in page. */
 import type { Auth } from '@parley/sdk/auth';
 import { type ReactNode, useState } from 'react';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
-import { goToProvider } from './provider.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
+import { redirectToProvider } from './provider.ts';
 
 interface ProviderButtonProps {
   readonly auth: Auth;
@@ -16,22 +16,22 @@ interface ProviderButtonProps {
 
 export function ProviderButton({ auth, name, invite, isAlone }: ProviderButtonProps): ReactNode {
   const [isBusy, setBusy] = useState(false);
-  const [trouble, setTrouble] = useState<string | undefined>(undefined);
+  const [problem, setError] = useState<string | undefined>(undefined);
   const go = async (): Promise<void> => {
     if (isBusy) return;
     setBusy(true);
-    setTrouble(undefined);
+    setError(undefined);
     try {
-      await goToProvider(auth, invite);
+      await redirectToProvider(auth, invite);
     } catch (error) {
-      const reason = reasonOf(error);
-      setTrouble(reason === 'BACKEND_UNAVAILABLE' ? words.providerAway : sentenceOf(reason));
+      const reason = getReason(error);
+      setError(reason === 'BACKEND_UNAVAILABLE' ? strings.providerAway : describeReason(reason));
       setBusy(false);
     }
   };
   return (
     <>
-      {!isAlone && <p className="gate-or">{words.or}</p>}
+      {!isAlone && <p className="gate-or">{strings.or}</p>}
       <button
         type="button"
         className={isAlone ? 'button primary' : 'button outline'}
@@ -39,11 +39,11 @@ export function ProviderButton({ auth, name, invite, isAlone }: ProviderButtonPr
         autoFocus={isAlone}
         onClick={() => void go()}
       >
-        <bdi>{name === '' ? words.signInElsewhere : words.signInWith(name)}</bdi>
+        <bdi>{name === '' ? strings.signInElsewhere : strings.signInWith(name)}</bdi>
       </button>
-      {trouble !== undefined && (
+      {problem !== undefined && (
         <p className="error" role="alert">
-          {trouble}
+          {problem}
         </p>
       )}
     </>

@@ -3,10 +3,10 @@
 /** This URL must be registered with the provider. */
 export const RETURN_PATH = '/sign-in';
 /** The storage key for a sign-in in progress. */
-export const BEGUN = 'parley.provider';
+export const PENDING_SIGN_IN_KEY = 'parley.provider';
 
 /** Whether this page load is a redirect from the provider. A signed-in user may have visited the provider to reauthenticate. */
-export function isReturn(isSignedIn: boolean): boolean {
+export function isProviderRedirect(isSignedIn: boolean): boolean {
   const isAnswer = location.pathname === RETURN_PATH && /[?&](code|error)=/.test(location.search);
-  return isAnswer && (!isSignedIn || localStorage.getItem(BEGUN) !== null);
+  return isAnswer && (!isSignedIn || localStorage.getItem(PENDING_SIGN_IN_KEY) !== null);
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Auth } from '@parley/sdk/auth';
 import { afterEach, beforeEach, describe, it } from 'mocha';
-import { keepUsername, readUsername } from './kept-session.ts';
-import { comeBack } from './provider.ts';
+import { saveUsername, readUsername } from './kept-session.ts';
+import { completeSignIn } from './provider.ts';
 
 const GLOBALS = ['localStorage', 'location', 'history'] as const;
 
@@ -31,9 +31,9 @@ describe('returning from a provider', () => {
   });
 
   it("forgets the previous user's username, so that their password is not requested", async () => {
-    keepUsername('ann');
+    saveUsername('ann');
     const auth: Partial<Auth> = { continueSignIn: () => Promise.resolve({ userId: 'usr_bob' }) };
-    await comeBack(auth as Auth);
+    await completeSignIn(auth as Auth);
     assert.equal(readUsername(), undefined);
   });
 });

@@ -1,32 +1,39 @@
 /** Single sign-on: the page redirects to the provider, which redirects back with its response. */
 import type { Auth } from '@parley/sdk/auth';
 import type { User } from '@parley/sdk';
-import { keepUsername } from './kept-session.ts';
-import { BEGUN, RETURN_PATH } from './provider-return.ts';
+import { saveUsername } from './kept-session.ts';
+import { PENDING_SIGN_IN_KEY, RETURN_PATH } from './provider-return.ts';
 
 /**
  * The state needed to finish a sign-in after the provider redirects back. In a home screen app, the redirect may open
  * in a different tab.
  */
-interface Begun {
+interface PendingSignIn {
   readonly ticket: string;
   readonly inviteCode?: string;
   /** The user's original destination: an invitation or a conversation. */
   readonly from: string;
 }
 
-export async function goToProvider(auth: Auth, inviteCode: string | undefined): Promise<void> {
+export async function redirectToProvider(
+  auth: Auth,
+  inviteCode: string | undefined,
+): Promise<void> {
   const { url, ticket } = await auth.beginProvider(location.origin + RETURN_PATH);
   const from = location.pathname === RETURN_PATH ? '/' : location.pathname + location.hash;
-  const begun: Begun = { ticket, from, ...(inviteCode === undefined ? {} : { inviteCode }) };
-  localStorage.setItem(BEGUN, JSON.stringify(begun));
+  const begun: PendingSignIn = {
+    ticket,
+    from,
+    ...(inviteCode === undefined ? {} : { inviteCode }),
+  };
+  localStorage.setItem(PENDING_SIGN_IN_KEY, JSON.stringify(begun));
   location.assign(url);
 }
 
 /** Completes the sign-in with the provider's response, which is removed from the URL regardless of the outcome. */
-export async function comeBack(auth: Auth): Promise<User> {
+export async function completeSignIn(auth: Auth): Promise<User> {
   const returnedUrl = location.href;
-  const begun = takeBegun();
+  const begun = takePendingSignIn();
   history.replaceState(null, '', begun?.from ?? '/');
   const { ticket = '', inviteCode } = begun ?? {};
   const user = await auth.continueSignIn({
@@ -35,15 +42,15 @@ export async function comeBack(auth: Auth): Promise<User> {
     ...(inviteCode === undefined ? {} : { inviteCode }),
   });
   // Clear the stored username. Otherwise the console would ask this user for the previous user's password.
-  keepUsername(undefined);
+  saveUsername(undefined);
   return user;
 }
 
-function takeBegun(): Begun | undefined {
-  const text = localStorage.getItem(BEGUN);
-  localStorage.removeItem(BEGUN);
+function takePendingSignIn(): PendingSignIn | undefined {
+  const text = localStorage.getItem(PENDING_SIGN_IN_KEY);
+  localStorage.removeItem(PENDING_SIGN_IN_KEY);
   try {
-    return text === null ? undefined : (JSON.parse(text) as Begun);
+    return text === null ? undefined : (JSON.parse(text) as PendingSignIn);
   } catch {
     return undefined;
   }

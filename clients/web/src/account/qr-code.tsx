@@ -6,7 +6,7 @@ import { type ReactNode, useMemo } from 'react';
 const EDGE = 3;
 
 export function QrCode({ text, label }: { text: string; label: string }): ReactNode {
-  const { size, path } = useMemo(() => pathOf(text), [text]);
+  const { size, path } = useMemo(() => buildPath(text), [text]);
   const edges = `${-EDGE} ${-EDGE} ${size + 2 * EDGE} ${size + 2 * EDGE}`;
   return (
     <svg
@@ -21,7 +21,7 @@ export function QrCode({ text, label }: { text: string; label: string }): ReactN
   );
 }
 
-function pathOf(text: string): { readonly size: number; readonly path: string } {
+function buildPath(text: string): { readonly size: number; readonly path: string } {
   const code = generate(text);
   const { size } = code;
   const squares = Array.from({ length: size * size }, (_, i) => {

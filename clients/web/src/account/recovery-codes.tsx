@@ -1,14 +1,14 @@
 /** Recovery codes for users who lose their 2FA device. The codes are shown only once. */
 import type { ReactNode } from 'react';
 import { saveBlob } from '../media/save.ts';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 
 const FILE = 'parley-recovery-codes.txt';
 
 export function RecoveryCodes({ codes }: { codes: readonly string[] }): ReactNode {
   return (
     <>
-      <p>{words.recoveryCodesMore}</p>
+      <p>{strings.recoveryCodesMore}</p>
       <ol className="recovery-codes">
         {codes.map((code) => (
           <li key={code}>
@@ -21,7 +21,7 @@ export function RecoveryCodes({ codes }: { codes: readonly string[] }): ReactNod
         className="button outline"
         onClick={() => saveBlob(new Blob([`${codes.join('\n')}\n`], { type: 'text/plain' }), FILE)}
       >
-        {words.saveAsFile}
+        {strings.saveAsFile}
       </button>
     </>
   );

@@ -1,7 +1,7 @@
 /** The page that a password reset link opens: `/new-password#TICKET`. */
 const PATH = '/new-password';
 
-export function resetTicketIn({ pathname, hash }: Location): string | undefined {
+export function parseResetTicket({ pathname, hash }: Location): string | undefined {
   return pathname === PATH && hash.length > 1 ? hash.slice(1) : undefined;
 }
 

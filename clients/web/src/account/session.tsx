@@ -5,9 +5,9 @@ import { indexedDbStore } from '@parley/sdk/indexeddb';
 import { indexedDbFiles, type MediaFiles, mediaFiles } from '@parley/sdk/media';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { Chat } from '../chat/chat.tsx';
-import { forgetVanishing } from '../composer/vanishing.ts';
-import { loadEncryption, onceOffered } from '../encryption/load-encryption.ts';
-import { forgetPutOff } from '../encryption/put-off.ts';
+import { clearMessageTimers } from '../composer/vanishing.ts';
+import { loadEncryption, onceSupported } from '../encryption/load-encryption.ts';
+import { clearDismissals } from '../encryption/put-off.ts';
 import { EncryptionContext } from '../encryption/use-encryption.ts';
 import { FilesProvider } from '../media/files.tsx';
 import { ErrorBoundary, RenderError } from '../status/error-boundary.tsx';
@@ -17,20 +17,20 @@ export interface SessionProps {
   readonly auth: Auth;
   readonly userId: string;
   /** Called when the chat becomes visible. */
-  readonly opened: () => void;
+  readonly onOpen: () => void;
   /** Called when the server ends the session, or with no reason when the user signs out. */
-  readonly ended: (reason: string | undefined) => void;
+  readonly onEnd: (reason: string | undefined) => void;
 }
 
-interface Opened {
+interface OpenSession {
   readonly client: Client;
   readonly files: MediaFiles;
   readonly endToEnd: EndToEnd | undefined;
   readonly turn: number;
 }
 
-export function Session({ auth, userId, opened, ended }: SessionProps): ReactNode {
-  const [open, setOpen] = useState<Opened | undefined>(undefined);
+export function Session({ auth, userId, onOpen, onEnd }: SessionProps): ReactNode {
+  const [open, setOpen] = useState<OpenSession | undefined>(undefined);
   // Taking over from another tab starts a new client with the data that the other tab stored on the device.
   const [turn, setTurn] = useState(0);
   // Signing out revokes the session, and the server reports that immediately. That report should be ignored.
@@ -46,12 +46,12 @@ export function Session({ auth, userId, opened, ended }: SessionProps): ReactNod
         if (isLeaving.current) return;
         // Show the sign-in form only after the cleanup has finished, so that the cleanup cannot affect the next
         // session.
-        void cleanUpEndedSession(reason, client, storeOf(userId)).then((problem) =>
-          ended(problem ?? reason),
+        void cleanUpEndedSession(reason, client, createStore(userId)).then((problem) =>
+          onEnd(problem ?? reason),
         );
       });
-      const anew = (): void => setTurn((now) => now + 1);
-      const noLonger = endToEnd === undefined ? onceOffered(client, anew) : undefined;
+      const restart = (): void => setTurn((now) => now + 1);
+      const noLonger = endToEnd === undefined ? onceSupported(client, restart) : undefined;
       over.signal.addEventListener('abort', () => {
         off();
         noLonger?.();
@@ -60,23 +60,23 @@ export function Session({ auth, userId, opened, ended }: SessionProps): ReactNod
       await client.start();
       if (over.signal.aborted) return;
       setOpen({ client, files, endToEnd, turn });
-      opened();
+      onOpen();
     };
     begin().catch((error: unknown) => {
       // Even the in-memory store failed to open, or the first credential was rejected.
-      if (!over.signal.aborted) ended(refusalOf(error));
+      if (!over.signal.aborted) onEnd(getErrorReason(error));
     });
     return () => over.abort();
-  }, [auth, userId, opened, ended, turn]);
+  }, [auth, userId, onOpen, onEnd, turn]);
 
   if (open === undefined) return null;
   const { client } = open;
   const signOut = async (): Promise<void> => {
     isLeaving.current = true;
     const problem = await signOutAndWipe(client, auth);
-    forgetVanishing();
-    forgetPutOff();
-    ended(problem);
+    clearMessageTimers();
+    clearDismissals();
+    onEnd(problem);
   };
   return (
     <FilesProvider value={open.files}>
@@ -94,28 +94,28 @@ export function Session({ auth, userId, opened, ended }: SessionProps): ReactNod
   );
 }
 
-interface Parts {
+interface ClientDependencies {
   readonly media: MediaFiles;
   readonly endToEnd: EndToEnd | undefined;
 }
 
-function openClient(auth: Auth, userId: string, { media, endToEnd }: Parts): Client {
+function openClient(auth: Auth, userId: string, { media, endToEnd }: ClientDependencies): Client {
   const locks = webLocks();
   return createClient({
     url: location.origin,
     credential: (why) => auth.credential(why),
-    store: storeOf(userId),
+    store: createStore(userId),
     media,
     ...(endToEnd === undefined ? {} : { e2ee: endToEnd }),
     ...(locks === undefined ? {} : { locks }),
   });
 }
 
-function storeOf(userId: string): StorePort {
+function createStore(userId: string): StorePort {
   return indexedDbStore(`parley-${userId}`);
 }
 
-function refusalOf(error: unknown): string {
+function getErrorReason(error: unknown): string {
   const isCoded = typeof error === 'object' && error !== null && 'reason' in error;
   return isCoded && typeof error.reason === 'string' ? error.reason : 'INVARIANT';
 }

@@ -4,19 +4,19 @@ import type { Auth } from '@parley/sdk/auth';
 import { lazy, type SubmitEvent, type ReactNode, Suspense, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { Brand } from '../art/brand.tsx';
-import { fieldText } from '../text/form-text.ts';
-import { words } from '../words/words.ts';
-import { type Entry, judge, type Trouble, troubleOf } from './entry.ts';
+import { readField } from '../text/form-text.ts';
+import { strings } from '../words/words.ts';
+import { type SignInValues, validateForm, type FormError, toFormError } from './entry.ts';
 import { Field } from './field.tsx';
-import { inviteCodeOf, type SignupTerms } from './signup-terms.ts';
+import { extractInviteCode, type SignupPolicy } from './signup-terms.ts';
 
 /** These are loaded lazily, because not every user needs them and the form should not wait for them. */
 const ProviderButton = lazy(async () => {
   const { ProviderButton: button } = await import('./provider-button.tsx');
   return { default: button };
 });
-const OtherWays = lazy(async () => {
-  const { OtherWays: ways } = await import('./other-ways.tsx');
+const SignInAlternatives = lazy(async () => {
+  const { SignInAlternatives: ways } = await import('./other-ways.tsx');
   return { default: ways };
 });
 
@@ -25,41 +25,41 @@ interface SignInProps {
   /** Explains why a previously signed-in user is back on this page. */
   readonly notice?: string | undefined;
   readonly username?: string | undefined;
-  readonly terms: SignupTerms;
+  readonly terms: SignupPolicy;
   /** The invitation code from the page's URL. */
   readonly invite?: string | undefined;
   /** True if the invitation is for an existing account that already has a name and messages. */
   readonly isAwaited?: boolean;
   /** Opens the forgotten password flow. */
   readonly forgotten: () => void;
-  readonly enter: (entry: Entry) => Promise<void>;
+  readonly onSubmit: (entry: SignInValues) => Promise<void>;
   /** Called after a sign-in with a passkey. */
-  readonly entered: (user: User) => void;
+  readonly onSignedIn: (user: User) => void;
 }
 
 export function SignIn(props: SignInProps): ReactNode {
-  return props.terms.passwords ? <WithPassword {...props} /> : <Elsewhere {...props} />;
+  return props.terms.passwords ? <PasswordSignIn {...props} /> : <SsoSignIn {...props} />;
 }
 
 /** The page shown when passwords are disabled. */
-function Elsewhere({ notice, ...props }: SignInProps): ReactNode {
+function SsoSignIn({ notice, ...props }: SignInProps): ReactNode {
   return (
     <main className="gate">
       <div className="gate-main">
         <div className="gate-card">
           <div className="gate-brand">
             <Brand />
-            <h1>{words.signInTitle}</h1>
+            <h1>{strings.signInTitle}</h1>
             {notice !== undefined && <p role="status">{notice}</p>}
           </div>
-          <Provider {...props} isAlone />
+          <SsoButton {...props} isAlone />
         </div>
       </div>
     </main>
   );
 }
 
-function Provider({
+function SsoButton({
   auth,
   terms,
   invite,
@@ -74,11 +74,11 @@ function Provider({
   );
 }
 
-function WithPassword(props: SignInProps): ReactNode {
+function PasswordSignIn(props: SignInProps): ReactNode {
   const { terms, invite } = props;
-  const [mode, setMode] = useState<Entry['mode']>(() => firstMode(props));
+  const [mode, setMode] = useState<SignInValues['mode']>(() => getInitialMode(props));
   const [needsCode, setNeedsCode] = useState(terms.mode === 'invite' || invite !== undefined);
-  const [trouble, setTrouble] = useState<Trouble | undefined>(undefined);
+  const [formError, setFormError] = useState<FormError | undefined>(undefined);
   const [isBusy, setBusy] = useState(false);
   const form = useRef<HTMLFormElement>(null);
   const isNew = mode === 'sign-up';
@@ -87,11 +87,11 @@ function WithPassword(props: SignInProps): ReactNode {
   const submit = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
     e.preventDefault();
     if (isBusy) return;
-    const entry = read(e.currentTarget, mode);
-    const found = judge(entry) ?? (await attempt(props.enter, entry, setBusy));
+    const entry = readForm(e.currentTarget, mode);
+    const found = validateForm(entry) ?? (await trySubmit(props.onSubmit, entry, setBusy));
     // The code field must be rendered before it can be focused.
     flushSync(() => {
-      setTrouble(found);
+      setFormError(found);
       if (found?.field === 'inviteCode') setNeedsCode(true);
     });
     if (found !== undefined) focusField(form.current, found.field);
@@ -100,7 +100,7 @@ function WithPassword(props: SignInProps): ReactNode {
     // The other form's fields must be rendered before one of them can be focused.
     flushSync(() => {
       setMode(isNew ? 'sign-in' : 'sign-up');
-      setTrouble(undefined);
+      setFormError(undefined);
     });
     form.current?.querySelector('input')?.focus();
   };
@@ -111,37 +111,37 @@ function WithPassword(props: SignInProps): ReactNode {
         <form ref={form} className="gate-card" noValidate onSubmit={(e) => void submit(e)}>
           <div className="gate-brand">
             <Brand />
-            <h1>{isNew ? words.welcomeAboard : words.signInTitle}</h1>
+            <h1>{isNew ? strings.welcomeAboard : strings.signInTitle}</h1>
             {props.notice !== undefined && <p role="status">{props.notice}</p>}
-            {isNew && <p>{isAwaited ? words.awaited : introduction(terms)}</p>}
+            {isNew && <p>{isAwaited ? strings.awaited : getIntroText(terms)}</p>}
           </div>
           <Fields
             domains={isNew ? terms.signupDomains : []}
             isNew={isNew}
             isAwaited={isAwaited}
             username={props.username}
-            trouble={trouble}
+            trouble={formError}
             invite={isNew && needsCode ? (invite ?? '') : undefined}
           />
-          {trouble !== undefined && trouble.field === undefined && (
+          {formError !== undefined && formError.field === undefined && (
             <p className="error" role="alert">
-              {trouble.text}
+              {formError.text}
             </p>
           )}
           {!isNew && (
             <Suspense>
-              <OtherWays {...props} refused={setTrouble} />
+              <SignInAlternatives {...props} onError={setFormError} />
             </Suspense>
           )}
           <button className="button primary" type="submit" aria-disabled={isBusy}>
-            {isAwaited ? words.setPassword : isNew ? words.createAccount : words.signIn}
+            {isAwaited ? strings.setPassword : isNew ? strings.createAccount : strings.signIn}
           </button>
-          <Provider {...props} isAlone={false} />
-          <Swap
+          <SsoButton {...props} isAlone={false} />
+          <ModeSwitch
             isNew={isNew}
             isAwaited={isAwaited}
             isClosed={terms.mode === 'closed'}
-            swap={swap}
+            onSwitch={swap}
           />
         </form>
       </div>
@@ -149,30 +149,30 @@ function WithPassword(props: SignInProps): ReactNode {
   );
 }
 
-function introduction({ isFirst }: SignupTerms): string {
-  return isFirst ? words.youAreFirst : words.makeAccount;
+function getIntroText({ isFirst }: SignupPolicy): string {
+  return isFirst ? strings.youAreFirst : strings.makeAccount;
 }
 
-interface SwapProps {
+interface ModeSwitchProps {
   readonly isNew: boolean;
   readonly isAwaited: boolean;
   readonly isClosed: boolean;
-  readonly swap: () => void;
+  readonly onSwitch: () => void;
 }
 
-function Swap({ isNew, isAwaited, isClosed, swap }: SwapProps): ReactNode {
+function ModeSwitch({ isNew, isAwaited, isClosed, onSwitch }: ModeSwitchProps): ReactNode {
   if (!isNew && isClosed) {
     return (
       <p className="gate-swap">
-        {words.newHere} {words.reasons['SIGNUP_CLOSED']}
+        {strings.newHere} {strings.reasons['SIGNUP_CLOSED']}
       </p>
     );
   }
   return (
     <p className="gate-swap">
-      {isAwaited ? words.havePassword : isNew ? words.haveAccount : words.newHere}{' '}
-      <button type="button" className="link-button" onClick={swap}>
-        {isNew ? words.signIn : words.createAnAccount}
+      {isAwaited ? strings.havePassword : isNew ? strings.haveAccount : strings.newHere}{' '}
+      <button type="button" className="link-button" onClick={onSwitch}>
+        {isNew ? strings.signIn : strings.createAnAccount}
       </button>
     </p>
   );
@@ -186,29 +186,29 @@ interface FieldsProps {
   /** The value of the invitation code field, or undefined if the field is not shown. */
   readonly invite: string | undefined;
   readonly username: string | undefined;
-  readonly trouble: Trouble | undefined;
+  readonly trouble: FormError | undefined;
 }
 
 function Fields(props: FieldsProps): ReactNode {
-  const { domains, isNew, isAwaited, invite, username, trouble } = props;
-  const errorOf = (field: Trouble['field']): string | undefined =>
-    trouble?.field === field ? trouble?.text : undefined;
+  const { domains, isNew, isAwaited, invite, username, trouble: formError } = props;
+  const errorOf = (field: FormError['field']): string | undefined =>
+    formError?.field === field ? formError?.text : undefined;
   return (
     <>
       {invite !== undefined && (
         <Field
-          label={words.invitationCode}
+          label={strings.invitationCode}
           name="inviteCode"
           autoComplete="off"
           defaultValue={invite}
           error={errorOf('inviteCode')}
-          note={words.invitationNote}
+          note={strings.invitationNote}
           isFirst={invite === ''}
         />
       )}
       {isNew && !isAwaited && (
         <Field
-          label={words.yourName}
+          label={strings.yourName}
           name="displayName"
           autoComplete="name"
           isFirst={invite !== ''}
@@ -216,30 +216,30 @@ function Fields(props: FieldsProps): ReactNode {
       )}
       {domains.length > 0 && !isAwaited && (
         <Field
-          label={words.emailAddress}
+          label={strings.emailAddress}
           name="email"
           type="email"
           autoComplete="email"
-          note={words.emailOf(domains)}
+          note={strings.emailOf(domains)}
           error={errorOf('email')}
         />
       )}
       <Field
-        label={words.username}
+        label={strings.username}
         name="username"
         autoComplete="username"
         defaultValue={username}
         error={errorOf('username')}
-        note={isNew ? words.usernameNote : undefined}
+        note={isNew ? strings.usernameNote : undefined}
         isFirst={!isNew}
       />
       <Field
-        label={words.password}
+        label={strings.password}
         name="password"
         type="password"
         autoComplete={isNew ? 'new-password' : 'current-password'}
         error={errorOf('password')}
-        note={isNew ? words.passwordNote : undefined}
+        note={isNew ? strings.passwordNote : undefined}
         isFirst={isAwaited}
       />
     </>
@@ -247,34 +247,34 @@ function Fields(props: FieldsProps): ReactNode {
 }
 
 /** Invited users and the server's first user do not have an account to sign in to yet. */
-function firstMode({ terms, invite }: SignInProps): Entry['mode'] {
+function getInitialMode({ terms, invite }: SignInProps): SignInValues['mode'] {
   if (invite !== undefined) return 'sign-up';
   return terms.isFirst && terms.mode !== 'closed' ? 'sign-up' : 'sign-in';
 }
 
-function read(form: HTMLFormElement, mode: Entry['mode']): Entry {
+function readForm(form: HTMLFormElement, mode: SignInValues['mode']): SignInValues {
   const hasCode = form.elements.namedItem('inviteCode') !== null;
   return {
     mode,
-    username: fieldText(form, 'username').trim().toLowerCase(),
-    password: fieldText(form, 'password'),
-    displayName: fieldText(form, 'displayName').trim(),
-    email: form.elements.namedItem('email') === null ? undefined : fieldText(form, 'email').trim(),
-    inviteCode: hasCode ? inviteCodeOf(fieldText(form, 'inviteCode')) : undefined,
+    username: readField(form, 'username').trim().toLowerCase(),
+    password: readField(form, 'password'),
+    displayName: readField(form, 'displayName').trim(),
+    email: form.elements.namedItem('email') === null ? undefined : readField(form, 'email').trim(),
+    inviteCode: hasCode ? extractInviteCode(readField(form, 'inviteCode')) : undefined,
   };
 }
 
-async function attempt(
-  enter: (entry: Entry) => Promise<void>,
-  entry: Entry,
+async function trySubmit(
+  enter: (entry: SignInValues) => Promise<void>,
+  entry: SignInValues,
   setBusy: (isBusy: boolean) => void,
-): Promise<Trouble | undefined> {
+): Promise<FormError | undefined> {
   setBusy(true);
   try {
     await enter(entry);
     return undefined;
   } catch (error) {
-    return troubleOf(error, entry);
+    return toFormError(error, entry);
   } finally {
     setBusy(false);
   }

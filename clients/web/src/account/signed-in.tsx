@@ -1,17 +1,17 @@
 /** The signed-in view. It immediately shows whatever is available, and then shows the chat once it has loaded and opened. */
 import type { Auth } from '@parley/sdk/auth';
 import { type ComponentType, type ReactNode, useCallback, useEffect, useState } from 'react';
-import { Opening } from '../list/opening.tsx';
-import { loadChatWords, words } from '../words/words.ts';
+import { StartupPlaceholder } from '../list/opening.tsx';
+import { loadChatStrings, strings } from '../words/words.ts';
 import type { SessionProps } from './session.tsx';
 
 interface SignedInProps {
   readonly auth: Auth;
   readonly userId: string;
-  readonly ended: (reason: string | undefined) => void;
+  readonly onEnd: (reason: string | undefined) => void;
 }
 
-type Loaded = ComponentType<SessionProps> | 'failed' | undefined;
+type LoadState = ComponentType<SessionProps> | 'failed' | undefined;
 
 export function SignedIn(props: SignedInProps): ReactNode {
   const Session = useSession();
@@ -22,23 +22,23 @@ export function SignedIn(props: SignedInProps): ReactNode {
     return (
       <main className="splash">
         <button type="button" className="button" onClick={() => location.reload()}>
-          {words.otherwise}
+          {strings.otherwise}
         </button>
       </main>
     );
   return (
     <>
-      {!isOpen && <Opening userId={props.userId} />}
-      {Session !== undefined && <Session {...props} opened={opened} />}
+      {!isOpen && <StartupPlaceholder userId={props.userId} />}
+      {Session !== undefined && <Session {...props} onOpen={opened} />}
     </>
   );
 }
 
 /** Avoids React's `lazy`, which keeps the fallback on screen for 0.3 s before it shows the loaded component. */
-function useSession(): Loaded {
-  const [loaded, setLoaded] = useState<Loaded>(undefined);
+function useSession(): LoadState {
+  const [loaded, setLoaded] = useState<LoadState>(undefined);
   useEffect(() => {
-    Promise.all([import('./session.tsx'), loadChatWords()]).then(
+    Promise.all([import('./session.tsx'), loadChatStrings()]).then(
       ([{ Session }]) => setLoaded(() => Session),
       () => setLoaded('failed'),
     );

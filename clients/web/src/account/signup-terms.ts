@@ -1,6 +1,6 @@
 /** The server's sign-up rules, and the invitation that the user arrived with. */
 
-export interface SignupTerms {
+export interface SignupPolicy {
   readonly mode: 'open' | 'invite' | 'closed';
   /** True if the server has no accounts yet. */
   readonly isFirst: boolean;
@@ -17,7 +17,7 @@ export interface SignupTerms {
 }
 
 /** The fallback if the server does not return its terms. If a sign-up is then rejected, the error provides the details. */
-const UNKNOWN: SignupTerms = {
+const UNKNOWN: SignupPolicy = {
   mode: 'open',
   isFirst: false,
   hasGuests: true,
@@ -28,19 +28,19 @@ const UNKNOWN: SignupTerms = {
 /** Kept short because the user is waiting for the page. */
 const ANSWER_MS_MAX = 1_500;
 
-export async function askSignupTerms(): Promise<SignupTerms> {
+export async function fetchSignupPolicy(): Promise<SignupPolicy> {
   try {
     const answer = await fetch('/v1/meta', { signal: AbortSignal.timeout(ANSWER_MS_MAX) });
-    return termsIn(await answer.json());
+    return parsePolicy(await answer.json());
   } catch {
     return UNKNOWN;
   }
 }
 
-export function termsIn(meta: unknown): SignupTerms {
+export function parsePolicy(meta: unknown): SignupPolicy {
   const { signup, signIn, features } = (typeof meta === 'object' && meta !== null ? meta : {}) as {
-    readonly signup?: Partial<SignupTerms>;
-    readonly signIn?: Partial<Omit<SignupTerms, 'provider'>> & { provider?: { name?: string } };
+    readonly signup?: Partial<SignupPolicy>;
+    readonly signIn?: Partial<Omit<SignupPolicy, 'provider'>> & { provider?: { name?: string } };
     readonly features?: readonly string[];
   };
   const mode = (['open', 'invite', 'closed'] as const).find((each) => each === signup?.mode);
@@ -59,17 +59,17 @@ export function termsIn(meta: unknown): SignupTerms {
 }
 
 /** Extracts the invitation code from pasted text, which is either the code itself or a URL that contains it. */
-export function inviteCodeOf(text: string): string {
+export function extractInviteCode(text: string): string {
   const trimmed = text.trim();
-  return URL.canParse(trimmed) ? (inviteIn(new URL(trimmed).search) ?? trimmed) : trimmed;
+  return URL.canParse(trimmed) ? (readInviteParam(new URL(trimmed).search) ?? trimmed) : trimmed;
 }
 
 /** Reads the accompanying `&username=NAME` parameter, which identifies the imported account reserved for this user. */
-export function usernameIn(search: string): string | undefined {
+export function readUsernameParam(search: string): string | undefined {
   return new URLSearchParams(search).get('username')?.trim() || undefined;
 }
 
 /** Reads `?invite=CODE` from a query string. */
-export function inviteIn(search: string): string | undefined {
+export function readInviteParam(search: string): string | undefined {
   return new URLSearchParams(search).get('invite')?.trim() || undefined;
 }

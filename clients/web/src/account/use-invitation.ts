@@ -2,29 +2,29 @@
 import type { InvitePreview } from '@parley/sdk';
 import type { Auth } from '@parley/sdk/auth';
 import { useEffect, useState } from 'react';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
 
 const TYPED_MS = 600;
 
-export interface Invitation {
+export interface InvitationState {
   readonly preview?: InvitePreview;
   readonly trouble?: string;
 }
 
 /** `typed` means that the user may still be typing, which matters because the server limits lookups per minute. */
-export function useInvitation(auth: Auth, invitation: string, typed = false): Invitation {
-  const [found, setFound] = useState<Invitation>({});
+export function useInvitation(auth: Auth, invitation: string, typed = false): InvitationState {
+  const [found, setFound] = useState<InvitationState>({});
   useEffect(() => {
     let isGone = false;
     setFound({});
     if (invitation === '') return;
-    const ask = (): void => {
+    const load = (): void => {
       auth.invitation(invitation).then(
         (preview) => !isGone && setFound({ preview }),
-        (error: unknown) => !isGone && setFound({ trouble: sentenceOf(reasonOf(error)) }),
+        (error: unknown) => !isGone && setFound({ trouble: describeReason(getReason(error)) }),
       );
     };
-    const timer = setTimeout(ask, typed ? TYPED_MS : 0);
+    const timer = setTimeout(load, typed ? TYPED_MS : 0);
     return () => {
       isGone = true;
       clearTimeout(timer);

@@ -3,33 +3,33 @@ import type { Auth } from '@parley/sdk/auth';
 import { type ReactNode, useMemo, useRef, useState } from 'react';
 import { Icon, type IconName } from '../art/icons.tsx';
 import { TimesProvider } from '../chat/use-times.tsx';
-import { Notices } from '../status/notices.tsx';
+import { ToastProvider } from '../status/notices.tsx';
 import './admin.css';
 import { Audit } from './audit.tsx';
 import { Backups } from './backups.tsx';
 import { Groups } from './groups.tsx';
 import { Invitations } from './invitations.tsx';
 import { LiveSettings } from './live-settings.tsx';
-import { Operator, OperatorProvider, Refusal } from './operator.ts';
+import { AdminClient, AdminProvider, AdminError } from './operator.ts';
 import { Overview } from './overview.tsx';
-import { People } from './people.tsx';
-import { linkTo, PAGES, type PageName, usePlace } from './place.ts';
-import { Programs } from './programs.tsx';
+import { Users } from './people.tsx';
+import { buildLink, PAGES, type PageName, useAdminRoute } from './place.ts';
+import { Integrations } from './programs.tsx';
 import { Reports } from './reports.tsx';
-import { say } from './say.ts';
+import { adminStrings } from './say.ts';
 import { Server } from './server.tsx';
-import { SignAgain } from './sign-again.tsx';
+import { Reauthenticate } from './sign-again.tsx';
 import { Trace } from './trace.tsx';
 
-export { loadSay } from './say.ts';
+export { loadAdminStrings } from './say.ts';
 
 const SHOWN: Readonly<Record<PageName, readonly [IconName, () => ReactNode]>> = {
   overview: ['info', Overview],
-  people: ['person', People],
+  people: ['person', Users],
   groups: ['unread', Groups],
   reports: ['report', Reports],
   invitations: ['link', Invitations],
-  programs: ['bot', Programs],
+  programs: ['bot', Integrations],
   messages: ['find', Trace],
   server: ['archive', Server],
   settings: ['settings', LiveSettings],
@@ -37,64 +37,64 @@ const SHOWN: Readonly<Record<PageName, readonly [IconName, () => ReactNode]>> = 
   audit: ['seen', Audit],
 };
 
-interface Waiting {
-  readonly done: () => void;
-  readonly fail: (why: Error) => void;
+interface PendingReauth {
+  readonly resolve: () => void;
+  readonly reject: (why: Error) => void;
 }
 
-export function Console({ auth }: { auth: Auth }): ReactNode {
-  const [waiting, setWaiting] = useState<Waiting | undefined>(undefined);
-  const asking = useRef<Promise<void> | undefined>(undefined);
+export function AdminConsole({ auth }: { auth: Auth }): ReactNode {
+  const [waiting, setWaiting] = useState<PendingReauth | undefined>(undefined);
+  const pendingPrompt = useRef<Promise<void> | undefined>(undefined);
   const operator = useMemo(() => {
-    const ask = (): Promise<void> =>
-      new Promise<void>((done, fail) => setWaiting({ done, fail })).finally(() => {
-        asking.current = undefined;
+    const promptSignIn = (): Promise<void> =>
+      new Promise<void>((resolve, reject) => setWaiting({ resolve, reject })).finally(() => {
+        pendingPrompt.current = undefined;
         setWaiting(undefined);
       });
     // Concurrent calls that need a fresh sign-in wait for the same prompt.
-    return new Operator(auth, () => (asking.current ??= ask()));
+    return new AdminClient(auth, () => (pendingPrompt.current ??= promptSignIn()));
   }, [auth]);
   return (
     <TimesProvider>
-      <Notices>
-        <OperatorProvider value={operator}>
-          <Frame />
-        </OperatorProvider>
+      <ToastProvider>
+        <AdminProvider value={operator}>
+          <Layout />
+        </AdminProvider>
         {waiting !== undefined && (
-          <SignAgain
+          <Reauthenticate
             auth={auth}
-            done={waiting.done}
-            close={() => waiting.fail(new Refusal('CANCELED', ''))}
+            onDone={waiting.resolve}
+            onClose={() => waiting.reject(new AdminError('CANCELED', ''))}
           />
         )}
-      </Notices>
+      </ToastProvider>
     </TimesProvider>
   );
 }
 
-function Frame(): ReactNode {
-  const { page, id } = usePlace();
+function Layout(): ReactNode {
+  const { page, id } = useAdminRoute();
   const shown = page ?? 'overview';
   const [, Page] = SHOWN[shown];
   return (
     <div className="shell" data-pane={page === undefined ? 'list' : 'talk'}>
-      <nav className="region region-list" aria-label={say.administration}>
+      <nav className="region region-list" aria-label={adminStrings.administration}>
         <header className="head">
-          <a className="icon-button" href="#/" aria-label={say.toChats}>
+          <a className="icon-button" href="#/" aria-label={adminStrings.toChats}>
             <Icon name="back" />
           </a>
-          <span className="head-title">{say.administration}</span>
+          <span className="head-title">{adminStrings.administration}</span>
         </header>
         <ul className="admin-pages">
           {PAGES.map((each) => (
             <li key={each}>
               <a
-                href={linkTo(each)}
+                href={buildLink(each)}
                 aria-current={each === page ? 'page' : undefined}
                 className={each === shown ? 'admin-page shown' : 'admin-page'}
               >
                 <Icon name={SHOWN[each][0]} />
-                {say.pages[each]}
+                {adminStrings.pages[each]}
               </a>
             </li>
           ))}
@@ -104,12 +104,12 @@ function Frame(): ReactNode {
         <header className="head">
           <a
             className={id === '' ? 'icon-button only-phone' : 'icon-button'}
-            href={id === '' ? '#/admin' : linkTo(shown)}
-            aria-label={id === '' ? say.administration : say.pages[shown]}
+            href={id === '' ? '#/admin' : buildLink(shown)}
+            aria-label={id === '' ? adminStrings.administration : adminStrings.pages[shown]}
           >
             <Icon name="back" />
           </a>
-          <h1 className="head-title">{say.pages[shown]}</h1>
+          <h1 className="head-title">{adminStrings.pages[shown]}</h1>
         </header>
         <div className="admin-body" key={shown}>
           <Page />

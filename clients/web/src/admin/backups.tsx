@@ -1,55 +1,56 @@
 /** The backups page: lists backups, shows whether they can be restored, and starts a new one. */
 import type { ReactNode } from 'react';
 import { useTimes } from '../chat/use-times.tsx';
-import type { Backups as Kept } from './contract.ts';
-import { useAnswer, useOperator } from './operator.ts';
-import { Act, sizeText, Trouble } from './parts.tsx';
-import { say } from './say.ts';
+import type { BackupStatus as Kept } from './contract.ts';
+import { useQuery, useAdmin } from './operator.ts';
+import { ActionButton, formatBytes, ErrorMessage } from './parts.tsx';
+import { adminStrings } from './say.ts';
 
 export function Backups(): ReactNode {
-  const operator = useOperator();
+  const operator = useAdmin();
   const times = useTimes();
-  const { answer, trouble, again } = useAnswer<Kept>(
-    'ListBackups',
-    {},
-    ({ making }) => making === true,
-  );
-  if (answer === undefined) return <Trouble text={trouble} again={again} />;
+  const {
+    answer,
+    trouble: error,
+    refetch,
+  } = useQuery<Kept>('ListBackups', {}, ({ making }) => making === true);
+  if (answer === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const { place = '', making = false, fault = '', backups = [] } = answer;
-  if (place === '') return <p className="muted">{say.noBackupPlace}</p>;
+  if (place === '') return <p className="muted">{adminStrings.noBackupPlace}</p>;
   const testOf = (test: NonNullable<Kept['backups']>[number]['test']): string => {
-    if (test === undefined) return say.untested;
-    if (test.fault !== undefined) return say.testFailed(test.fault);
-    return say.testedAt(times.shortOf(test.timeMs ?? 0));
+    if (test === undefined) return adminStrings.untested;
+    if (test.fault !== undefined) return adminStrings.testFailed(test.fault);
+    return adminStrings.testedAt(times.formatShort(test.timeMs ?? 0));
   };
   return (
     <>
-      <p className="note">{say.backupTo(place)}</p>
+      <p className="note">{adminStrings.backupTo(place)}</p>
       {fault !== '' && (
         <p className="error" role="alert">
-          {say.backupFault(fault)}
+          {adminStrings.backupFault(fault)}
         </p>
       )}
       {making ? (
-        <p role="status">{say.isMaking}</p>
+        <p role="status">{adminStrings.isMaking}</p>
       ) : (
-        <Act
-          label={say.makeBackup}
+        <ActionButton
+          label={adminStrings.makeBackup}
           isMain
           act={async () => {
             await operator.call('StartBackup');
-            again();
+            refetch();
           }}
         />
       )}
-      {backups.length === 0 && <p className="muted">{say.noBackups}</p>}
+      {backups.length === 0 && <p className="muted">{adminStrings.noBackups}</p>}
       <ul className="admin-rows">
         {backups.map(({ backupId, timeMs = 0, bytes, newBytes, test }) => (
           <li key={backupId} className="admin-row">
             <span className="stack grow">
-              <span className="name">{times.momentOf(timeMs)}</span>
+              <span className="name">{times.formatDateTime(timeMs)}</span>
               <span className="under">
-                {say.backupFacts(sizeText(bytes), sizeText(newBytes))} · {testOf(test)}
+                {adminStrings.backupFacts(formatBytes(bytes), formatBytes(newBytes))} ·{' '}
+                {testOf(test)}
               </span>
             </span>
           </li>

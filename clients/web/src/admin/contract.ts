@@ -1,6 +1,6 @@
 /** The parts of the admin.v1 responses that the console shows. An absent field has its default value. */
 
-export interface OperatedUser {
+export interface ManagedUser {
   readonly userId: string;
   readonly username?: string;
   readonly displayName?: string;
@@ -10,7 +10,7 @@ export interface OperatedUser {
   readonly role?: string;
 }
 
-export interface MadeUser {
+export interface CreatedUser {
   readonly username: string;
   readonly password?: string;
 }
@@ -37,7 +37,7 @@ export interface Cluster {
   }[];
 }
 
-export interface NodeTrouble {
+export interface NodeProblem {
   readonly node: number;
   readonly what: string;
   readonly advice: string;
@@ -64,7 +64,7 @@ export interface ClusterNode {
   };
 }
 
-export interface OperatedSession {
+export interface ManagedSession {
   readonly sessionId: string;
   readonly deviceName?: string;
   readonly platform?: string;
@@ -82,8 +82,8 @@ export interface SignupCode {
 
 export interface UserReport {
   readonly reportId: string;
-  readonly reporter?: OperatedUser;
-  readonly user?: OperatedUser;
+  readonly reporter?: ManagedUser;
+  readonly user?: ManagedUser;
   readonly text?: string;
   readonly createTimeMs?: number;
   readonly closeTimeMs?: number;
@@ -103,8 +103,8 @@ export interface UserReport {
   }[];
 }
 
-export interface OperatedBot {
-  readonly user: OperatedUser;
+export interface ManagedBot {
+  readonly user: ManagedUser;
   readonly tokens?: number;
   readonly commands?: readonly string[];
 }
@@ -170,7 +170,7 @@ export interface Setting {
   readonly doc?: string;
 }
 
-export interface Backups {
+export interface BackupStatus {
   readonly place?: string;
   readonly periodMs?: number;
   readonly making?: boolean;

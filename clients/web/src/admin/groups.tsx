@@ -3,18 +3,18 @@ import { type ReactNode, useEffect, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { Flag } from '../art/flag.tsx';
 import { useTimes } from '../chat/use-times.tsx';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 import type { Group, GroupMember } from './contract.ts';
-import { troubleOf, useAnswer, useOperator } from './operator.ts';
-import { Facts, Trouble } from './parts.tsx';
-import { nameOf } from './person-row.tsx';
-import { linkTo, usePlace } from './place.ts';
-import { QueryEntry } from './query-entry.tsx';
-import { say } from './say.ts';
+import { getErrorText, useQuery, useAdmin } from './operator.ts';
+import { DetailList, ErrorMessage } from './parts.tsx';
+import { getDisplayName } from './person-row.tsx';
+import { buildLink, useAdminRoute } from './place.ts';
+import { SearchField } from './query-entry.tsx';
+import { adminStrings } from './say.ts';
 
 export function Groups(): ReactNode {
-  const { id } = usePlace();
-  return id === '' ? <AllGroups /> : <OneGroup key={id} conversationId={id} />;
+  const { id } = useAdminRoute();
+  return id === '' ? <GroupList /> : <GroupDetails key={id} conversationId={id} />;
 }
 
 interface Page {
@@ -22,7 +22,7 @@ interface Page {
   readonly next?: string;
 }
 
-interface Found {
+interface GroupResults {
   readonly groups: ReadonlyMap<string, Group>;
   /** Empty on the last page. */
   readonly next: string;
@@ -33,11 +33,11 @@ interface Found {
 const SHOWN_AT_ONCE = 50;
 
 function useGroups(search: string): {
-  readonly found: Found | undefined;
-  readonly more: () => void;
+  readonly found: GroupResults | undefined;
+  readonly loadMore: () => void;
 } {
-  const operator = useOperator();
-  const [found, setFound] = useState<Found | undefined>(undefined);
+  const operator = useAdmin();
+  const [found, setFound] = useState<GroupResults | undefined>(undefined);
   const [wanted, setWanted] = useState(SHOWN_AT_ONCE);
   useEffect(() => setFound(undefined), [search]);
   const after = found?.next;
@@ -46,114 +46,124 @@ function useGroups(search: string): {
   useEffect(() => {
     if (isEnough || isBroken) return undefined;
     let isGone = false;
-    const add = (page: Page, trouble?: string): void => {
+    const add = (page: Page, error?: string): void => {
       if (isGone) return;
       setFound((now) => {
         const groups = new Map(now?.groups);
         for (const group of page.groups ?? []) groups.set(group.conversationId, group);
-        return { groups, next: page.next ?? '', ...(trouble === undefined ? {} : { trouble }) };
+        return {
+          groups,
+          next: page.next ?? '',
+          ...(error === undefined ? {} : { trouble: error }),
+        };
       });
     };
     operator
       .call<Page>('ListGroups', { search, after: after ?? '' })
-      .then(add, (error: unknown) => add({ next: after ?? '' }, troubleOf(error)));
+      .then(add, (error: unknown) => add({ next: after ?? '' }, getErrorText(error)));
     return () => {
       isGone = true;
     };
   }, [operator, search, after, isEnough, isBroken]);
-  return { found, more: () => setWanted((now) => now + SHOWN_AT_ONCE) };
+  return { found, loadMore: () => setWanted((now) => now + SHOWN_AT_ONCE) };
 }
 
-function AllGroups(): ReactNode {
-  const { search = '' } = usePlace().query;
-  const { found, more } = useGroups(search);
+function GroupList(): ReactNode {
+  const { search = '' } = useAdminRoute().query;
+  const { found, loadMore } = useGroups(search);
   const times = useTimes();
   const groups = [...(found?.groups.values() ?? [])].toSorted(
     (a, b) => (b.updateTimeMs ?? 0) - (a.updateTimeMs ?? 0),
   );
   return (
     <>
-      <QueryEntry page="groups" name="search" label={say.findGroup} />
-      <Trouble text={found?.trouble} />
-      {found?.next === '' && groups.length === 0 && <p className="muted">{say.noGroups}</p>}
+      <SearchField page="groups" name="search" label={adminStrings.findGroup} />
+      <ErrorMessage text={found?.trouble} />
+      {found?.next === '' && groups.length === 0 && (
+        <p className="muted">{adminStrings.noGroups}</p>
+      )}
       <ul className="admin-rows" aria-busy={found === undefined}>
         {groups.map((group) => (
           <li key={group.conversationId}>
-            <a className="person pick" href={linkTo('groups', group.conversationId)}>
+            <a className="person pick" href={buildLink('groups', group.conversationId)}>
               <Flag id={group.conversationId} name={group.name ?? ''} group />
               <span className="stack grow">
                 <span className="name clip" dir="auto">
-                  {group.name || say.unnamed}
+                  {group.name || adminStrings.unnamed}
                 </span>
-                <span className="under clip">{factsOf(group)}</span>
+                <span className="under clip">{formatSummary(group)}</span>
               </span>
-              <span className="role">{times.shortOf(group.updateTimeMs ?? 0)}</span>
+              <span className="role">{times.formatShort(group.updateTimeMs ?? 0)}</span>
               <Icon name="next" size={18} />
             </a>
           </li>
         ))}
       </ul>
       {found !== undefined && found.next !== '' && found.trouble === undefined && (
-        <button type="button" className="button" onClick={more}>
-          {say.more}
+        <button type="button" className="button" onClick={loadMore}>
+          {adminStrings.more}
         </button>
       )}
     </>
   );
 }
 
-function factsOf({ members = 0, messages = 0, closed, encrypted }: Group): string {
+function formatSummary({ members = 0, messages = 0, closed, encrypted }: Group): string {
   return [
-    say.members(members),
-    say.messagesIn(messages),
-    closed === true ? say.closed : '',
-    encrypted === true ? say.encrypted : '',
+    adminStrings.members(members),
+    adminStrings.messagesIn(messages),
+    closed === true ? adminStrings.closed : '',
+    encrypted === true ? adminStrings.encrypted : '',
   ]
     .filter((fact) => fact !== '')
     .join(' · ');
 }
 
-interface Told {
+interface GroupResponse {
   readonly group?: Group;
   readonly members?: readonly GroupMember[];
 }
 
-function OneGroup({ conversationId }: { conversationId: string }): ReactNode {
+function GroupDetails({ conversationId }: { conversationId: string }): ReactNode {
   const times = useTimes();
-  const { answer, trouble, again } = useAnswer<Told>('GetGroup', { conversationId });
+  const {
+    answer,
+    trouble: error,
+    refetch,
+  } = useQuery<GroupResponse>('GetGroup', { conversationId });
   const { group, members = [] } = answer ?? {};
-  if (group === undefined) return <Trouble text={trouble} again={again} />;
+  if (group === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   return (
     <>
       <div className="admin-who">
         <Flag id={conversationId} name={group.name ?? ''} group size="large" />
         <span className="stack">
           <span className="part-title clip" dir="auto">
-            {group.name || say.unnamed}
+            {group.name || adminStrings.unnamed}
           </span>
-          <span className="muted">{factsOf(group)}</span>
+          <span className="muted">{formatSummary(group)}</span>
         </span>
       </div>
       {group.description !== undefined && <p dir="auto">{group.description}</p>}
-      <Facts
+      <DetailList
         of={[
-          [say.made, times.dayOf(group.createTimeMs ?? 0)],
-          [say.lastChange, times.momentOf(group.updateTimeMs ?? 0)],
-          [say.groupId, <code key="id">{conversationId}</code>],
+          [adminStrings.made, times.formatDay(group.createTimeMs ?? 0)],
+          [adminStrings.lastChange, times.formatDateTime(group.updateTimeMs ?? 0)],
+          [adminStrings.groupId, <code key="id">{conversationId}</code>],
         ]}
       />
       <ul className="admin-rows">
         {members.map((member) => (
           <li key={member.userId}>
-            <a className="person pick" href={linkTo('people', member.userId)}>
-              <Flag id={member.userId} name={nameOf(member)} />
+            <a className="person pick" href={buildLink('people', member.userId)}>
+              <Flag id={member.userId} name={getDisplayName(member)} />
               <span className="stack grow">
                 <span className="name clip" dir="auto">
-                  {nameOf(member)}
+                  {getDisplayName(member)}
                 </span>
-                <span className="under clip">{times.dayOf(member.joinTimeMs ?? 0)}</span>
+                <span className="under clip">{times.formatDay(member.joinTimeMs ?? 0)}</span>
               </span>
-              <span className="role">{roleOf(member)}</span>
+              <span className="role">{formatRole(member)}</span>
               <Icon name="next" size={18} />
             </a>
           </li>
@@ -163,6 +173,6 @@ function OneGroup({ conversationId }: { conversationId: string }): ReactNode {
   );
 }
 
-function roleOf({ role }: GroupMember): string {
-  return role === 'owner' || role === 'admin' || role === 'guest' ? words.roles[role] : '';
+function formatRole({ role }: GroupMember): string {
+  return role === 'owner' || role === 'admin' || role === 'guest' ? strings.roles[role] : '';
 }

@@ -1,16 +1,16 @@
 /** Derives cluster health from the nodes' responses. All pages use this module, so they never contradict each other. */
 import type { Cluster, ClusterNode } from './contract.ts';
 
-export type Standing = 'serves' | 'away' | 'drained' | 'notReady';
+export type NodeStatus = 'serves' | 'away' | 'drained' | 'notReady';
 
-export function standingOf({ state }: ClusterNode): Standing {
+export function getNodeStatus({ state }: ClusterNode): NodeStatus {
   if (state === undefined) return 'away';
   if (state.drained === true) return 'drained';
   return (state.notReady ?? []).length === 0 ? 'serves' : 'notReady';
 }
 
 /** Returns whether none, some or all chats are stalled. A shard without a leader cannot accept messages. */
-export function standstillOf({ nodes = [], shards = [] }: Cluster): 'none' | 'some' | 'all' {
+export function getOutageScope({ nodes = [], shards = [] }: Cluster): 'none' | 'some' | 'all' {
   // Only responding nodes report their shards.
   if (shards.length === 0) return nodes.some(({ state }) => state === undefined) ? 'all' : 'none';
   const unled = shards.filter(({ leader = 0 }) => leader === 0).length;
@@ -20,8 +20,8 @@ export function standstillOf({ nodes = [], shards = [] }: Cluster): 'none' | 'so
 
 /** Draining requires another node that can take over this node's users and shards. */
 export function canDrain(node: ClusterNode, cluster: Cluster): boolean {
-  const serving = (cluster.nodes ?? []).filter((each) => standingOf(each) === 'serves');
-  return serving.includes(node) && serving.length > 1 && standstillOf(cluster) === 'none';
+  const serving = (cluster.nodes ?? []).filter((each) => getNodeStatus(each) === 'serves');
+  return serving.includes(node) && serving.length > 1 && getOutageScope(cluster) === 'none';
 }
 
 /** Uses the same threshold as `parley doctor`: twice the free-space percentage below which messages are rejected. */

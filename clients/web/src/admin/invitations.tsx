@@ -2,48 +2,48 @@
 import { type ReactNode, useState } from 'react';
 import { useTimes } from '../chat/use-times.tsx';
 import type { SignupCode } from './contract.ts';
-import { useList, useOperator } from './operator.ts';
-import { Act, Entry, Once, Rows } from './parts.tsx';
-import { say } from './say.ts';
+import { useList, useAdmin } from './operator.ts';
+import { ActionButton, TextField, OneTimeSecret, Rows } from './parts.tsx';
+import { adminStrings } from './say.ts';
 
 export function Invitations(): ReactNode {
-  const operator = useOperator();
+  const operator = useAdmin();
   const times = useTimes();
   const [uses, setUses] = useState('1');
   const [link, setLink] = useState('');
   const list = useList<SignupCode>('ListInvites', {
     field: 'invites',
-    keyOf: ({ inviteId }) => inviteId,
+    getKey: ({ inviteId }) => inviteId,
   });
   const make = async (): Promise<void> => {
     const request = { uses: Number(uses) || 1 };
     const { code = '' } = await operator.call<{ code?: string }>('CreateInvite', request);
     setLink(`${location.origin}/?invite=${encodeURIComponent(code)}`);
-    list.again();
+    list.refetch();
   };
   return (
     <>
-      <p className="note">{say.inviteWhy}</p>
+      <p className="note">{adminStrings.inviteWhy}</p>
       <div className="admin-form">
-        <Entry label={say.uses} value={uses} change={setUses} type="number" />
-        <Act label={say.makeInvite} isMain act={make} />
+        <TextField label={adminStrings.uses} value={uses} onChange={setUses} type="number" />
+        <ActionButton label={adminStrings.makeInvite} isMain act={make} />
       </div>
-      {link !== '' && <Once title={say.inviteOnce} text={link} />}
-      <Rows list={list} empty={say.noInvites}>
+      {link !== '' && <OneTimeSecret title={adminStrings.inviteOnce} text={link} />}
+      <Rows list={list} empty={adminStrings.noInvites}>
         {({ inviteId, uses: of = 0, usesLeft = 0, createTimeMs = 0, revokeTimeMs }) => (
           <li key={inviteId} className="admin-row">
             <span className="stack grow">
-              <span className="name">{say.usedOf(of - usesLeft, of)}</span>
-              <span className="under">{times.momentOf(createTimeMs)}</span>
+              <span className="name">{adminStrings.usedOf(of - usesLeft, of)}</span>
+              <span className="under">{times.formatDateTime(createTimeMs)}</span>
             </span>
-            {revokeTimeMs !== undefined && <span className="role">{say.revoked}</span>}
+            {revokeTimeMs !== undefined && <span className="role">{adminStrings.revoked}</span>}
             {revokeTimeMs === undefined && usesLeft > 0 && (
-              <Act
-                label={say.revoke}
+              <ActionButton
+                label={adminStrings.revoke}
                 isGrave
                 act={async () => {
                   await operator.call('RevokeInvite', { invite: inviteId });
-                  list.again();
+                  list.refetch();
                 }}
               />
             )}

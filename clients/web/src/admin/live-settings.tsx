@@ -3,17 +3,17 @@
  * where the value comes from.
  */
 import { type ReactNode, useId, useState } from 'react';
-import { useTell } from '../status/notices.tsx';
+import { useToast } from '../status/notices.tsx';
 import type { Setting } from './contract.ts';
-import { useAnswer, useOperator } from './operator.ts';
-import { Act, Part, Trouble } from './parts.tsx';
-import { usePlace } from './place.ts';
-import { QueryEntry } from './query-entry.tsx';
-import { say } from './say.ts';
+import { useQuery, useAdmin } from './operator.ts';
+import { ActionButton, Section, ErrorMessage } from './parts.tsx';
+import { useAdminRoute } from './place.ts';
+import { SearchField } from './query-entry.tsx';
+import { adminStrings } from './say.ts';
 
 export function LiveSettings(): ReactNode {
-  const { answer, trouble, again } = useAnswer<{ settings?: Setting[] }>('ListSettings');
-  const { search = '' } = usePlace().query;
+  const { answer, trouble: error, refetch } = useQuery<{ settings?: Setting[] }>('ListSettings');
+  const { search = '' } = useAdminRoute().query;
   const wanted = search.toLowerCase();
   const fitting = (answer?.settings ?? []).filter(({ name, doc = '' }) =>
     `${name} ${doc}`.toLowerCase().includes(wanted),
@@ -22,63 +22,63 @@ export function LiveSettings(): ReactNode {
   const fixed = fitting.filter((setting) => setting.live !== true);
   return (
     <>
-      <p className="note">{say.settingsWhy}</p>
-      <QueryEntry page="settings" name="search" label={say.findSetting} />
-      <Trouble text={trouble} again={again} />
+      <p className="note">{adminStrings.settingsWhy}</p>
+      <SearchField page="settings" name="search" label={adminStrings.findSetting} />
+      <ErrorMessage text={error} onRetry={refetch} />
       {live.length > 0 && (
-        <Part title={say.liveSettings}>
+        <Section title={adminStrings.liveSettings}>
           <ul className="admin-rows">
             {live.map((setting) => (
               <LiveSetting
                 key={`${setting.name} ${setting.value ?? ''}`}
                 setting={setting}
-                changed={again}
+                onChange={refetch}
               />
             ))}
           </ul>
-        </Part>
+        </Section>
       )}
       {fixed.length > 0 && (
-        <Part title={say.atStartOnly}>
+        <Section title={adminStrings.atStartOnly}>
           <ul className="admin-rows">
             {fixed.map((setting) => (
               <li key={setting.name} className="admin-row">
-                <Meaning setting={setting} />
+                <SettingDescription setting={setting} />
                 <code className="admin-value">{setting.value}</code>
               </li>
             ))}
           </ul>
-        </Part>
+        </Section>
       )}
     </>
   );
 }
 
-function Meaning({ setting, id }: { setting: Setting; id?: string }): ReactNode {
+function SettingDescription({ setting, id }: { setting: Setting; id?: string }): ReactNode {
   const { name, doc, origin = 'default' } = setting;
   return (
     <span className="stack grow">
       <code id={id}>{name}</code>
       <span className="under">{doc}</span>
-      <span className="under">{say.origins[origin] ?? origin}</span>
+      <span className="under">{adminStrings.origins[origin] ?? origin}</span>
     </span>
   );
 }
 
-function LiveSetting({ setting, changed }: { setting: Setting; changed: () => void }): ReactNode {
-  const operator = useOperator();
-  const tell = useTell();
+function LiveSetting({ setting, onChange }: { setting: Setting; onChange: () => void }): ReactNode {
+  const operator = useAdmin();
+  const notify = useToast();
   const id = useId();
   const { name, value = '', origin, type, choices = [] } = setting;
   const [typed, setTyped] = useState(value);
   const change = async (request: object): Promise<void> => {
     await operator.call('SetSettings', request);
-    tell(say.saved);
-    changed();
+    notify(adminStrings.saved);
+    onChange();
   };
   return (
     <li className="admin-row">
-      <Meaning setting={setting} id={id} />
+      <SettingDescription setting={setting} id={id} />
       {type === 'choice' ? (
         <select
           className="input admin-value"
@@ -100,10 +100,13 @@ function LiveSetting({ setting, changed }: { setting: Setting; changed: () => vo
         />
       )}
       {typed !== value && (
-        <Act label={say.save} act={() => change({ set: [`${name}=${typed.trim()}`] })} />
+        <ActionButton
+          label={adminStrings.save}
+          act={() => change({ set: [`${name}=${typed.trim()}`] })}
+        />
       )}
       {typed === value && origin === 'settings' && (
-        <Act label={say.takeBack} act={() => change({ unset: [name] })} />
+        <ActionButton label={adminStrings.takeBack} act={() => change({ unset: [name] })} />
       )}
     </li>
   );

@@ -1,8 +1,8 @@
 /** Calls admin.v1 with the current access token. If a call requires a fresh sign-in, it prompts the user and then continues. */
 import type { Auth } from '@parley/sdk/auth';
 import { createContext, useCallback, useContext, useEffect, useRef, useState } from 'react';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { say } from './say.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { adminStrings } from './say.ts';
 
 const SERVICE = '/parley.admin.v1.AdminService/';
 const DEADLINE_MS = 30_000;
@@ -10,7 +10,7 @@ const DEADLINE_MS = 30_000;
 const WATCH_MS = 4000;
 
 /** A server rejection with the server's own message, which states the cause and what to do. */
-export class Refusal extends Error {
+export class AdminError extends Error {
   readonly reason: string;
 
   constructor(reason: string, message: string) {
@@ -19,25 +19,25 @@ export class Refusal extends Error {
   }
 }
 
-export class Operator {
+export class AdminClient {
   readonly #auth: Pick<Auth, 'credential'>;
-  readonly #signInAgain: () => Promise<void>;
+  readonly #reauthenticate: () => Promise<void>;
 
   /** `signInAgain` rejects if the user declines. */
   constructor(auth: Pick<Auth, 'credential'>, signInAgain: () => Promise<void>) {
     this.#auth = auth;
-    this.#signInAgain = signInAgain;
+    this.#reauthenticate = signInAgain;
   }
 
   async call<T>(method: string, request: object = {}): Promise<T> {
     try {
       return await this.#call<T>(method, request, 'start');
     } catch (error) {
-      const reason = reasonOf(error);
+      const reason = getReason(error);
       if (reason === 'TOKEN_EXPIRED' || reason === 'TOKEN_INVALID')
         return this.#call<T>(method, request, 'refused');
       if (reason !== 'STEP_UP_REQUIRED') throw error;
-      await this.#signInAgain();
+      await this.#reauthenticate();
       return this.#call<T>(method, request, 'start');
     }
   }
@@ -52,14 +52,14 @@ export class Operator {
     );
     const answer: unknown = await response?.json().catch(() => undefined);
     if (response?.ok === true && isObject(answer)) return answer as T;
-    throw refusalIn(answer);
+    throw parseError(answer);
   }
 }
 
-function refusalIn(answer: unknown): Refusal {
-  const told = isObject(answer) ? answer : {};
-  const { reason, message } = told;
-  return new Refusal(
+function parseError(answer: unknown): AdminError {
+  const body = isObject(answer) ? answer : {};
+  const { reason, message } = body;
+  return new AdminError(
     typeof reason === 'string' ? reason : 'BACKEND_UNAVAILABLE',
     typeof message === 'string' ? message.replace(/^[A-Z][A-Z_]+: /, '') : '',
   );
@@ -69,27 +69,28 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-const OperatorContext = createContext<Operator | undefined>(undefined);
-export const OperatorProvider = OperatorContext.Provider;
+const AdminContext = createContext<AdminClient | undefined>(undefined);
+export const AdminProvider = AdminContext.Provider;
 
-export function useOperator(): Operator {
-  const operator = useContext(OperatorContext);
+export function useAdmin(): AdminClient {
+  const operator = useContext(AdminContext);
   if (operator === undefined)
     throw new TypeError('this component must be inside the admin console');
   return operator;
 }
 
 /** For an operator, the server's own message is more informative than the generic one. */
-export function troubleOf(error: unknown): string {
-  if (reasonOf(error) === 'ROLE_REQUIRED') return `${say.noAdmin} ${say.noAdminMore}`;
-  if (error instanceof Refusal && error.message !== '') return error.message;
-  return sentenceOf(reasonOf(error) ?? 'BACKEND_UNAVAILABLE');
+export function getErrorText(error: unknown): string {
+  if (getReason(error) === 'ROLE_REQUIRED')
+    return `${adminStrings.noAdmin} ${adminStrings.noAdminMore}`;
+  if (error instanceof AdminError && error.message !== '') return error.message;
+  return describeReason(getReason(error) ?? 'BACKEND_UNAVAILABLE');
 }
 
-export interface Asked<T> {
+export interface QueryResult<T> {
   readonly answer: T | undefined;
   readonly trouble: string | undefined;
-  readonly again: () => void;
+  readonly refetch: () => void;
 }
 
 export const ALWAYS = (): boolean => true;
@@ -99,62 +100,65 @@ export const ALWAYS = (): boolean => true;
  * given, the query is repeated every few seconds while the page is visible, as long as the last attempt failed or
  * `mayChange` returned true for the last response.
  */
-export function useAnswer<T>(
+export function useQuery<T>(
   method: string,
   request: object | undefined = {},
   mayChange?: (answer: T) => boolean,
-): Asked<T> {
-  const operator = useOperator();
-  const asked = request === undefined ? undefined : JSON.stringify(request);
-  const [told, setTold] = useState<{ asked?: string; answer?: T; trouble?: string }>({});
+): QueryResult<T> {
+  const operator = useAdmin();
+  const requestKey = request === undefined ? undefined : JSON.stringify(request);
+  const [body, setResult] = useState<{ asked?: string; answer?: T; trouble?: string }>({});
   const [turn, setTurn] = useState(0);
   useEffect(() => {
-    if (asked === undefined) return undefined;
+    if (requestKey === undefined) return undefined;
     let isGone = false;
-    operator.call<T>(method, JSON.parse(asked) as object).then(
-      (answer) => !isGone && setTold({ asked, answer }),
-      (error: unknown) => !isGone && setTold({ asked, trouble: troubleOf(error) }),
+    operator.call<T>(method, JSON.parse(requestKey) as object).then(
+      (answer) => !isGone && setResult({ asked: requestKey, answer }),
+      (error: unknown) => !isGone && setResult({ asked: requestKey, trouble: getErrorText(error) }),
     );
     return () => {
       isGone = true;
     };
-  }, [operator, method, asked, turn]);
-  const again = useCallback(() => setTurn((now) => now + 1), []);
-  const isOfThis = told.asked === asked && asked !== undefined;
+  }, [operator, method, requestKey, turn]);
+  const refetch = useCallback(() => setTurn((now) => now + 1), []);
+  const isOfThis = body.asked === requestKey && requestKey !== undefined;
   const isWatched =
-    isOfThis && mayChange !== undefined && (told.answer === undefined || mayChange(told.answer));
+    isOfThis && mayChange !== undefined && (body.answer === undefined || mayChange(body.answer));
   // The timer starts when a response arrives, so that requests do not pile up on a slow server.
-  useEffect(() => (isWatched ? soonIfSeen(again) : undefined), [isWatched, told, again]);
+  useEffect(
+    () => (isWatched ? scheduleWhenVisible(refetch) : undefined),
+    [isWatched, body, refetch],
+  );
   return {
-    answer: isOfThis ? told.answer : undefined,
-    trouble: isOfThis ? told.trouble : undefined,
-    again,
+    answer: isOfThis ? body.answer : undefined,
+    trouble: isOfThis ? body.trouble : undefined,
+    refetch,
   };
 }
 
 /** Calls `act` once, after a few seconds or when a hidden page becomes visible again. Returns a cancel function. */
-function soonIfSeen(act: () => void): () => void {
-  const look = (): void => {
+function scheduleWhenVisible(act: () => void): () => void {
+  const check = (): void => {
     if (document.hidden) return;
     end();
     act();
   };
-  const timer = setTimeout(look, WATCH_MS);
+  const timer = setTimeout(check, WATCH_MS);
   const end = (): void => {
     clearTimeout(timer);
-    document.removeEventListener('visibilitychange', look);
+    document.removeEventListener('visibilitychange', check);
   };
-  document.addEventListener('visibilitychange', look);
+  document.addEventListener('visibilitychange', check);
   return end;
 }
 
-export interface Listed<T> {
+export interface ListResult<T> {
   /** Undefined until the first page has loaded. */
   readonly items: readonly T[] | undefined;
   readonly trouble: string | undefined;
   /** Undefined if there are no more pages. */
-  readonly more: (() => void) | undefined;
-  readonly again: () => void;
+  readonly loadMore: (() => void) | undefined;
+  readonly refetch: () => void;
 }
 
 const PAGE = 50;
@@ -163,11 +167,11 @@ interface ListRequest<T> {
   /** The response field that holds the items. */
   readonly field: string;
   /** Returns the key for requesting the page that follows an item. */
-  readonly keyOf: (item: T) => string;
+  readonly getKey: (item: T) => string;
   readonly request?: Readonly<Record<string, unknown>>;
 }
 
-interface Known<T> {
+interface ListState<T> {
   readonly asked: string;
   readonly items: readonly T[];
   readonly hasMore: boolean;
@@ -177,36 +181,41 @@ interface Known<T> {
 /** Fetches a paginated list. */
 export function useList<T>(
   method: string,
-  { field, keyOf, request = {} }: ListRequest<T>,
-): Listed<T> {
-  const operator = useOperator();
-  const asked = JSON.stringify(request);
-  const newest = useRef(asked);
-  const [known, setKnown] = useState<Known<T> | undefined>(undefined);
+  { field, getKey, request = {} }: ListRequest<T>,
+): ListResult<T> {
+  const operator = useAdmin();
+  const requestKey = JSON.stringify(request);
+  const newest = useRef(requestKey);
+  const [known, setKnown] = useState<ListState<T> | undefined>(undefined);
   const load = async (items: readonly T[]): Promise<void> => {
-    newest.current = asked;
+    newest.current = requestKey;
     const last = items.at(-1);
-    const after = last === undefined ? {} : { after: keyOf(last) };
+    const after = last === undefined ? {} : { after: getKey(last) };
     const page = { ...request, limit: PAGE, ...after };
     const next = await operator.call<Readonly<Record<string, unknown>>>(method, page).then(
-      (answer): Known<T> => ({
-        asked,
+      (answer): ListState<T> => ({
+        asked: requestKey,
         items: [...items, ...((answer[field] ?? []) as readonly T[])],
         hasMore: answer['hasMore'] === true,
       }),
-      (error: unknown): Known<T> => ({ asked, items, hasMore: false, trouble: troubleOf(error) }),
+      (error: unknown): ListState<T> => ({
+        asked: requestKey,
+        items,
+        hasMore: false,
+        trouble: getErrorText(error),
+      }),
     );
     // A different query may have been sent in the meantime.
-    if (newest.current === asked) setKnown(next);
+    if (newest.current === requestKey) setKnown(next);
   };
   const loadFirst = useRef(load);
   loadFirst.current = load;
-  useEffect(() => void loadFirst.current([]), [operator, method, asked]);
-  const shown = known?.asked === asked ? known : undefined;
+  useEffect(() => void loadFirst.current([]), [operator, method, requestKey]);
+  const shown = known?.asked === requestKey ? known : undefined;
   return {
     items: shown?.items,
     trouble: shown?.trouble,
-    more: shown?.hasMore === true ? () => void load(shown.items) : undefined,
-    again: () => void load([]),
+    loadMore: shown?.hasMore === true ? () => void load(shown.items) : undefined,
+    refetch: () => void load([]),
   };
 }

@@ -1,40 +1,40 @@
 /** Components shared by all console pages. */
 import { type ReactNode, useId, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { AskHere } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/ask-here.tsx';
 import { useCopy } from '../status/notices.tsx';
-import type { Listed } from './operator.ts';
-import { troubleOf } from './operator.ts';
-import { say } from './say.ts';
+import type { ListResult } from './operator.ts';
+import { getErrorText } from './operator.ts';
+import { adminStrings } from './say.ts';
 
-export function Trouble({
+export function ErrorMessage({
   text,
-  again,
+  onRetry,
 }: {
   text: string | undefined;
-  again?: () => void;
+  onRetry?: () => void;
 }): ReactNode {
   if (text === undefined) return null;
   return (
     <p className="error" role="alert">
       {text}{' '}
-      {again !== undefined && (
-        <button type="button" className="link-button" onClick={again}>
-          {say.again}
+      {onRetry !== undefined && (
+        <button type="button" className="link-button" onClick={onRetry}>
+          {adminStrings.again}
         </button>
       )}
     </p>
   );
 }
 
-interface PartProps {
+interface SectionProps {
   readonly title: string;
   readonly note?: string | undefined;
   readonly children: ReactNode;
 }
 
 /** A page section with a heading. */
-export function Part({ title, note, children }: PartProps): ReactNode {
+export function Section({ title, note, children }: SectionProps): ReactNode {
   const id = useId();
   return (
     <section className="section" aria-labelledby={id}>
@@ -48,33 +48,33 @@ export function Part({ title, note, children }: PartProps): ReactNode {
 }
 
 interface RowsProps<T> {
-  readonly list: Listed<T>;
+  readonly list: ListResult<T>;
   readonly empty: string;
   readonly children: (item: T) => ReactNode;
 }
 
 /** A list's items and the button that loads more. */
 export function Rows<T>({ list, empty, children }: RowsProps<T>): ReactNode {
-  const { items, trouble, more, again } = list;
+  const { items, trouble: error, loadMore, refetch } = list;
   return (
     <>
-      <Trouble text={trouble} again={again} />
-      {items !== undefined && items.length === 0 && trouble === undefined && (
+      <ErrorMessage text={error} onRetry={refetch} />
+      {items !== undefined && items.length === 0 && error === undefined && (
         <p className="muted">{empty}</p>
       )}
       <ul className="admin-rows" aria-busy={items === undefined}>
         {(items ?? []).map(children)}
       </ul>
-      {more !== undefined && (
-        <button type="button" className="button" onClick={more}>
-          {say.more}
+      {loadMore !== undefined && (
+        <button type="button" className="button" onClick={loadMore}>
+          {adminStrings.more}
         </button>
       )}
     </>
   );
 }
 
-export function Facts({ of }: { of: readonly (readonly [string, ReactNode])[] }): ReactNode {
+export function DetailList({ of }: { of: readonly (readonly [string, ReactNode])[] }): ReactNode {
   return (
     <dl className="admin-facts">
       {of.map(([name, value]) => (
@@ -87,7 +87,7 @@ export function Facts({ of }: { of: readonly (readonly [string, ReactNode])[] })
   );
 }
 
-interface ActProps {
+interface ActionButtonProps {
   readonly label: string;
   /** The accessible name, for users who cannot see the surrounding context. */
   readonly name?: string | undefined;
@@ -99,61 +99,61 @@ interface ActProps {
 }
 
 /** A button that performs a server action. It asks for confirmation if required and shows any error. */
-export function Act({
+export function ActionButton({
   label,
   name,
-  ask,
+  ask: confirmation,
   act,
   isGrave = false,
   isMain = false,
-}: ActProps): ReactNode {
+}: ActionButtonProps): ReactNode {
   const [state, setState] = useState<'idle' | 'asking' | 'busy'>('idle');
-  const [trouble, setTrouble] = useState<string | undefined>(undefined);
+  const [problem, setError] = useState<string | undefined>(undefined);
   const run = (): void => {
     setState('busy');
-    setTrouble(undefined);
+    setError(undefined);
     act().then(
       () => setState('idle'),
       (error: unknown) => {
         setState('idle');
-        setTrouble(troubleOf(error));
+        setError(getErrorText(error));
       },
     );
   };
-  if (state === 'asking' && ask !== undefined)
+  if (state === 'asking' && confirmation !== undefined)
     return (
-      <AskHere
-        question={ask[0]}
-        follows={ask[1]}
+      <InlineConfirm
+        question={confirmation[0]}
+        follows={confirmation[1]}
         yes={label}
-        no={say.cancel}
-        stay={() => setState('idle')}
-        act={run}
+        no={adminStrings.cancel}
+        onCancel={() => setState('idle')}
+        onConfirm={run}
       />
     );
-  const look = isMain ? 'button primary' : isGrave ? 'button small danger' : 'button small';
+  const className = isMain ? 'button primary' : isGrave ? 'button small danger' : 'button small';
   return (
     <span className="admin-act">
       <button
         type="button"
-        className={look}
+        className={className}
         aria-label={name}
         aria-disabled={state === 'busy'}
         onClick={() => {
           if (state !== 'idle') return;
-          if (ask === undefined) run();
+          if (confirmation === undefined) run();
           else setState('asking');
         }}
       >
         {label}
       </button>
-      <Trouble text={trouble} />
+      <ErrorMessage text={problem} />
     </span>
   );
 }
 
 /** Displays a value that is shown only once. */
-export function Once({ title, text }: { title: string; text: string }): ReactNode {
+export function OneTimeSecret({ title, text }: { title: string; text: string }): ReactNode {
   const copy = useCopy();
   return (
     <div className="admin-once" role="status">
@@ -164,7 +164,7 @@ export function Once({ title, text }: { title: string; text: string }): ReactNod
       <button
         type="button"
         className="icon-button sea"
-        aria-label={say.copy}
+        aria-label={adminStrings.copy}
         onClick={() => copy(text)}
       >
         <Icon name="copy" />
@@ -173,15 +173,21 @@ export function Once({ title, text }: { title: string; text: string }): ReactNod
   );
 }
 
-interface EntryProps {
+interface TextFieldProps {
   readonly label: string;
   readonly value: string;
-  readonly change: (value: string) => void;
+  readonly onChange: (value: string) => void;
   readonly hint?: string;
   readonly type?: 'search' | 'text' | 'url' | 'number' | 'password';
 }
 
-export function Entry({ label, value, change, hint, type = 'text' }: EntryProps): ReactNode {
+export function TextField({
+  label,
+  value,
+  onChange,
+  hint,
+  type = 'text',
+}: TextFieldProps): ReactNode {
   const id = useId();
   return (
     <div className="field">
@@ -196,7 +202,7 @@ export function Entry({ label, value, change, hint, type = 'text' }: EntryProps)
         autoComplete="off"
         spellCheck={false}
         dir="auto"
-        onChange={(e) => change(e.target.value)}
+        onChange={(e) => onChange(e.target.value)}
       />
     </div>
   );
@@ -205,10 +211,10 @@ export function Entry({ label, value, change, hint, type = 'text' }: EntryProps)
 interface SwitchProps {
   readonly label: string;
   readonly isOn: boolean;
-  readonly turn: (isOn: boolean) => void;
+  readonly onToggle: (isOn: boolean) => void;
 }
 
-export function Switch({ label, isOn, turn }: SwitchProps): ReactNode {
+export function Switch({ label, isOn, onToggle }: SwitchProps): ReactNode {
   return (
     <div className="setting">
       <span className="grow">{label}</span>
@@ -218,7 +224,7 @@ export function Switch({ label, isOn, turn }: SwitchProps): ReactNode {
         className="switch"
         aria-checked={isOn}
         aria-label={label}
-        onClick={() => turn(!isOn)}
+        onClick={() => onToggle(!isOn)}
       />
     </div>
   );
@@ -227,7 +233,7 @@ export function Switch({ label, isOn, turn }: SwitchProps): ReactNode {
 const UNITS = ['byte', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte'] as const;
 
 /** 1,536 → "1.5 kB". */
-export function sizeText(bytes = 0): string {
+export function formatBytes(bytes = 0): string {
   let at = 0;
   let size = bytes;
   while (size >= 1000 && at < UNITS.length - 1) {

@@ -2,122 +2,143 @@
 import { type ReactNode, useState } from 'react';
 import { Flag } from '../art/flag.tsx';
 import { useTimes } from '../chat/use-times.tsx';
-import { words } from '../words/words.ts';
-import type { OperatedSession, OperatedUser } from './contract.ts';
-import { NewPerson } from './new-person.tsx';
-import { useAnswer, useList, useOperator } from './operator.ts';
-import { Act, Facts, Once, Part, Rows, Switch, Trouble } from './parts.tsx';
-import { nameOf, PersonRow } from './person-row.tsx';
-import { linkTo, replacePlace, usePlace } from './place.ts';
-import { QueryEntry } from './query-entry.tsx';
-import { QuotaOf } from './quota.tsx';
-import { say } from './say.ts';
+import { strings } from '../words/words.ts';
+import type { ManagedSession, ManagedUser } from './contract.ts';
+import { NewUser } from './new-person.tsx';
+import { useQuery, useList, useAdmin } from './operator.ts';
+import {
+  ActionButton,
+  DetailList,
+  OneTimeSecret,
+  Section,
+  Rows,
+  Switch,
+  ErrorMessage,
+} from './parts.tsx';
+import { getDisplayName, UserRow } from './person-row.tsx';
+import { buildLink, replaceRoute, useAdminRoute } from './place.ts';
+import { SearchField } from './query-entry.tsx';
+import { UserQuota } from './quota.tsx';
+import { adminStrings } from './say.ts';
 
-export function People(): ReactNode {
-  const { id } = usePlace();
-  return id === '' ? <AllPeople /> : <OnePerson key={id} named={id} />;
+export function Users(): ReactNode {
+  const { id } = useAdminRoute();
+  return id === '' ? <UserList /> : <UserDetails key={id} named={id} />;
 }
 
-function AllPeople(): ReactNode {
-  const { query } = usePlace();
+function UserList(): ReactNode {
+  const { query } = useAdminRoute();
   const { search = '', disabled = '' } = query;
-  const list = useList<OperatedUser>('ListUsers', {
+  const list = useList<ManagedUser>('ListUsers', {
     field: 'users',
-    keyOf: ({ userId }) => userId,
+    getKey: ({ userId }) => userId,
     request: { search, disabledOnly: disabled !== '' },
   });
   return (
     <>
-      <NewPerson changed={list.again} />
-      <QueryEntry page="people" name="search" label={say.findPerson} />
+      <NewUser onChange={list.refetch} />
+      <SearchField page="people" name="search" label={adminStrings.findPerson} />
       <Switch
-        label={say.onlyDisabled}
+        label={adminStrings.onlyDisabled}
         isOn={disabled !== ''}
-        turn={(isOn) =>
-          replacePlace(linkTo('people', '', { search, disabled: isOn ? 'only' : '' }))
+        onToggle={(isOn) =>
+          replaceRoute(buildLink('people', '', { search, disabled: isOn ? 'only' : '' }))
         }
       />
-      <Rows list={list} empty={say.nobody}>
-        {(user) => <PersonRow key={user.userId} user={user} />}
+      <Rows list={list} empty={adminStrings.nobody}>
+        {(user) => <UserRow key={user.userId} user={user} />}
       </Rows>
     </>
   );
 }
 
-function OnePerson({ named }: { named: string }): ReactNode {
+function UserDetails({ named }: { named: string }): ReactNode {
   const times = useTimes();
-  const { answer: user, trouble, again } = useAnswer<OperatedUser>('GetUser', { user: named });
-  if (user === undefined) return <Trouble text={trouble} again={again} />;
+  const {
+    answer: user,
+    trouble: error,
+    refetch,
+  } = useQuery<ManagedUser>('GetUser', { user: named });
+  if (user === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const seen = user.lastSeenTimeMs;
   return (
     <>
       <div className="admin-who">
-        <Flag id={user.userId} name={nameOf(user)} size="large" />
+        <Flag id={user.userId} name={getDisplayName(user)} size="large" />
         <span className="stack">
           <span className="part-title clip" dir="auto">
-            {nameOf(user)}
+            {getDisplayName(user)}
           </span>
           <span className="muted clip">@{user.username}</span>
         </span>
       </div>
-      <Facts
+      <DetailList
         of={[
-          [say.joined, user.createTimeMs === undefined ? '' : times.dayOf(user.createTimeMs)],
-          [say.lastHere, seen === undefined ? say.never : times.momentOf(seen)],
-          [say.userId, <code key="id">{user.userId}</code>],
           [
-            say.whatWasDone,
-            <a key="audit" href={linkTo('audit', '', { about: user.userId })}>
-              {say.pages.audit}
+            adminStrings.joined,
+            user.createTimeMs === undefined ? '' : times.formatDay(user.createTimeMs),
+          ],
+          [
+            adminStrings.lastHere,
+            seen === undefined ? adminStrings.never : times.formatDateTime(seen),
+          ],
+          [adminStrings.userId, <code key="id">{user.userId}</code>],
+          [
+            adminStrings.whatWasDone,
+            <a key="audit" href={buildLink('audit', '', { about: user.userId })}>
+              {adminStrings.pages.audit}
             </a>,
           ],
         ]}
       />
-      <PersonActs user={user} changed={again} />
+      <UserActions user={user} onChange={refetch} />
       <Sessions user={user} />
-      <QuotaOf user={user} />
+      <UserQuota user={user} />
     </>
   );
 }
 
-function PersonActs({ user, changed }: { user: OperatedUser; changed: () => void }): ReactNode {
-  const operator = useOperator();
+function UserActions({ user, onChange }: { user: ManagedUser; onChange: () => void }): ReactNode {
+  const operator = useAdmin();
   const [password, setPassword] = useState('');
   const named = { user: user.userId };
   const isDisabled = user.disableTimeMs !== undefined;
   const isAdmin = user.role === 'admin';
   const after = async (method: string, request: object): Promise<void> => {
     await operator.call(method, request);
-    changed();
+    onChange();
   };
   return (
     <>
-      {password !== '' && <Once title={say.newPassword} text={password} />}
+      {password !== '' && <OneTimeSecret title={adminStrings.newPassword} text={password} />}
       <div className="admin-acts">
-        <Act
-          label={say.resetPassword}
-          ask={[say.askResetPassword, say.askResetPasswordMore]}
+        <ActionButton
+          label={adminStrings.resetPassword}
+          ask={[adminStrings.askResetPassword, adminStrings.askResetPasswordMore]}
           act={async () => {
             const answer = await operator.call<{ password?: string }>('ResetPassword', named);
             setPassword(answer.password ?? '');
           }}
         />
         {isAdmin ? (
-          <Act label={say.dropAdmin} act={() => after('SetUserRole', { ...named, role: 'none' })} />
+          <ActionButton
+            label={adminStrings.dropAdmin}
+            act={() => after('SetUserRole', { ...named, role: 'none' })}
+          />
         ) : (
-          <Act
-            label={say.makeAdmin}
-            ask={[say.askMakeAdmin, say.askMakeAdminMore]}
+          <ActionButton
+            label={adminStrings.makeAdmin}
+            ask={[adminStrings.askMakeAdmin, adminStrings.askMakeAdminMore]}
             act={() => after('SetUserRole', { ...named, role: 'admin' })}
           />
         )}
         {isDisabled ? (
-          <Act label={say.enable} act={() => after('EnableUser', named)} />
+          <ActionButton label={adminStrings.enable} act={() => after('EnableUser', named)} />
         ) : (
-          <Act
-            label={say.disable}
+          <ActionButton
+            label={adminStrings.disable}
             isGrave
-            ask={[say.askDisable, say.askDisableMore]}
+            ask={[adminStrings.askDisable, adminStrings.askDisableMore]}
             act={() => after('DisableUser', named)}
           />
         )}
@@ -126,23 +147,23 @@ function PersonActs({ user, changed }: { user: OperatedUser; changed: () => void
   );
 }
 
-function Sessions({ user }: { user: OperatedUser }): ReactNode {
-  const operator = useOperator();
+function Sessions({ user }: { user: ManagedUser }): ReactNode {
+  const operator = useAdmin();
   const times = useTimes();
-  const list = useList<OperatedSession>('ListSessions', {
+  const list = useList<ManagedSession>('ListSessions', {
     field: 'sessions',
-    keyOf: ({ sessionId }) => sessionId,
+    getKey: ({ sessionId }) => sessionId,
     request: { user: user.userId },
   });
   const end = async (request: object): Promise<void> => {
     await operator.call('EndSessions', request);
-    list.again();
+    list.refetch();
   };
   return (
-    <Part title={say.sessions}>
-      <Rows list={list} empty={say.noSessions}>
+    <Section title={adminStrings.sessions}>
+      <Rows list={list} empty={adminStrings.noSessions}>
         {({ sessionId, deviceName, platform, lastSeenTimeMs }) => {
-          const name = deviceName || platform || words.aDevice;
+          const name = deviceName || platform || strings.aDevice;
           return (
             <li key={sessionId} className="admin-row">
               <span className="stack grow">
@@ -152,12 +173,12 @@ function Sessions({ user }: { user: OperatedUser }): ReactNode {
                 <span className="under">
                   {lastSeenTimeMs === undefined
                     ? ''
-                    : words.lastSeen(times.shortOf(lastSeenTimeMs))}
+                    : strings.lastSeen(times.formatShort(lastSeenTimeMs))}
                 </span>
               </span>
-              <Act
-                label={words.signOut}
-                name={say.endSession(name)}
+              <ActionButton
+                label={strings.signOut}
+                name={adminStrings.endSession(name)}
                 act={() => end({ sessionId })}
               />
             </li>
@@ -166,9 +187,13 @@ function Sessions({ user }: { user: OperatedUser }): ReactNode {
       </Rows>
       {(list.items?.length ?? 0) > 1 && (
         <div className="admin-acts">
-          <Act label={say.endSessions} isGrave act={() => end({ user: user.userId })} />
+          <ActionButton
+            label={adminStrings.endSessions}
+            isGrave
+            act={() => end({ user: user.userId })}
+          />
         </div>
       )}
-    </Part>
+    </Section>
   );
 }

@@ -2,26 +2,26 @@
 import type { ReactNode } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { Flag } from '../art/flag.tsx';
-import type { OperatedUser } from './contract.ts';
-import { linkTo } from './place.ts';
-import { say } from './say.ts';
+import type { ManagedUser } from './contract.ts';
+import { buildLink } from './place.ts';
+import { adminStrings } from './say.ts';
 
-export function nameOf(user: OperatedUser | undefined): string {
+export function getDisplayName(user: ManagedUser | undefined): string {
   return user?.displayName || user?.username || user?.userId || '';
 }
 
-export function PersonRow({ user }: { user: OperatedUser }): ReactNode {
+export function UserRow({ user }: { user: ManagedUser }): ReactNode {
   const marks = [
-    user.role === 'admin' ? say.isAdmin : '',
-    user.disableTimeMs === undefined ? '' : say.disabled,
+    user.role === 'admin' ? adminStrings.isAdmin : '',
+    user.disableTimeMs === undefined ? '' : adminStrings.disabled,
   ].filter((mark) => mark !== '');
   return (
     <li>
-      <a className="person pick" href={linkTo('people', user.userId)}>
-        <Flag id={user.userId} name={nameOf(user)} />
+      <a className="person pick" href={buildLink('people', user.userId)}>
+        <Flag id={user.userId} name={getDisplayName(user)} />
         <span className="stack grow">
           <span className="name clip" dir="auto">
-            {nameOf(user)}
+            {getDisplayName(user)}
           </span>
           <span className="under clip">@{user.username}</span>
         </span>

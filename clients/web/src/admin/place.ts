@@ -19,7 +19,7 @@ export const PAGES = [
 ] as const;
 export type PageName = (typeof PAGES)[number];
 
-export interface Place {
+export interface AdminRoute {
   /** Undefined if no page is selected, in which case phones show the list of pages. */
   readonly page: PageName | undefined;
   /** The ID of the item that the page shows, or '' for all items. */
@@ -29,22 +29,22 @@ export interface Place {
 
 const START = '#/admin';
 
-export function isOfConsole(hash: string): boolean {
+export function isConsoleHash(hash: string): boolean {
   return hash === START || hash.startsWith(`${START}/`) || hash.startsWith(`${START}?`);
 }
 
-export function placeIn(hash: string): Place {
+export function parseRoute(hash: string): AdminRoute {
   const [path = '', search = ''] = hash.slice(START.length).split('?');
   const [, named = '', id = ''] = path.split('/');
   return {
     page: PAGES.find((page) => page === named),
-    id: decoded(id),
+    id: safeDecode(id),
     query: Object.fromEntries(new URLSearchParams(search)),
   };
 }
 
 /** Empty parts are omitted. */
-export function linkTo(
+export function buildLink(
   page: PageName,
   id = '',
   query: Readonly<Record<string, string>> = {},
@@ -54,24 +54,24 @@ export function linkTo(
   return `${START}/${page}${id === '' ? '' : `/${encodeURIComponent(id)}`}${search}`;
 }
 
-export function usePlace(): Place {
+export function useAdminRoute(): AdminRoute {
   const hash = useSyncExternalStore(subscribe, () => location.hash);
-  return useMemo(() => placeIn(hash), [hash]);
+  return useMemo(() => parseRoute(hash), [hash]);
 }
 
 /** Whether the current URL is a console URL. */
 export function useIsConsole(): boolean {
-  return useSyncExternalStore(subscribe, () => isOfConsole(location.hash));
+  return useSyncExternalStore(subscribe, () => isConsoleHash(location.hash));
 }
 
 /** Updates the URL without adding a history entry, for use while the user is typing. */
-export function replacePlace(link: string): void {
+export function replaceRoute(link: string): void {
   history.replaceState(null, '', link);
   dispatchEvent(new HashChangeEvent('hashchange'));
 }
 
 /** Redirects `/admin`, which is the URL that users type. */
-export function fromTypedAddress(): void {
+export function redirectAdminPath(): void {
   if (/^\/admin\/?$/.test(location.pathname)) history.replaceState(null, '', `/${START}`);
 }
 
@@ -81,7 +81,7 @@ function subscribe(fn: () => void): () => void {
 }
 
 /** Returns the text undecoded if the URL was cut off in the middle of a character. */
-function decoded(text: string): string {
+function safeDecode(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {

@@ -1,13 +1,13 @@
 /** The integrations page: bots, URLs that receive events, and service tokens. */
 import { type ReactNode, useState } from 'react';
 import { useTimes } from '../chat/use-times.tsx';
-import type { OperatedBot, ServiceToken, Webhook } from './contract.ts';
-import { useAnswer, useList, useOperator } from './operator.ts';
-import { Act, Entry, Once, Part, Rows, Trouble } from './parts.tsx';
-import { nameOf } from './person-row.tsx';
-import { say } from './say.ts';
+import type { ManagedBot, ServiceToken, Webhook } from './contract.ts';
+import { useQuery, useList, useAdmin } from './operator.ts';
+import { ActionButton, TextField, OneTimeSecret, Section, Rows, ErrorMessage } from './parts.tsx';
+import { getDisplayName } from './person-row.tsx';
+import { adminStrings } from './say.ts';
 
-export function Programs(): ReactNode {
+export function Integrations(): ReactNode {
   return (
     <>
       <Bots />
@@ -18,53 +18,55 @@ export function Programs(): ReactNode {
 }
 
 function Bots(): ReactNode {
-  const operator = useOperator();
+  const operator = useAdmin();
   const [name, setName] = useState('');
   const [token, setToken] = useState('');
-  const list = useList<OperatedBot>('ListBots', {
+  const list = useList<ManagedBot>('ListBots', {
     field: 'bots',
-    keyOf: ({ user }) => user.userId,
+    getKey: ({ user }) => user.userId,
   });
   const after = async (method: string, request: object): Promise<void> => {
     await operator.call(method, request);
-    list.again();
+    list.refetch();
   };
   return (
-    <Part title={say.bots}>
-      {token !== '' && <Once title={say.tokenOnce} text={token} />}
-      <Rows list={list} empty={say.noBots}>
+    <Section title={adminStrings.bots}>
+      {token !== '' && <OneTimeSecret title={adminStrings.tokenOnce} text={token} />}
+      <Rows list={list} empty={adminStrings.noBots}>
         {({ user, tokens = 0, commands = [] }) => (
           <li key={user.userId} className="admin-row">
             <span className="stack grow">
               <span className="name clip" dir="auto">
-                {nameOf(user)}
+                {getDisplayName(user)}
               </span>
               <span className="under clip">
-                {[say.tokensOf(tokens), ...commands.map((command) => `/${command}`)].join(' · ')}
+                {[adminStrings.tokensOf(tokens), ...commands.map((command) => `/${command}`)].join(
+                  ' · ',
+                )}
               </span>
             </span>
-            <Act
-              label={say.newToken}
+            <ActionButton
+              label={adminStrings.newToken}
               act={async () => {
                 const request = { bot: user.userId, name: 'console', scope: 'chat' };
                 const made = await operator.call<{ text?: string }>('CreateBotToken', request);
                 setToken(made.text ?? '');
-                list.again();
+                list.refetch();
               }}
             />
-            <Act
-              label={say.removeBot}
+            <ActionButton
+              label={adminStrings.removeBot}
               isGrave
-              ask={[say.askRemoveBot(nameOf(user)), say.askRemoveBotMore]}
+              ask={[adminStrings.askRemoveBot(getDisplayName(user)), adminStrings.askRemoveBotMore]}
               act={() => after('RemoveBot', { bot: user.userId })}
             />
           </li>
         )}
       </Rows>
       <div className="admin-form">
-        <Entry label={say.botName} value={name} change={setName} />
-        <Act
-          label={say.addBot}
+        <TextField label={adminStrings.botName} value={name} onChange={setName} />
+        <ActionButton
+          label={adminStrings.addBot}
           isMain
           act={async () => {
             await after('AddBot', { userName: name.trim().toLowerCase() });
@@ -72,7 +74,7 @@ function Bots(): ReactNode {
           }}
         />
       </div>
-    </Part>
+    </Section>
   );
 }
 
@@ -87,58 +89,66 @@ const TOPICS = [
 ];
 
 function Webhooks(): ReactNode {
-  const operator = useOperator();
+  const operator = useAdmin();
   const [url, setUrl] = useState('');
   const [topic, setTopic] = useState(TOPICS[0] ?? '');
   const [secret, setSecret] = useState('');
-  const { answer, trouble, again } = useAnswer<{ webhooks?: Webhook[] }>('ListWebhooks');
+  const { answer, trouble: error, refetch } = useQuery<{ webhooks?: Webhook[] }>('ListWebhooks');
   const { webhooks = [] } = answer ?? {};
   return (
-    <Part title={say.webhooks}>
-      {secret !== '' && <Once title={say.secretOnce} text={secret} />}
-      <Trouble text={trouble} again={again} />
-      {answer !== undefined && webhooks.length === 0 && <p className="muted">{say.noWebhooks}</p>}
+    <Section title={adminStrings.webhooks}>
+      {secret !== '' && <OneTimeSecret title={adminStrings.secretOnce} text={secret} />}
+      <ErrorMessage text={error} onRetry={refetch} />
+      {answer !== undefined && webhooks.length === 0 && (
+        <p className="muted">{adminStrings.noWebhooks}</p>
+      )}
       <ul className="admin-rows">
         {webhooks.map((webhook) => (
-          <WebhookRow key={webhook.webhookId} webhook={webhook} changed={again} />
+          <WebhookRow key={webhook.webhookId} webhook={webhook} onChange={refetch} />
         ))}
       </ul>
       <div className="admin-form">
-        <Entry label={say.webhookUrl} value={url} change={setUrl} type="url" hint="https://…" />
+        <TextField
+          label={adminStrings.webhookUrl}
+          value={url}
+          onChange={setUrl}
+          type="url"
+          hint="https://…"
+        />
         <label className="field">
-          <span className="field-name">{say.topics}</span>
+          <span className="field-name">{adminStrings.topics}</span>
           <select className="input" value={topic} onChange={(e) => setTopic(e.target.value)}>
             {TOPICS.map((each) => (
               <option key={each}>{each}</option>
             ))}
           </select>
         </label>
-        <Act
-          label={say.addWebhook}
+        <ActionButton
+          label={adminStrings.addWebhook}
           isMain
           act={async () => {
             const request = { url: url.trim(), topics: [topic] };
             const made = await operator.call<{ secret?: string }>('AddWebhook', request);
             setSecret(made.secret ?? '');
             setUrl('');
-            again();
+            refetch();
           }}
         />
       </div>
-    </Part>
+    </Section>
   );
 }
 
-interface Tried {
+interface WebhookTestResult {
   readonly taken?: boolean;
   readonly answer?: string;
   readonly tookMs?: number;
 }
 
-function WebhookRow({ webhook, changed }: { webhook: Webhook; changed: () => void }): ReactNode {
-  const operator = useOperator();
+function WebhookRow({ webhook, onChange }: { webhook: Webhook; onChange: () => void }): ReactNode {
+  const operator = useAdmin();
   const times = useTimes();
-  const [tried, setTried] = useState<Tried | undefined>(undefined);
+  const [tried, setTried] = useState<WebhookTestResult | undefined>(undefined);
   const {
     webhookId,
     url = '',
@@ -149,13 +159,13 @@ function WebhookRow({ webhook, changed }: { webhook: Webhook; changed: () => voi
   } = webhook;
   const state =
     pauseTimeMs !== undefined
-      ? say.paused(pauseReason)
+      ? adminStrings.paused(pauseReason)
       : failingTimeMs !== undefined
-        ? say.failingSince(times.shortOf(failingTimeMs))
-        : say.works;
+        ? adminStrings.failingSince(times.formatShort(failingTimeMs))
+        : adminStrings.works;
   const after = async (method: string): Promise<void> => {
     await operator.call(method, { webhookId });
-    changed();
+    onChange();
   };
   return (
     <li className="admin-row">
@@ -167,20 +177,24 @@ function WebhookRow({ webhook, changed }: { webhook: Webhook; changed: () => voi
         {tried !== undefined && (
           <span className="under" role="status">
             {tried.taken === true
-              ? say.testTaken(tried.tookMs ?? 0)
-              : say.testNot(tried.answer ?? '')}
+              ? adminStrings.testTaken(tried.tookMs ?? 0)
+              : adminStrings.testNot(tried.answer ?? '')}
           </span>
         )}
       </span>
-      <Act
-        label={say.test}
-        act={async () => setTried(await operator.call<Tried>('TestWebhook', { webhookId }))}
+      <ActionButton
+        label={adminStrings.test}
+        act={async () =>
+          setTried(await operator.call<WebhookTestResult>('TestWebhook', { webhookId }))
+        }
       />
-      {pauseTimeMs !== undefined && <Act label={say.resume} act={() => after('ResumeWebhook')} />}
-      <Act
-        label={say.remove}
+      {pauseTimeMs !== undefined && (
+        <ActionButton label={adminStrings.resume} act={() => after('ResumeWebhook')} />
+      )}
+      <ActionButton
+        label={adminStrings.remove}
         isGrave
-        ask={[say.askRemoveWebhook, say.askRemoveWebhookMore]}
+        ask={[adminStrings.askRemoveWebhook, adminStrings.askRemoveWebhookMore]}
         act={() => after('RemoveWebhook')}
       />
     </li>
@@ -188,15 +202,15 @@ function WebhookRow({ webhook, changed }: { webhook: Webhook; changed: () => voi
 }
 
 function Tokens(): ReactNode {
-  const operator = useOperator();
+  const operator = useAdmin();
   const times = useTimes();
   const list = useList<ServiceToken>('ListTokens', {
     field: 'tokens',
-    keyOf: ({ tokenId }) => tokenId,
+    getKey: ({ tokenId }) => tokenId,
   });
   return (
-    <Part title={say.serviceTokens}>
-      <Rows list={list} empty={say.noTokens}>
+    <Section title={adminStrings.serviceTokens}>
+      <Rows list={list} empty={adminStrings.noTokens}>
         {({ tokenId, name = '', scopes = [], createTimeMs = 0, revokeTimeMs }) => (
           <li key={tokenId} className="admin-row">
             <span className="stack grow">
@@ -204,24 +218,24 @@ function Tokens(): ReactNode {
                 {name}
               </span>
               <span className="under">
-                {scopes.join(', ')} · {times.shortOf(createTimeMs)}
+                {scopes.join(', ')} · {times.formatShort(createTimeMs)}
               </span>
             </span>
             {revokeTimeMs !== undefined ? (
-              <span className="role">{say.revoked}</span>
+              <span className="role">{adminStrings.revoked}</span>
             ) : (
-              <Act
-                label={say.revoke}
+              <ActionButton
+                label={adminStrings.revoke}
                 isGrave
                 act={async () => {
                   await operator.call('RevokeToken', { tokenId });
-                  list.again();
+                  list.refetch();
                 }}
               />
             )}
           </li>
         )}
       </Rows>
-    </Part>
+    </Section>
   );
 }

@@ -3,12 +3,12 @@
  * stops typing.
  */
 import { type ReactNode, useEffect, useState } from 'react';
-import { Entry } from './parts.tsx';
-import { linkTo, type PageName, replacePlace, usePlace } from './place.ts';
+import { TextField } from './parts.tsx';
+import { buildLink, type PageName, replaceRoute, useAdminRoute } from './place.ts';
 
 const REST_MS = 250;
 
-interface QueryEntryProps {
+interface SearchFieldProps {
   readonly page: PageName;
   /** The name of the URL parameter. */
   readonly name: string;
@@ -16,8 +16,8 @@ interface QueryEntryProps {
   readonly hint?: string;
 }
 
-export function QueryEntry({ page, name, label, hint }: QueryEntryProps): ReactNode {
-  const { id, query } = usePlace();
+export function SearchField({ page, name, label, hint }: SearchFieldProps): ReactNode {
+  const { id, query } = useAdminRoute();
   const named = query[name] ?? '';
   const [typed, setTyped] = useState(named);
   // The Back button restores the previous search.
@@ -25,16 +25,16 @@ export function QueryEntry({ page, name, label, hint }: QueryEntryProps): ReactN
   useEffect(() => {
     if (typed === named) return undefined;
     const timer = setTimeout(
-      () => replacePlace(linkTo(page, id, { ...query, [name]: typed.trim() })),
+      () => replaceRoute(buildLink(page, id, { ...query, [name]: typed.trim() })),
       REST_MS,
     );
     return () => clearTimeout(timer);
   }, [typed, named, page, id, name, query]);
   return (
-    <Entry
+    <TextField
       label={label}
       value={typed}
-      change={setTyped}
+      onChange={setTyped}
       type="search"
       {...(hint === undefined ? {} : { hint })}
     />

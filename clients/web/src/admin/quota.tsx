@@ -1,31 +1,37 @@
 /** Shows a user's file storage usage and quota. */
 import { type ReactNode, useState } from 'react';
-import type { OperatedUser, Quota } from './contract.ts';
-import { useAnswer, useOperator } from './operator.ts';
-import { Act, Entry, Part, sizeText, Trouble } from './parts.tsx';
-import { say } from './say.ts';
+import type { ManagedUser, Quota } from './contract.ts';
+import { useQuery, useAdmin } from './operator.ts';
+import { ActionButton, TextField, Section, formatBytes, ErrorMessage } from './parts.tsx';
+import { adminStrings } from './say.ts';
 
-export function QuotaOf({ user: { userId: user } }: { user: OperatedUser }): ReactNode {
-  const operator = useOperator();
+export function UserQuota({ user: { userId: user } }: { user: ManagedUser }): ReactNode {
+  const operator = useAdmin();
   const [typed, setTyped] = useState('');
-  const { answer, trouble, again } = useAnswer<Quota>('GetQuota', { user });
+  const { answer, trouble: error, refetch } = useQuery<Quota>('GetQuota', { user });
   const set = async (size: string): Promise<void> => {
     await operator.call('SetQuota', { user, size });
     setTyped('');
-    again();
+    refetch();
   };
   const isOwn = answer?.own === true;
   return (
-    <Part title={say.files}>
-      <Trouble text={trouble} again={again} />
+    <Section title={adminStrings.files}>
+      <ErrorMessage text={error} onRetry={refetch} />
       {answer !== undefined && (
-        <p>{say.quotaFacts(sizeText(answer.usedBytes), sizeText(answer.bytesMax), isOwn)}</p>
+        <p>
+          {adminStrings.quotaFacts(
+            formatBytes(answer.usedBytes),
+            formatBytes(answer.bytesMax),
+            isOwn,
+          )}
+        </p>
       )}
       <div className="admin-form">
-        <Entry label={say.quota} value={typed} change={setTyped} hint="50 GB" />
-        <Act label={say.save} act={() => set(typed)} />
-        {isOwn && <Act label={say.takeBack} act={() => set('default')} />}
+        <TextField label={adminStrings.quota} value={typed} onChange={setTyped} hint="50 GB" />
+        <ActionButton label={adminStrings.save} act={() => set(typed)} />
+        {isOwn && <ActionButton label={adminStrings.takeBack} act={() => set('default')} />}
       </div>
-    </Part>
+    </Section>
   );
 }

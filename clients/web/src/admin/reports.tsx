@@ -2,49 +2,57 @@
 import { type ReactNode, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { useTimes } from '../chat/use-times.tsx';
-import type { OperatedUser, UserReport } from './contract.ts';
-import { useAnswer, useList, useOperator } from './operator.ts';
-import { Act, Entry, Facts, Part, Rows, Switch, Trouble } from './parts.tsx';
-import { nameOf } from './person-row.tsx';
-import { linkTo, replacePlace, usePlace } from './place.ts';
-import { say } from './say.ts';
+import type { ManagedUser, UserReport } from './contract.ts';
+import { useQuery, useList, useAdmin } from './operator.ts';
+import {
+  ActionButton,
+  TextField,
+  DetailList,
+  Section,
+  Rows,
+  Switch,
+  ErrorMessage,
+} from './parts.tsx';
+import { getDisplayName } from './person-row.tsx';
+import { buildLink, replaceRoute, useAdminRoute } from './place.ts';
+import { adminStrings } from './say.ts';
 
 export function Reports(): ReactNode {
-  const { id } = usePlace();
-  return id === '' ? <AllReports /> : <OneReport key={id} reportId={id} />;
+  const { id } = useAdminRoute();
+  return id === '' ? <ReportList /> : <ReportDetails key={id} reportId={id} />;
 }
 
-function AllReports(): ReactNode {
+function ReportList(): ReactNode {
   const times = useTimes();
-  const { closed = '' } = usePlace().query;
+  const { closed = '' } = useAdminRoute().query;
   const list = useList<UserReport>('ListReports', {
     field: 'reports',
-    keyOf: ({ reportId }) => reportId,
+    getKey: ({ reportId }) => reportId,
     request: { includeClosed: closed !== '' },
   });
   return (
     <>
       <Switch
-        label={say.withClosed}
+        label={adminStrings.withClosed}
         isOn={closed !== ''}
-        turn={(isOn) => replacePlace(linkTo('reports', '', { closed: isOn ? 'too' : '' }))}
+        onToggle={(isOn) => replaceRoute(buildLink('reports', '', { closed: isOn ? 'too' : '' }))}
       />
-      <Rows list={list} empty={say.noReports}>
+      <Rows list={list} empty={adminStrings.noReports}>
         {(report) => (
           <li key={report.reportId}>
-            <a className="person pick" href={linkTo('reports', report.reportId)}>
+            <a className="person pick" href={buildLink('reports', report.reportId)}>
               <span className="stack grow">
                 <span className="name clip" dir="auto">
-                  {nameOf(report.user)}
+                  {getDisplayName(report.user)}
                 </span>
                 <span className="under clip" dir="auto">
-                  {report.text || say.reportedBy(nameOf(report.reporter))}
+                  {report.text || adminStrings.reportedBy(getDisplayName(report.reporter))}
                 </span>
               </span>
               <span className="role">
                 {report.closeTimeMs === undefined
-                  ? times.shortOf(report.createTimeMs ?? 0)
-                  : say.isClosed}
+                  ? times.formatShort(report.createTimeMs ?? 0)
+                  : adminStrings.isClosed}
               </span>
               <Icon name="next" size={18} />
             </a>
@@ -55,12 +63,16 @@ function AllReports(): ReactNode {
   );
 }
 
-function OneReport({ reportId }: { reportId: string }): ReactNode {
+function ReportDetails({ reportId }: { reportId: string }): ReactNode {
   const times = useTimes();
-  const operator = useOperator();
+  const operator = useAdmin();
   const [note, setNote] = useState('');
-  const { answer: report, trouble, again } = useAnswer<UserReport>('GetReport', { reportId });
-  if (report === undefined) return <Trouble text={trouble} again={again} />;
+  const {
+    answer: report,
+    trouble: error,
+    refetch,
+  } = useQuery<UserReport>('GetReport', { reportId });
+  if (report === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const { messages = [], acts = [], closeTimeMs } = report;
   return (
     <>
@@ -69,60 +81,60 @@ function OneReport({ reportId }: { reportId: string }): ReactNode {
           {report.text}
         </p>
       )}
-      <Facts
+      <DetailList
         of={[
-          [say.aboutWhom, <PersonLink key="user" user={report.user} />],
-          [say.reportedBy(''), <PersonLink key="reporter" user={report.reporter} />],
-          [say.since(''), times.momentOf(report.createTimeMs ?? 0)],
+          [adminStrings.aboutWhom, <UserLink key="user" user={report.user} />],
+          [adminStrings.reportedBy(''), <UserLink key="reporter" user={report.reporter} />],
+          [adminStrings.since(''), times.formatDateTime(report.createTimeMs ?? 0)],
         ]}
       />
       {messages.length > 0 && (
-        <Part title={say.reportedMessages}>
+        <Section title={adminStrings.reportedMessages}>
           {messages.map(({ sequence, timeMs = 0, text, proof = '' }) => (
             <div key={sequence}>
               <p className="admin-quote" dir="auto">
-                {text} <span className="note">{times.momentOf(timeMs)}</span>
+                {text} <span className="note">{times.formatDateTime(timeMs)}</span>
               </p>
-              {proof !== '' && <p className="note">{say.reportProofs[proof] ?? proof}</p>}
+              {proof !== '' && <p className="note">{adminStrings.reportProofs[proof] ?? proof}</p>}
             </div>
           ))}
-        </Part>
+        </Section>
       )}
       {closeTimeMs === undefined && (
         <div className="admin-form">
-          <Entry label={say.note} value={note} change={setNote} />
-          <Act
-            label={say.closeReport}
+          <TextField label={adminStrings.note} value={note} onChange={setNote} />
+          <ActionButton
+            label={adminStrings.closeReport}
             isMain
             act={async () => {
               await operator.call('CloseReport', { reportId, note: note.trim() });
-              again();
+              refetch();
             }}
           />
         </div>
       )}
       {acts.length > 0 && (
-        <Part title={say.reportActs}>
+        <Section title={adminStrings.reportActs}>
           <ul className="admin-rows">
-            {acts.map(({ timeMs = 0, act = '', by, note: said }, i) => (
+            {acts.map(({ timeMs = 0, act = '', by, note: savedNote }, i) => (
               <li key={i} className="admin-row">
                 <span className="stack grow">
                   <span>
-                    {say.reportActNames[act] ?? act}, {by}
+                    {adminStrings.reportActNames[act] ?? act}, {by}
                   </span>
-                  {said !== undefined && <span className="under">{said}</span>}
+                  {savedNote !== undefined && <span className="under">{savedNote}</span>}
                 </span>
-                <span className="role">{times.shortOf(timeMs)}</span>
+                <span className="role">{times.formatShort(timeMs)}</span>
               </li>
             ))}
           </ul>
-        </Part>
+        </Section>
       )}
     </>
   );
 }
 
-function PersonLink({ user }: { user: OperatedUser | undefined }): ReactNode {
+function UserLink({ user }: { user: ManagedUser | undefined }): ReactNode {
   if (user === undefined) return null;
-  return <a href={linkTo('people', user.userId)}>{nameOf(user)}</a>;
+  return <a href={buildLink('people', user.userId)}>{getDisplayName(user)}</a>;
 }

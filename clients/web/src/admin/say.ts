@@ -1,16 +1,16 @@
 /** The console's strings, in the page's language. They are bundled with the console, because few users open it. */
 import type { enAdmin } from '../words/en-admin.ts';
 
-type Say = typeof enAdmin;
+type AdminStrings = typeof enAdmin;
 
-const LANGUAGES: Readonly<Record<string, () => Promise<Say>>> = {
+const LANGUAGES: Readonly<Record<string, () => Promise<AdminStrings>>> = {
   en: async () => (await import('../words/en-admin.ts')).enAdmin,
   de: async () => (await import('../words/de-admin.ts')).deAdmin,
 };
 
-export const say = {} as Say;
+export const adminStrings = {} as AdminStrings;
 
-export async function loadSay(): Promise<void> {
+export async function loadAdminStrings(): Promise<void> {
   const load = LANGUAGES[document.documentElement.lang] ?? LANGUAGES['en'];
-  Object.assign(say, await load?.());
+  Object.assign(adminStrings, await load?.());
 }

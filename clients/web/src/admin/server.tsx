@@ -1,37 +1,41 @@
 /** The server page, which shows the nodes and the data that they maintain besides the log. */
 import type { ReactNode } from 'react';
 import type { Cluster, ClusterNode, SearchIndex } from './contract.ts';
-import { canDrain, standingOf, standstillOf } from './health.ts';
-import { ALWAYS, useAnswer, useOperator } from './operator.ts';
-import { Act, Facts, Part, sizeText, Trouble } from './parts.tsx';
-import { say } from './say.ts';
+import { canDrain, getNodeStatus, getOutageScope } from './health.ts';
+import { ALWAYS, useQuery, useAdmin } from './operator.ts';
+import { ActionButton, DetailList, Section, formatBytes, ErrorMessage } from './parts.tsx';
+import { adminStrings } from './say.ts';
 
 export function Server(): ReactNode {
-  const { answer: cluster = {}, trouble, again } = useAnswer<Cluster>('GetCluster', {}, ALWAYS);
+  const {
+    answer: cluster = {},
+    trouble: error,
+    refetch,
+  } = useQuery<Cluster>('GetCluster', {}, ALWAYS);
   const { nodes = [] } = cluster;
   const isAlone = nodes.length === 1;
-  const standstill = standstillOf(cluster);
+  const standstill = getOutageScope(cluster);
   return (
     <>
       {standstill !== 'none' && (
         <div className="admin-state" role="status">
-          <b>{say.standstill[standstill]}</b>
-          {!isAlone && <span>{say.standstillMore}</span>}
+          <b>{adminStrings.standstill[standstill]}</b>
+          {!isAlone && <span>{adminStrings.standstillMore}</span>}
         </div>
       )}
-      <Part title={say.nodes}>
-        <Trouble text={trouble} again={again} />
+      <Section title={adminStrings.nodes}>
+        <ErrorMessage text={error} onRetry={refetch} />
         {isAlone ? (
-          <p className="muted">{say.oneNode}</p>
+          <p className="muted">{adminStrings.oneNode}</p>
         ) : (
           <ul className="admin-rows">
             {nodes.map((node) => (
-              <NodeRow key={node.node} node={node} cluster={cluster} changed={again} />
+              <NodeRow key={node.node} node={node} cluster={cluster} onChange={refetch} />
             ))}
           </ul>
         )}
-      </Part>
-      <Index />
+      </Section>
+      <SearchIndexStatus />
     </>
   );
 }
@@ -39,42 +43,44 @@ export function Server(): ReactNode {
 interface NodeRowProps {
   readonly node: ClusterNode;
   readonly cluster: Cluster;
-  readonly changed: () => void;
+  readonly onChange: () => void;
 }
 
-function NodeRow({ node: told, cluster, changed }: NodeRowProps): ReactNode {
-  const operator = useOperator();
-  const { node, address = '', unreachable = '', state, shardsLed = 0, entriesBehind = 0 } = told;
-  const standing = standingOf(told);
+function NodeRow({ node: info, cluster, onChange }: NodeRowProps): ReactNode {
+  const operator = useAdmin();
+  const { node, address = '', unreachable = '', state, shardsLed = 0, entriesBehind = 0 } = info;
+  const standing = getNodeStatus(info);
   const facts = [
     unreachable,
     ...(standing === 'notReady' ? (state?.notReady ?? []) : []),
-    standing !== 'away' && shardsLed > 0 ? say.leads(shardsLed) : '',
-    entriesBehind > 0 ? say.behind(entriesBehind) : '',
+    standing !== 'away' && shardsLed > 0 ? adminStrings.leads(shardsLed) : '',
+    entriesBehind > 0 ? adminStrings.behind(entriesBehind) : '',
     state?.version ?? '',
   ].filter((fact) => fact !== '');
   const call = async (method: string): Promise<void> => {
     await operator.call(method, { node });
-    changed();
+    onChange();
   };
   return (
     <li className={standing === 'away' ? 'admin-row away' : 'admin-row'}>
       <span className="stack grow">
         <span className="name clip">
-          {say.node(node)} <span className="muted">{address}</span>
+          {adminStrings.node(node)} <span className="muted">{address}</span>
         </span>
         <span className="under">
           <span className={standing === 'serves' ? undefined : 'bad'}>
-            {say.standings[standing]}
+            {adminStrings.standings[standing]}
           </span>
           {facts.map((fact) => ` · ${fact}`).join('')}
         </span>
       </span>
-      {standing === 'drained' && <Act label={say.undrain} act={() => call('UndrainNode')} />}
-      {canDrain(told, cluster) && (
-        <Act
-          label={say.drain}
-          ask={[say.askDrain(node), say.askDrainMore]}
+      {standing === 'drained' && (
+        <ActionButton label={adminStrings.undrain} act={() => call('UndrainNode')} />
+      )}
+      {canDrain(info, cluster) && (
+        <ActionButton
+          label={adminStrings.drain}
+          ask={[adminStrings.askDrain(node), adminStrings.askDrainMore]}
           act={() => call('DrainNode')}
         />
       )}
@@ -82,34 +88,38 @@ function NodeRow({ node: told, cluster, changed }: NodeRowProps): ReactNode {
   );
 }
 
-function Index(): ReactNode {
-  const operator = useOperator();
-  const { answer, trouble, again } = useAnswer<SearchIndex>(
-    'GetSearch',
-    {},
-    ({ shardsWhole, shards }) => shardsWhole !== shards,
-  );
+function SearchIndexStatus(): ReactNode {
+  const operator = useAdmin();
+  const {
+    answer,
+    trouble: error,
+    refetch,
+  } = useQuery<SearchIndex>('GetSearch', {}, ({ shardsWhole, shards }) => shardsWhole !== shards);
   return (
-    <Part title={say.searchIndex}>
-      <Trouble text={trouble} again={again} />
+    <Section title={adminStrings.searchIndex}>
+      <ErrorMessage text={error} onRetry={refetch} />
       {answer !== undefined && (
-        <Facts
+        <DetailList
           of={[
             [
-              say.indexFacts(answer.shardsWhole ?? 0, answer.shards ?? 0, sizeText(answer.bytes)),
-              <Act
+              adminStrings.indexFacts(
+                answer.shardsWhole ?? 0,
+                answer.shards ?? 0,
+                formatBytes(answer.bytes),
+              ),
+              <ActionButton
                 key="rebuild"
-                label={say.rebuild}
-                ask={[say.askRebuild, say.askRebuildMore]}
+                label={adminStrings.rebuild}
+                ask={[adminStrings.askRebuild, adminStrings.askRebuildMore]}
                 act={async () => {
                   await operator.call('RebuildSearch');
-                  again();
+                  refetch();
                 }}
               />,
             ],
           ]}
         />
       )}
-    </Part>
+    </Section>
   );
 }

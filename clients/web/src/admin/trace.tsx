@@ -1,80 +1,84 @@
 /** Traces a message's path, to show why it was delayed or why a user was not notified. */
 import { type ReactNode, useId } from 'react';
 import { useTimes } from '../chat/use-times.tsx';
-import { fieldText } from '../text/form-text.ts';
+import { readField } from '../text/form-text.ts';
 import type { MessageTrace, PushDelivery, TracedHop } from './contract.ts';
-import { lasting, stepsOf } from './hop-times.ts';
-import { useAnswer } from './operator.ts';
-import { Facts, Part, Trouble } from './parts.tsx';
-import { linkTo, usePlace } from './place.ts';
-import { say } from './say.ts';
+import { formatDuration, formatHopTimes } from './hop-times.ts';
+import { useQuery } from './operator.ts';
+import { DetailList, Section, ErrorMessage } from './parts.tsx';
+import { buildLink, useAdminRoute } from './place.ts';
+import { adminStrings } from './say.ts';
 
 export function Trace(): ReactNode {
-  const { id } = usePlace();
+  const { id } = useAdminRoute();
   const field = useId();
   return (
     <>
-      <p className="note">{say.traceWhy}</p>
+      <p className="note">{adminStrings.traceWhy}</p>
       <form
         className="admin-form"
         onSubmit={(e) => {
           e.preventDefault();
-          location.hash = linkTo('messages', fieldText(e.currentTarget, 'message').trim());
+          location.hash = buildLink('messages', readField(e.currentTarget, 'message').trim());
         }}
       >
         <div className="field">
-          <label htmlFor={field}>{say.messageId}</label>
+          <label htmlFor={field}>{adminStrings.messageId}</label>
           <input
             id={field}
             key={id}
             className="input"
             name="message"
             defaultValue={id}
-            placeholder={say.messageIdHint}
+            placeholder={adminStrings.messageIdHint}
             autoCapitalize="none"
             spellCheck={false}
           />
         </div>
         <button type="submit" className="button primary">
-          {say.trace}
+          {adminStrings.trace}
         </button>
       </form>
-      {id !== '' && <Way key={id} message={id} />}
+      {id !== '' && <TraceDetails key={id} message={id} />}
     </>
   );
 }
 
-function Way({ message }: { message: string }): ReactNode {
-  const { answer, trouble, again } = useAnswer<MessageTrace>('TraceMessage', { message });
-  const pushed = useAnswer<{ deliveries?: PushDelivery[] }>('TracePush', { message }).answer;
-  if (answer === undefined) return <Trouble text={trouble} again={again} />;
+function TraceDetails({ message }: { message: string }): ReactNode {
+  const { answer, trouble: error, refetch } = useQuery<MessageTrace>('TraceMessage', { message });
+  const pushed = useQuery<{ deliveries?: PushDelivery[] }>('TracePush', { message }).answer;
+  if (answer === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const { senderId = '', senderName, hops = [], to = [], slow = [], unknown = [] } = answer;
   const { delivered = 0, read = 0, recipients = 0 } = answer;
   const stampedMs = hops.find(({ what }) => what === 'stamped')?.timeMs;
   return (
     <>
-      <Part title={say.wayOf} note={say.recipientsOf(delivered, read, recipients)}>
+      <Section
+        title={adminStrings.wayOf}
+        note={adminStrings.recipientsOf(delivered, read, recipients)}
+      >
         <p>
-          {say.writtenBy} <a href={linkTo('people', senderId)}>{senderName || senderId}</a>
+          {adminStrings.writtenBy}{' '}
+          <a href={buildLink('people', senderId)}>{senderName || senderId}</a>
         </p>
-        <Hops hops={hops} times={stepsOf(hops)} />
-      </Part>
+        <Hops hops={hops} times={formatHopTimes(hops)} />
+      </Section>
       {to.map(({ userId, userName, state = '', hops: own = [] }) => (
-        <Part key={userId} title={`${userName || userId}: ${say.hops[state] ?? state}`}>
-          <Hops hops={own} times={stepsOf(own, stampedMs)} />
-        </Part>
+        <Section key={userId} title={`${userName || userId}: ${adminStrings.hops[state] ?? state}`}>
+          <Hops hops={own} times={formatHopTimes(own, stampedMs)} />
+        </Section>
       ))}
       {slow.length > 0 && (
-        <Part title={say.wasSlow}>
-          <Hops hops={slow} times={slow.map(({ tookMs = 0 }) => lasting(tookMs))} />
-        </Part>
+        <Section title={adminStrings.wasSlow}>
+          <Hops hops={slow} times={slow.map(({ tookMs = 0 }) => formatDuration(tookMs))} />
+        </Section>
       )}
       {unknown.length > 0 && (
-        <Part title={say.notKnown}>
+        <Section title={adminStrings.notKnown}>
           {unknown.map((why) => (
             <p key={why}>{why}</p>
           ))}
-        </Part>
+        </Section>
       )}
       {pushed !== undefined && <Pushes deliveries={pushed.deliveries ?? []} />}
     </>
@@ -94,14 +98,14 @@ function Hops({
         <li key={i} className="admin-row hop">
           <span className="stack grow">
             <span>
-              {[say.hops[what] ?? what, node === 0 ? '' : say.onNode(node)]
+              {[adminStrings.hops[what] ?? what, node === 0 ? '' : adminStrings.onNode(node)]
                 .filter((part) => part !== '')
                 .join(', ')}
             </span>
             {text !== undefined && <span className="under">{text}</span>}
           </span>
           <span className="role">{times[i]}</span>
-          <code>{timeMs !== undefined && clockOf(timeMs)}</code>
+          <code>{timeMs !== undefined && formatTime(timeMs)}</code>
         </li>
       ))}
     </ol>
@@ -111,26 +115,26 @@ function Hops({
 function Pushes({ deliveries }: { deliveries: readonly PushDelivery[] }): ReactNode {
   const times = useTimes();
   return (
-    <Part title={say.notifications}>
-      {deliveries.length === 0 && <p className="muted">{say.noNotifications}</p>}
+    <Section title={adminStrings.notifications}>
+      {deliveries.length === 0 && <p className="muted">{adminStrings.noNotifications}</p>}
       {deliveries.map(({ userId, userName, deviceId, provider, state = '', lines = [] }) => (
-        <Facts
+        <DetailList
           key={`${userId}${deviceId ?? ''}`}
           of={[
             [[userName || userId, provider, state].filter(Boolean).join(' · '), ''],
             ...lines.map(({ timeMs = 0, text = '' }): [string, string] => [
-              times.timeOf(timeMs),
+              times.formatTime(timeMs),
               text,
             ]),
           ]}
         />
       ))}
-    </Part>
+    </Section>
   );
 }
 
 /** Includes milliseconds, because hops are only milliseconds apart. */
-function clockOf(timeMs: number): string {
+function formatTime(timeMs: number): string {
   const at = new Date(timeMs);
   const two = (part: number): string => String(part).padStart(2, '0');
   const clock = [at.getHours(), at.getMinutes(), at.getSeconds()].map(two).join(':');

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { flagOf, groupOf, HUES, PATTERNS } from './flag-pattern.ts';
+import { deriveFlag, getInvitedGroupId, HUES, PATTERNS } from './flag-pattern.ts';
 
 /** Returns the last four base32 characters of an id that ends in these two bytes. */
 function idEndingIn(second: number, last: number): string {
@@ -13,16 +13,19 @@ function idEndingIn(second: number, last: number): string {
 describe('signal flags', () => {
   it('take the pattern from the second-to-last byte and the hue from the last', () => {
     for (let byte = 0; byte < 256; byte++) {
-      assert.equal(flagOf(idEndingIn(byte, 5)).pattern, PATTERNS[byte % 12]);
-      assert.equal(flagOf(idEndingIn(7, byte)).hue, byte % HUES);
+      assert.equal(deriveFlag(idEndingIn(byte, 5)).pattern, PATTERNS[byte % 12]);
+      assert.equal(deriveFlag(idEndingIn(7, byte)).hue, byte % HUES);
     }
   });
 
   it('are the same for an invitation and its group', () => {
     const id = '01kd4q8z7ve5wtn2yg6hcm3xbr';
     const code = `${id}888xc2gfjacv1`;
-    assert.equal(groupOf(code), `cnv_${id}`);
-    assert.equal(groupOf(` https://chat.example/join/${code.toUpperCase()}\n`), `cnv_${id}`);
+    assert.equal(getInvitedGroupId(code), `cnv_${id}`);
+    assert.equal(
+      getInvitedGroupId(` https://chat.example/join/${code.toUpperCase()}\n`),
+      `cnv_${id}`,
+    );
   });
 
   it('have twelve patterns', () => {

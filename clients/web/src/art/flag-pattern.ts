@@ -33,19 +33,19 @@ const SECRET_CHARACTERS = 13;
  * Returns the group ID for an invitation, so that the invitation can show the group's flag. The link ends with the
  * invitation code, and the code starts with the group ID.
  */
-export function groupOf(invitation: string): string {
+export function getInvitedGroupId(invitation: string): string {
   return `cnv_${invitation.trim().toLowerCase().slice(-CODE_CHARACTERS, -SECRET_CHARACTERS)}`;
 }
 
 const ALPHABET = '0123456789abcdefghjkmnpqrstvwxyz';
 
-export function flagOf(id: string): Flag {
-  const { second, last } = lastBytes(id);
+export function deriveFlag(id: string): Flag {
+  const { second, last } = getLastBytes(id);
   return { pattern: PATTERNS[second % PATTERNS.length] ?? 'border', hue: last % HUES };
 }
 
 /** Returns the last 16 of an ID's 128 bits. The last four base32 characters contain 20 bits. */
-function lastBytes(id: string): { second: number; last: number } {
+function getLastBytes(id: string): { second: number; last: number } {
   let bits = 0;
   for (const char of id.slice(-4)) bits = (bits << 5) | Math.max(0, ALPHABET.indexOf(char));
   return { second: (bits >>> 8) & 255, last: bits & 255 };

@@ -1,8 +1,8 @@
 /** Avatars, drawn as signal flags with initials. The pattern and color are derived from the ID. A group's flag has a notch. */
 import { useClient, useStore } from '@parley/sdk/react';
 import type { CSSProperties, ReactNode } from 'react';
-import { initialsOf } from '../text/names.ts';
-import { flagOf, type Pattern } from './flag-pattern.ts';
+import { getInitials } from '../text/names.ts';
+import { deriveFlag, type Pattern } from './flag-pattern.ts';
 
 interface FlagProps {
   readonly id: string;
@@ -32,7 +32,7 @@ interface PlainFlagProps extends Omit<FlagProps, 'picture'> {
 /** Also works on pages without a signed-in user. */
 export function Flag(props: PlainFlagProps): ReactNode {
   const { id, name, group = false, size = 'medium', hue, status, src } = props;
-  const flag = flagOf(id);
+  const flag = deriveFlag(id);
   const style = { '--dye': `var(--dye-${hue ?? flag.hue})` } as CSSProperties;
   return (
     <span className={`flag ${size}${group ? ' tail' : ''}`} style={style} aria-hidden="true">
@@ -40,7 +40,7 @@ export function Flag(props: PlainFlagProps): ReactNode {
         <path d="M0 0h44v44H0z" fill="var(--dye)" />
         <path d={FIGURES[flag.pattern]} fill="#fff" fillOpacity="0.17" fillRule="evenodd" />
       </svg>
-      <b>{initialsOf(name)}</b>
+      <b>{getInitials(name)}</b>
       {src !== undefined && (
         <img
           key={src}

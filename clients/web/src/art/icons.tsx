@@ -73,12 +73,12 @@ type TickName = 'SENDING' | 'SENT' | 'STORED' | 'DELIVERED' | 'READ' | 'FAILED';
 export function Tick({ is }: { is: TickName }): ReactNode {
   return (
     <svg className={`tick tick-${is.toLowerCase()}`} viewBox="0 0 18 12" aria-hidden="true">
-      {shape(is)}
+      {renderTick(is)}
     </svg>
   );
 }
 
-function shape(is: TickName): ReactNode {
+function renderTick(is: TickName): ReactNode {
   switch (is) {
     case 'SENDING':
       return (

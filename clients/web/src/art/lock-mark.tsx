@@ -1,13 +1,13 @@
 /** The lock icon shown next to an encrypted conversation's name. */
 import type { ReactNode } from 'react';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 import { Icon } from './icons.tsx';
 
-export function LockMark(): ReactNode {
+export function LockBadge(): ReactNode {
   return (
-    <span className="lock-mark" title={words.encrypted}>
+    <span className="lock-mark" title={strings.encrypted}>
       <Icon name="lock" size={15} />
-      <span className="sr-only"> ({words.encrypted})</span>
+      <span className="sr-only"> ({strings.encrypted})</span>
     </span>
   );
 }

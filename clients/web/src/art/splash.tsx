@@ -1,6 +1,6 @@
 /** Shown while the client is loading. It takes focus so that keyboard focus is never lost. */
 import type { ReactNode } from 'react';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 import { Brand } from './brand.tsx';
 
 export function Splash(): ReactNode {
@@ -8,7 +8,7 @@ export function Splash(): ReactNode {
     <main
       className="splash"
       tabIndex={-1}
-      aria-label={words.opening}
+      aria-label={strings.opening}
       aria-busy="true"
       ref={takeFocus}
     >

@@ -10,17 +10,17 @@ import {
   useState,
   useSyncExternalStore,
 } from 'react';
-import { joinCodeIn, leaveJoinPage } from '../account/join-link.ts';
+import { parseJoinCode, leaveJoinPage } from '../account/join-link.ts';
 import { Icon } from '../art/icons.tsx';
 import { EncryptionSheets } from '../encryption/encryption-sheets.tsx';
 import { ListPane } from '../list/list-pane.tsx';
 import { Welcome } from '../list/welcome.tsx';
 import { ErrorBoundary, RenderError } from '../status/error-boundary.tsx';
 import { LiveRegion } from '../status/live-region.tsx';
-import { Notices } from '../status/notices.tsx';
+import { ToastProvider } from '../status/notices.tsx';
 import { useNotifications } from '../status/notifications.ts';
 import { StatusTab, useIsLate } from '../status/status-tab.tsx';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 import { ConversationPane } from './conversation-pane.tsx';
 import { GuestStart } from './guest-start.tsx';
 import {
@@ -29,7 +29,7 @@ import {
   JoinSheet,
   NewConversation,
   Settings,
-  useRareScreensSoon,
+  usePreloadScreens,
 } from './rare-screens.tsx';
 import { closeConversation, openConversation, useRoute } from './route.ts';
 import { Sheet } from './sheet.tsx';
@@ -44,18 +44,18 @@ interface ChatProps {
   readonly takeOver: () => void;
 }
 
-type Open = 'new' | 'join' | 'settings' | 'help' | undefined;
+type OpenSheet = 'new' | 'join' | 'settings' | 'help' | undefined;
 
 export function Chat(props: ChatProps): ReactNode {
   return (
     <ClientProvider value={props.client}>
       <TimesProvider>
-        <Notices>
+        <ToastProvider>
           <EncryptionSheets>
             <Shell {...props} />
           </EncryptionSheets>
           <GuestStart />
-        </Notices>
+        </ToastProvider>
       </TimesProvider>
     </ClientProvider>
   );
@@ -67,16 +67,16 @@ function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
     () => (selected === undefined ? undefined : client.conversation(selected)),
     [client, selected],
   );
-  const [open, setOpen] = useState<Open>(openAtStart);
+  const [open, setOpen] = useState<OpenSheet>(getInitialSheet);
   const [isInfoOpen, setInfoOpen] = useState(false);
   const isWide = useIsWide();
   const isLate = useIsLate(client);
   const [isFinding, setFinding] = useState(false);
   const leave = useLeave(selected);
-  useShellKeys({ client, selected, find: () => setFinding(true), help: () => setOpen('help') });
+  useShellKeys({ client, selected, onSearch: () => setFinding(true), help: () => setOpen('help') });
   useUnreadTitle(client);
   useFirstFocus();
-  useRareScreensSoon();
+  usePreloadScreens();
   useNotifications(client, selected);
   const message = useCallback(
     (userId: string) => openConversation(client.direct(userId).id),
@@ -91,40 +91,40 @@ function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
         className={hasInfo && isWide ? 'shell with-info' : 'shell'}
         data-pane={selected === undefined ? 'list' : 'talk'}
       >
-        <nav className="region region-list" data-region="list" aria-label={words.conversations}>
+        <nav className="region region-list" data-region="list" aria-label={strings.conversations}>
           <ListPane
             selected={selected}
             isFinding={isFinding}
             find={setFinding}
-            open={openConversation}
-            message={message}
-            start={() => setOpen('new')}
+            onOpen={openConversation}
+            onMessage={message}
+            onNewChat={() => setOpen('new')}
             settings={() => setOpen('settings')}
           />
           {selected === undefined && !isWide && <StatusTab isLate={isLate} takeOver={takeOver} />}
         </nav>
         <main className="region region-main" data-region="talk">
           {conversation === undefined ? (
-            <Welcome start={() => setOpen('new')} message={message} />
+            <Welcome onNewChat={() => setOpen('new')} onMessage={message} />
           ) : (
             <ErrorBoundary key={conversation.id} fallback={<RenderError />}>
               <ConversationPane
                 conversation={conversation}
                 isInfoOpen={hasInfo}
                 toggleInfo={() => setInfoOpen(!isInfoOpen)}
-                leave={leave}
+                onLeave={leave}
               />
             </ErrorBoundary>
           )}
           {(selected !== undefined || isWide) && <StatusTab isLate={isLate} takeOver={takeOver} />}
         </main>
         {hasInfo && isWide && (
-          <InfoRegion conversation={conversation} message={message} close={closeInfo} />
+          <InfoRegion conversation={conversation} onMessage={message} close={closeInfo} />
         )}
       </div>
       {hasInfo && !isWide && (
-        <Sheet title={words.details} side close={closeInfo}>
-          <InfoBody conversation={conversation} message={message} key={conversation.id} />
+        <Sheet title={strings.details} side close={closeInfo}>
+          <InfoBody conversation={conversation} onMessage={message} key={conversation.id} />
         </Sheet>
       )}
       <Sheets open={open} show={setOpen} auth={auth} signOut={signOut} />
@@ -133,38 +133,38 @@ function Shell({ client, auth, signOut, takeOver }: ChatProps): ReactNode {
   );
 }
 
-function openAtStart(): Open {
-  return joinCodeIn(location.pathname) === undefined ? undefined : 'join';
+function getInitialSheet(): OpenSheet {
+  return parseJoinCode(location.pathname) === undefined ? undefined : 'join';
 }
 
 interface InfoRegionProps {
   readonly conversation: Conversation;
-  readonly message: (userId: string) => void;
+  readonly onMessage: (userId: string) => void;
   readonly close: () => void;
 }
 
-function InfoRegion({ conversation, message, close }: InfoRegionProps): ReactNode {
+function InfoRegion({ conversation, onMessage, close }: InfoRegionProps): ReactNode {
   return (
-    <aside className="region region-info" data-region="info" aria-label={words.details}>
+    <aside className="region region-info" data-region="info" aria-label={strings.details}>
       <header className="head">
-        <h2 className="head-title">{words.details}</h2>
+        <h2 className="head-title">{strings.details}</h2>
         <button
           type="button"
           className="icon-button"
-          aria-label={words.closeDetails}
+          aria-label={strings.closeDetails}
           onClick={close}
         >
           <Icon name="close" />
         </button>
       </header>
-      <InfoBody conversation={conversation} message={message} key={conversation.id} />
+      <InfoBody conversation={conversation} onMessage={onMessage} key={conversation.id} />
     </aside>
   );
 }
 
 interface SheetsProps {
-  readonly open: Open;
-  readonly show: (open: Open) => void;
+  readonly open: OpenSheet;
+  readonly show: (open: OpenSheet) => void;
   readonly auth: Auth;
   readonly signOut: () => void;
 }
@@ -173,13 +173,13 @@ function Sheets({ open, show, auth, signOut }: SheetsProps): ReactNode {
   const close = (): void => show(undefined);
   switch (open) {
     case 'new':
-      return <NewConversation close={close} open={openConversation} join={() => show('join')} />;
+      return <NewConversation close={close} onOpen={openConversation} join={() => show('join')} />;
     case 'join':
       return (
         <JoinSheet
           auth={auth}
-          code={joinCodeIn(location.pathname) ?? ''}
-          open={openConversation}
+          code={parseJoinCode(location.pathname) ?? ''}
+          onOpen={openConversation}
           close={() => {
             leaveJoinPage();
             close();

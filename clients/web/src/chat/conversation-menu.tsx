@@ -4,13 +4,13 @@ import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, type Ref, useImperativeHandle, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { Icon, type IconName } from '../art/icons.tsx';
-import { words } from '../words/words.ts';
-import { moveInMenu, type Near, openBeside } from './menu.ts';
+import { strings } from '../words/words.ts';
+import { handleMenuKey, type MenuAnchor, openMenuAt } from './menu.ts';
 import { useIsReadOnly } from './use-title.ts';
 
 export interface ConversationMenuHandle {
   /** `from` is the control that focus returns to. */
-  readonly open: (id: string, from: HTMLElement, near?: Near) => void;
+  readonly open: (id: string, from: HTMLElement, near?: MenuAnchor) => void;
 }
 
 export function ConversationMenu({ ref }: { ref: Ref<ConversationMenuHandle> }): ReactNode {
@@ -22,7 +22,7 @@ export function ConversationMenu({ ref }: { ref: Ref<ConversationMenuHandle> }):
     open(next, from, near = from) {
       origin.current = from;
       flushSync(() => setId(next));
-      if (menu.current !== null) openBeside(menu.current, near);
+      if (menu.current !== null) openMenuAt(menu.current, near);
     },
   }));
   const close = (): void => {
@@ -35,15 +35,15 @@ export function ConversationMenu({ ref }: { ref: Ref<ConversationMenuHandle> }):
       className="menu"
       popover="manual"
       role="menu"
-      aria-label={words.conversationActions}
-      onKeyDown={(e) => moveInMenu(e, close)}
+      aria-label={strings.conversationActions}
+      onKeyDown={(e) => handleMenuKey(e, close)}
     >
-      {id !== undefined && <Items conversation={client.conversation(id)} close={close} />}
+      {id !== undefined && <MenuItems conversation={client.conversation(id)} onClose={close} />}
     </div>
   );
 }
 
-interface Item {
+interface MenuItem {
   readonly label: string;
   readonly icon: IconName;
   readonly run: () => void;
@@ -51,29 +51,29 @@ interface Item {
 
 const SHORT_MUTE_MS = 8 * 3_600_000;
 
-function Items({
+function MenuItems({
   conversation,
-  close,
+  onClose,
 }: {
   conversation: Conversation;
-  close: () => void;
+  onClose: () => void;
 }): ReactNode {
   const info = useStore(conversation.info);
   const isReadOnly = useIsReadOnly();
   const { notify, muteUntilMs } = info;
   const isMuted = muteUntilMs === 0 ? notify === 'none' : muteUntilMs > Date.now();
-  const items: Item[] = [
+  const items: MenuItem[] = [
     {
-      label: info.pinned ? words.unpin : words.pin,
+      label: info.pinned ? strings.unpin : strings.pin,
       icon: 'pin',
       run: () => conversation.arrange({ pinned: !info.pinned }),
     },
-    ...muteItems(conversation, isMuted),
+    ...getMuteItems(conversation, isMuted),
     info.unread > 0 || info.markedUnread
-      ? { label: words.markRead, icon: 'check', run: () => conversation.markRead(info.head) }
-      : { label: words.markUnread, icon: 'unread', run: () => conversation.markUnread() },
+      ? { label: strings.markRead, icon: 'check', run: () => conversation.markRead(info.head) }
+      : { label: strings.markUnread, icon: 'unread', run: () => conversation.markUnread() },
     {
-      label: info.archived ? words.unarchive : words.archive,
+      label: info.archived ? strings.unarchive : strings.archive,
       icon: 'archive',
       run: () => conversation.arrange({ archived: !info.archived }),
     },
@@ -85,7 +85,7 @@ function Items({
       key={item.icon + item.label}
       disabled={isReadOnly}
       onClick={() => {
-        close();
+        onClose();
         item.run();
       }}
     >
@@ -95,12 +95,12 @@ function Items({
   ));
 }
 
-function muteItems(conversation: Conversation, isMuted: boolean): Item[] {
+function getMuteItems(conversation: Conversation, isMuted: boolean): MenuItem[] {
   if (isMuted)
-    return [{ label: words.unmute, icon: 'sound', run: () => conversation.notify('all') }];
+    return [{ label: strings.unmute, icon: 'sound', run: () => conversation.notify('all') }];
   const until = (): Date => new Date(Date.now() + SHORT_MUTE_MS);
   return [
-    { label: words.muteShort, icon: 'muted', run: () => conversation.notify('none', until()) },
-    { label: words.mute, icon: 'muted', run: () => conversation.notify('none') },
+    { label: strings.muteShort, icon: 'muted', run: () => conversation.notify('none', until()) },
+    { label: strings.mute, icon: 'muted', run: () => conversation.notify('none') },
   ];
 }

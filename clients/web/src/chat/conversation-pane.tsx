@@ -2,20 +2,20 @@
 import type { Conversation, MessageRow, Presence, Timeline } from '@parley/sdk';
 import { useClient, useMembers, usePresence, useStore } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useEffect, useMemo, useRef, useState } from 'react';
-import { BotMark } from '../art/bot-mark.tsx';
+import { BotBadge } from '../art/bot-mark.tsx';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
-import { LockMark } from '../art/lock-mark.tsx';
+import { LockBadge } from '../art/lock-mark.tsx';
 import { Composer } from '../composer/composer.tsx';
-import { LockedHere } from '../encryption/locked-here.tsx';
-import { sourceOf } from '../markup/markup.ts';
-import { TalkFiles } from '../media/files.tsx';
-import { firstNameOf } from '../text/names.ts';
+import { LockedBanner } from '../encryption/locked-here.tsx';
+import { toMarkup } from '../markup/markup.ts';
+import { ConversationScopeProvider } from '../media/files.tsx';
+import { getFirstName } from '../text/names.ts';
 import { isEditable } from '../timeline/failure.ts';
 import { TimelineView } from '../timeline/timeline-view.tsx';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 import { ConversationMenu, type ConversationMenuHandle } from './conversation-menu.tsx';
-import { presenceText, thereOf, usePresenceOf } from './use-presence.ts';
+import { formatPresence, getAvailability, useUserPresence } from './use-presence.ts';
 import { useName, useTitle } from './use-title.ts';
 import { useTimes } from './use-times.tsx';
 
@@ -23,7 +23,7 @@ interface ConversationPaneProps {
   readonly conversation: Conversation;
   readonly isInfoOpen: boolean;
   readonly toggleInfo: () => void;
-  readonly leave: () => void;
+  readonly onLeave: () => void;
 }
 
 export function ConversationPane(props: ConversationPaneProps): ReactNode {
@@ -38,9 +38,9 @@ export function ConversationPane(props: ConversationPaneProps): ReactNode {
     if (!matchMedia('(pointer: coarse)').matches) field.current?.focus();
   }, []);
   return (
-    <TalkFiles conversationId={conversation.id} timeline={timeline}>
-      <Head {...props} title={title} />
-      <LockedHere conversation={conversation} />
+    <ConversationScopeProvider conversationId={conversation.id} timeline={timeline}>
+      <Header {...props} title={title} />
+      <LockedBanner conversation={conversation} />
       <TimelineView
         conversation={conversation}
         timeline={timeline}
@@ -51,19 +51,19 @@ export function ConversationPane(props: ConversationPaneProps): ReactNode {
           field.current?.focus();
         }}
         sends={sends}
-        leave={() => field.current?.focus()}
+        onLeave={() => field.current?.focus()}
       />
       <Composer
         conversation={conversation}
         timeline={timeline}
         title={title}
         field={field}
-        sent={() => setSends((count) => count + 1)}
-        editLast={edits.startLast}
-        cancelEdit={edits.cancel}
-        leave={props.leave}
+        onSent={() => setSends((count) => count + 1)}
+        onEditLast={edits.startLast}
+        onCancelEdit={edits.cancel}
+        onLeave={props.onLeave}
       />
-    </TalkFiles>
+    </ConversationScopeProvider>
   );
 }
 
@@ -74,7 +74,7 @@ function useOpenTimeline(conversation: Conversation): Timeline {
   return timeline;
 }
 
-interface Edits {
+interface EditActions {
   readonly start: (key: string) => void;
   readonly startLast: () => void;
   readonly cancel: () => void;
@@ -84,23 +84,23 @@ interface Edits {
  * Editing reuses the composer. The text that was being composed is saved in the draft, so it is restored even after a
  * reload or a switch to another conversation.
  */
-function useEdits(conversation: Conversation, timeline: Timeline): Edits {
+function useEdits(conversation: Conversation, timeline: Timeline): EditActions {
   const begin = useCallback(
     (row: MessageRow | undefined) => {
       if (row === undefined || !isEditable(row)) return;
       const draft = conversation.draft.get();
       const aside = draft.editOf === undefined ? draft.text : (draft.aside ?? '');
-      const text = sourceOf(row.content?.text ?? { body: '' });
+      const text = toMarkup(row.content?.text ?? { body: '' });
       conversation.draft.set({ text, editOf: row.key, aside });
     },
     [conversation],
   );
   const start = useCallback(
-    (key: string) => begin(messages(timeline).find((row) => row.key === key)),
+    (key: string) => begin(getMessageRows(timeline).find((row) => row.key === key)),
     [begin, timeline],
   );
   const startLast = useCallback(
-    () => begin(messages(timeline).findLast((row) => isEditable(row))),
+    () => begin(getMessageRows(timeline).findLast((row) => isEditable(row))),
     [begin, timeline],
   );
   const cancel = useCallback(() => {
@@ -109,24 +109,24 @@ function useEdits(conversation: Conversation, timeline: Timeline): Edits {
   return { start, startLast, cancel };
 }
 
-function messages(timeline: Timeline): MessageRow[] {
+function getMessageRows(timeline: Timeline): MessageRow[] {
   return timeline.get().rows.filter((row) => row.is === 'message');
 }
 
-function Head(props: ConversationPaneProps & { readonly title: string }): ReactNode {
+function Header(props: ConversationPaneProps & { readonly title: string }): ReactNode {
   const info = useStore(props.conversation.info);
   const menu = useRef<ConversationMenuHandle>(null);
   const isGroup = info.kind === 'group';
   const { people } = useClient();
   const peer = useStore(info.peer === undefined ? undefined : people.get(info.peer));
-  const presence = usePresenceOf(isGroup ? undefined : info.peer);
+  const presence = useUserPresence(isGroup ? undefined : info.peer);
   return (
     <header className="head">
       <button
         type="button"
         className="icon-button only-phone"
-        aria-label={words.backToList}
-        onClick={props.leave}
+        aria-label={strings.backToList}
+        onClick={props.onLeave}
       >
         <Icon name="back" />
       </button>
@@ -137,23 +137,23 @@ function Head(props: ConversationPaneProps & { readonly title: string }): ReactN
           name={props.title}
           group={isGroup}
           size="large"
-          status={thereOf(presence)}
+          status={getAvailability(presence)}
         />
         <div className="stack">
           <h1 className="name marked">
             <span className="clip">
               <bdi>{props.title}</bdi>
-              <BotMark user={peer} />
+              <BotBadge user={peer} />
             </span>
-            {info.encrypted && <LockMark />}
+            {info.encrypted && <LockBadge />}
           </h1>
-          <Under conversation={props.conversation} presence={presence} />
+          <Subtitle conversation={props.conversation} presence={presence} />
         </div>
       </div>
       <button
         type="button"
         className="icon-button"
-        aria-label={words.conversationActions}
+        aria-label={strings.conversationActions}
         aria-haspopup="menu"
         onClick={(e) => menu.current?.open(props.conversation.id, e.currentTarget)}
       >
@@ -162,7 +162,7 @@ function Head(props: ConversationPaneProps & { readonly title: string }): ReactN
       <button
         type="button"
         className="icon-button"
-        aria-label={isGroup ? words.membersAndDetails : words.details}
+        aria-label={isGroup ? strings.membersAndDetails : strings.details}
         aria-expanded={props.isInfoOpen}
         onClick={props.toggleInfo}
       >
@@ -173,12 +173,12 @@ function Head(props: ConversationPaneProps & { readonly title: string }): ReactN
   );
 }
 
-interface UnderProps {
+interface SubtitleProps {
   readonly conversation: Conversation;
   readonly presence: Presence | undefined;
 }
 
-function Under({ conversation, presence }: UnderProps): ReactNode {
+function Subtitle({ conversation, presence }: SubtitleProps): ReactNode {
   const times = useTimes();
   const info = useStore(conversation.info);
   const typing = useStore(conversation.typing);
@@ -187,31 +187,33 @@ function Under({ conversation, presence }: UnderProps): ReactNode {
     const isNamed = info.kind === 'group' && typing.length === 1;
     return (
       <p className="under live clip">
-        {isNamed ? words.isTyping(firstNameOf(name)) : words.typing(typing.length)}
+        {isNamed ? strings.isTyping(getFirstName(name)) : strings.typing(typing.length)}
       </p>
     );
   }
   if (info.kind === 'direct') {
-    const text = presenceText(presence, (timeMs) => times.shortOf(timeMs));
+    const text = formatPresence(presence, (timeMs) => times.formatShort(timeMs));
     return text === '' ? null : <p className="under clip">{text}</p>;
   }
   return (
     <p className="under clip">
-      {words.people(info.memberCount)}
-      {info.onServer ? <Online conversation={conversation} /> : ` · ${words.notOnServer}`}
+      {strings.people(info.memberCount)}
+      {info.onServer ? <OnlineCount conversation={conversation} /> : ` · ${strings.notOnServer}`}
     </p>
   );
 }
 
 /** The maximum group size for tracking each member's presence. */
-const LOOKED_AT_MAX = 50;
+const PRESENCE_MEMBERS_MAX = 50;
 
 /** Shows how many other members are online. */
-function Online({ conversation }: { conversation: Conversation }): ReactNode {
+function OnlineCount({ conversation }: { conversation: Conversation }): ReactNode {
   const me = useClient().me.get().userId;
   const { items } = useMembers(conversation);
   const others = items.map(({ userId }) => userId).filter((userId) => userId !== me);
-  const present = usePresence(others.length > LOOKED_AT_MAX ? [] : others);
-  const count = others.filter((userId) => thereOf(present.get(userId)) !== undefined).length;
-  return count > 0 && ` · ${words.online(count)}`;
+  const present = usePresence(others.length > PRESENCE_MEMBERS_MAX ? [] : others);
+  const count = others.filter(
+    (userId) => getAvailability(present.get(userId)) !== undefined,
+  ).length;
+  return count > 0 && ` · ${strings.online(count)}`;
 }

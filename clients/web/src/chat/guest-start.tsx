@@ -4,10 +4,10 @@ import { type ReactNode, useEffect, useRef } from 'react';
 import { openConversation } from './route.ts';
 
 export function GuestStart(): ReactNode {
-  return useMe().kind === 'guest' ? <OpenOnly /> : null;
+  return useMe().kind === 'guest' ? <AutoOpen /> : null;
 }
 
-function OpenOnly(): ReactNode {
+function AutoOpen(): ReactNode {
   const [{ rows }] = useConversations({ filter: 'all' });
   const wasOpened = useRef(false);
   const only = rows[0]?.id;

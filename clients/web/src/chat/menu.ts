@@ -8,13 +8,13 @@ const GAP_PX = 6;
 const EDGE_PX = 8;
 
 /** A menu's anchor: a control or a click position. */
-export type Near = Element | { readonly x: number; readonly y: number };
+export type MenuAnchor = Element | { readonly x: number; readonly y: number };
 
 /** Opens the menu below its anchor, aligned to the anchor's side, or above the anchor if there is no room. */
-export function openBeside(menu: HTMLElement, near: Near): void {
+export function openMenuAt(menu: HTMLElement, near: MenuAnchor): void {
   if (!menu.matches(':popover-open')) {
     menu.showPopover();
-    closeByPressOutside(menu);
+    closeOnOutsidePress(menu);
   }
   const from = near instanceof Element ? near.getBoundingClientRect() : new DOMRect(near.x, near.y);
   const { width, height } = menu.getBoundingClientRect();
@@ -22,12 +22,12 @@ export function openBeside(menu: HTMLElement, near: Near): void {
   const top = below + height + EDGE_PX < innerHeight ? below : from.top - height - GAP_PX;
   const isAtEnd = from.left + from.right > innerWidth && from.width > 0;
   const left = isAtEnd ? from.right - width : from.left;
-  menu.style.top = `${within(top, innerHeight - height)}px`;
-  menu.style.left = `${within(left, innerWidth - width)}px`;
+  menu.style.top = `${clampToViewport(top, innerHeight - height)}px`;
+  menu.style.left = `${clampToViewport(left, innerWidth - width)}px`;
   menu.querySelector<HTMLElement>(':scope > [role="menuitem"]')?.focus();
 }
 
-export function moveInMenu(e: KeyboardEvent<HTMLElement>, close: () => void): void {
+export function handleMenuKey(e: KeyboardEvent<HTMLElement>, close: () => void): void {
   const items = [...e.currentTarget.querySelectorAll<HTMLElement>('[role^="menuitem"]')];
   const at = items.findIndex((item) => item === document.activeElement);
   // A horizontal row of items counts as one stop when navigating down.
@@ -48,11 +48,11 @@ export function moveInMenu(e: KeyboardEvent<HTMLElement>, close: () => void): vo
   e.stopPropagation();
 }
 
-function within(place: number, max: number): number {
+function clampToViewport(place: number, max: number): number {
   return Math.max(EDGE_PX, Math.min(place, max - EDGE_PX));
 }
 
-function closeByPressOutside(menu: HTMLElement): void {
+function closeOnOutsidePress(menu: HTMLElement): void {
   const press = (e: Event): void => {
     if (!(e.target instanceof Node && menu.contains(e.target))) menu.hidePopover();
   };

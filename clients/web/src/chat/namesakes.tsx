@@ -9,30 +9,32 @@ import {
   useMemo,
   useSyncExternalStore,
 } from 'react';
-import { handleOf, nameOfUser, namesakesOf } from '../text/names.ts';
-import { usersOf } from '../timeline/service-text.ts';
+import { getHandle, getDisplayName, findNamesakes } from '../text/names.ts';
+import { getNamedUsers } from '../timeline/service-text.ts';
 
-const NamesakesContext = createContext<ReadonlySet<string>>(new Set());
+const DuplicateNamesContext = createContext<ReadonlySet<string>>(new Set());
 
 /** Returns the name, with the username if it is needed to disambiguate. */
 export function useDistinctName(userId: string | undefined): string {
   const client = useClient();
   const user = useStore(userId === undefined ? undefined : client.people.get(userId));
-  const isDoubtful = useContext(NamesakesContext).has(userId ?? '');
-  const name = nameOfUser(user);
-  return isDoubtful && handleOf(user) !== '' ? `${name} ${handleOf(user)}` : name;
+  const isDoubtful = useContext(DuplicateNamesContext).has(userId ?? '');
+  const name = getDisplayName(user);
+  return isDoubtful && getHandle(user) !== '' ? `${name} ${getHandle(user)}` : name;
 }
 
 /** Provides the names that are shared by more than one user in these rows. */
-export function Namesakes(props: {
+export function DuplicateNamesProvider(props: {
   readonly rows: readonly Row[];
   children: ReactNode;
 }): ReactNode {
-  const ids = useMemo(() => peopleIn(props.rows), [props.rows]);
-  return <NamesakesContext value={useNamesakes(ids)}>{props.children}</NamesakesContext>;
+  const ids = useMemo(() => collectUserIds(props.rows), [props.rows]);
+  return (
+    <DuplicateNamesContext value={useDuplicateNames(ids)}>{props.children}</DuplicateNamesContext>
+  );
 }
 
-function useNamesakes(ids: readonly string[]): ReadonlySet<string> {
+function useDuplicateNames(ids: readonly string[]): ReadonlySet<string> {
   const { people } = useClient();
   const list = ids.join();
   const stores = useMemo(
@@ -49,16 +51,16 @@ function useNamesakes(ids: readonly string[]): ReadonlySet<string> {
     [stores],
   );
   const found = useSyncExternalStore(subscribe, () =>
-    [...namesakesOf(stores.map((store): User | undefined => store.get()))].join(),
+    [...findNamesakes(stores.map((store): User | undefined => store.get()))].join(),
   );
   return useMemo(() => new Set(found.split(',')), [found]);
 }
 
-function peopleIn(rows: readonly Row[]): string[] {
+function collectUserIds(rows: readonly Row[]): string[] {
   const ids = new Set<string>();
   for (const row of rows) {
     if (row.is === 'message') ids.add(row.sender);
-    if (row.is === 'service') for (const id of usersOf(row)) ids.add(id);
+    if (row.is === 'service') for (const id of getNamedUsers(row)) ids.add(id);
   }
   return [...ids].toSorted();
 }

@@ -3,61 +3,61 @@
  * and the screens are ready when needed.
  */
 import { type ComponentType, lazy, type ReactNode, Suspense, useEffect, useState } from 'react';
-import { loadRareWords, words } from '../words/words.ts';
+import { loadRareStrings, strings } from '../words/words.ts';
 import { Sheet } from './sheet.tsx';
 
-const loads: (() => Promise<unknown>)[] = [];
+const loaders: (() => Promise<unknown>)[] = [];
 
-export const ApproveSheet = onDemand(
+export const ApproveSheet = lazyScreen(
   async () => (await import('../encryption/approve-device.tsx')).ApproveSheet,
 );
-export const FindResults = onDemand(async () => (await import('../list/find.tsx')).FindResults);
-export const ForwardSheet = onDemand(
+export const FindResults = lazyScreen(async () => (await import('../list/find.tsx')).SearchResults);
+export const ForwardSheet = lazyScreen(
   async () => (await import('../timeline/forward.tsx')).ForwardSheet,
 );
-export const Help = onDemand(async () => (await import('../keys/help.tsx')).Help);
-export const InfoBody = onDemand(async () => (await import('../info/info-pane.tsx')).InfoBody);
-export const JoinSheet = onDemand(async () => (await import('../info/join-sheet.tsx')).JoinSheet);
-export const NewConversation = onDemand(
+export const Help = lazyScreen(async () => (await import('../keys/help.tsx')).ShortcutHelp);
+export const InfoBody = lazyScreen(async () => (await import('../info/info-pane.tsx')).InfoBody);
+export const JoinSheet = lazyScreen(async () => (await import('../info/join-sheet.tsx')).JoinSheet);
+export const NewConversation = lazyScreen(
   async () => (await import('../info/new-conversation.tsx')).NewConversation,
 );
-export const RecoverySheet = onDemand(
+export const RecoverySheet = lazyScreen(
   async () => (await import('../encryption/recovery-code.tsx')).RecoverySheet,
 );
-export const ReportSheet = onDemand(
+export const ReportSheet = lazyScreen(
   async () => (await import('../info/report-sheet.tsx')).ReportSheet,
 );
-export const SafetySheet = onDemand(
+export const SafetySheet = lazyScreen(
   async () => (await import('../encryption/safety-number.tsx')).SafetySheet,
 );
-export const Settings = onDemand(async () => (await import('../settings/settings.tsx')).Settings);
-export const UnlockSheet = onDemand(
+export const Settings = lazyScreen(async () => (await import('../settings/settings.tsx')).Settings);
+export const UnlockSheet = lazyScreen(
   async () => (await import('../encryption/unlock.tsx')).UnlockSheet,
 );
 
 /** Leaves time for the first paint and its network requests. */
 const LOAD_AFTER_MS = 1_000;
 
-export function useRareScreensSoon(): void {
+export function usePreloadScreens(): void {
   useEffect(() => {
     const timer = setTimeout(() => {
       // A screen that fails to load now is requested again when it is opened.
-      for (const load of loads) load().catch(() => undefined);
+      for (const load of loaders) load().catch(() => undefined);
     }, LOAD_AFTER_MS);
     return () => clearTimeout(timer);
   }, []);
 }
 
-function onDemand<P extends object>(
+function lazyScreen<P extends object>(
   load: () => Promise<ComponentType<P>>,
 ): (props: P) => ReactNode {
   let loaded: ComponentType<P> | undefined;
   const loading = async (): Promise<ComponentType<P>> => {
-    const [screen] = await Promise.all([load(), loadRareWords()]);
+    const [screen] = await Promise.all([load(), loadRareStrings()]);
     return (loaded = screen);
   };
-  loads.push(loading);
-  const Screen = lazy(async () => ({ default: await loading().catch(() => NotLoaded) }));
+  loaders.push(loading);
+  const Screen = lazy(async () => ({ default: await loading().catch(() => LoadError) }));
   return function OnDemand(props) {
     // React renders lazy components up to 0.3 s late even if they are already loaded, so they would miss any key
     // presses during that time.
@@ -72,18 +72,18 @@ function onDemand<P extends object>(
 }
 
 /** After an upgrade, the server serves a newer build of the page, so reloading fixes the problem. */
-function NotLoaded({ close }: { readonly close?: () => void }): ReactNode {
+function LoadError({ onClose }: { readonly onClose?: () => void }): ReactNode {
   const notice = (
     <div className="sheet-body">
-      <p role="alert">{words.screenNotLoaded}</p>
+      <p role="alert">{strings.screenNotLoaded}</p>
       <button type="button" className="button primary" onClick={() => location.reload()}>
-        {words.reload}
+        {strings.reload}
       </button>
     </div>
   );
-  if (close === undefined) return notice;
+  if (onClose === undefined) return notice;
   return (
-    <Sheet title="Parley" close={close}>
+    <Sheet title="Parley" close={onClose}>
       {notice}
     </Sheet>
   );

@@ -6,7 +6,7 @@ import { useEffect, useSyncExternalStore } from 'react';
 
 const CONVERSATION = /^#\/c\/(cnv_[0-9a-z]{26})(?:\/(\d{1,15}))?$/;
 
-function conversationOf(hash: string): string | undefined {
+function parseConversationId(hash: string): string | undefined {
   return CONVERSATION.exec(hash)?.[1];
 }
 
@@ -16,19 +16,19 @@ function subscribe(fn: () => void): () => void {
 }
 
 export function useRoute(): string | undefined {
-  return useSyncExternalStore(subscribe, () => conversationOf(location.hash));
+  return useSyncExternalStore(subscribe, () => parseConversationId(location.hash));
 }
 
 export function openConversation(id: string, sequence?: number): void {
-  if (conversationOf(location.hash) === id && sequence === undefined) return;
+  if (parseConversationId(location.hash) === id && sequence === undefined) return;
   const hash = sequence === undefined ? `#/c/${id}` : `#/c/${id}/${sequence}`;
   // Switching conversations replaces the history entry, so that Back always returns to the list.
-  if (conversationOf(location.hash) === undefined) location.hash = hash;
+  if (parseConversationId(location.hash) === undefined) location.hash = hash;
   else replace(hash);
 }
 
 /** Calls `go` once whenever the URL points to a message, including on the initial load. */
-export function useNamedMessage(id: string, go: (sequence: number) => void): void {
+export function useLinkedMessage(id: string, go: (sequence: number) => void): void {
   const sequence = useSyncExternalStore(subscribe, () => {
     const [, conversation, named] = CONVERSATION.exec(location.hash) ?? [];
     return conversation === id && named !== undefined ? Number(named) : undefined;

@@ -1,7 +1,7 @@
 /** Native modal dialogs. They close on Esc or a backdrop click, and focus is restored automatically. */
 import { type ReactNode, useId, useLayoutEffect, useRef } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 
 interface SheetProps {
   readonly title: string;
@@ -45,7 +45,7 @@ export function Sheet(props: SheetProps): ReactNode {
           <button
             type="button"
             className="icon-button"
-            aria-label={words.back}
+            aria-label={strings.back}
             onClick={props.back}
           >
             <Icon name="back" />
@@ -55,7 +55,7 @@ export function Sheet(props: SheetProps): ReactNode {
         <button
           type="button"
           className="icon-button"
-          aria-label={words.close}
+          aria-label={strings.close}
           onClick={props.close}
         >
           <Icon name="close" />
@@ -67,15 +67,15 @@ export function Sheet(props: SheetProps): ReactNode {
   );
 }
 
-interface FootButtonProps {
+interface FooterButtonProps {
   /** The reason why the button is disabled, or undefined if it is enabled. */
   readonly missing: string | undefined;
-  readonly act: () => void;
+  readonly onClick: () => void;
   readonly children: ReactNode;
 }
 
 /** The sheet's primary button. While it is disabled, it shows the reason. */
-export function FootButton({ missing, act, children }: FootButtonProps): ReactNode {
+export function FooterButton({ missing, onClick, children }: FooterButtonProps): ReactNode {
   return (
     <>
       <p className="note grow" role="status">
@@ -85,7 +85,7 @@ export function FootButton({ missing, act, children }: FootButtonProps): ReactNo
         type="button"
         className="button primary"
         disabled={missing !== undefined}
-        onClick={act}
+        onClick={onClick}
       >
         {children}
       </button>

@@ -1,10 +1,10 @@
 /** Hides features that the server's operator has disabled. */
 import { useClient, useStore } from '@parley/sdk/react';
 
-export type Offers = (feature: string) => boolean;
+export type HasFeature = (feature: string) => boolean;
 
 /** Until the first connection, every feature is assumed to be available. The server rejects requests for unavailable features. */
-export function useOffers(): Offers {
+export function useHasFeature(): HasFeature {
   const features = useStore(useClient().features);
   return (feature) => features === undefined || features.has(feature);
 }

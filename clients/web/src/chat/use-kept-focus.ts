@@ -7,7 +7,7 @@ import { type RefObject, useEffect } from 'react';
 const CONTROLS = 'button:not(:disabled), input, textarea, a[href]';
 
 /** If `box` does not contain any focusable elements, it takes focus itself (tabIndex -1). */
-export function useKeptFocus(box: RefObject<HTMLElement | null>): void {
+export function useRetainFocus(box: RefObject<HTMLElement | null>): void {
   useEffect(() => {
     const node = box.current;
     if (node === null) return;

@@ -2,10 +2,10 @@
 import type { Presence } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { useMemo } from 'react';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 
 /** Returns undefined if no user is given, if the user is the current user, or if the presence is hidden or unknown. */
-export function usePresenceOf(userId: string | undefined): Presence | undefined {
+export function useUserPresence(userId: string | undefined): Presence | undefined {
   const client = useClient();
   const isOther = userId !== undefined && userId !== client.me.get().userId;
   const store = useMemo(
@@ -16,16 +16,18 @@ export function usePresenceOf(userId: string | undefined): Presence | undefined 
 }
 
 /** Returns undefined if the user is offline. */
-export function thereOf(presence: Presence | undefined): 'online' | 'away' | 'busy' | undefined {
+export function getAvailability(
+  presence: Presence | undefined,
+): 'online' | 'away' | 'busy' | undefined {
   return presence?.status === 'offline' ? undefined : presence?.status;
 }
 
-export function presenceText(
+export function formatPresence(
   presence: Presence | undefined,
   timeOf: (timeMs: number) => string,
 ): string {
-  const there = thereOf(presence);
-  if (there !== undefined) return words.there[there];
+  const there = getAvailability(presence);
+  if (there !== undefined) return strings.there[there];
   const { lastSeenTimeMs } = presence ?? {};
-  return lastSeenTimeMs === undefined ? '' : words.lastSeen(timeOf(lastSeenTimeMs));
+  return lastSeenTimeMs === undefined ? '' : strings.lastSeen(timeOf(lastSeenTimeMs));
 }

@@ -1,47 +1,47 @@
 /** Keyboard shortcuts that work anywhere in the shell. */
 import type { Client } from '@parley/sdk';
 import { useEffect } from 'react';
-import { nameOf } from '../keys/keys.ts';
+import { getKeyName } from '../keys/keys.ts';
 import { openConversation } from './route.ts';
 
-interface ShellKeys {
+interface ShellKeysOptions {
   readonly client: Client;
   readonly selected: string | undefined;
-  readonly find: () => void;
+  readonly onSearch: () => void;
   readonly help: () => void;
 }
 
-export function useShellKeys(shell: ShellKeys): void {
+export function useShellKeys(shell: ShellKeysOptions): void {
   useEffect(() => {
     const onKeyDown = (e: KeyboardEvent): void => {
       if (e.isComposing || document.querySelector('dialog[open]') !== null) return;
-      if (run(nameOf(e), shell)) e.preventDefault();
+      if (runShortcut(getKeyName(e), shell)) e.preventDefault();
     };
     addEventListener('keydown', onKeyDown);
     return () => removeEventListener('keydown', onKeyDown);
   });
 }
 
-function run(name: string, shell: ShellKeys): boolean {
+function runShortcut(name: string, shell: ShellKeysOptions): boolean {
   switch (name) {
     case 'Ctrl+K':
-      shell.find();
+      shell.onSearch();
       return true;
     case 'Ctrl+/':
       shell.help();
       return true;
     case 'Ctrl+F6':
-      return nextRegion(1);
+      return focusNextRegion(1);
     case 'Ctrl+Shift+F6':
-      return nextRegion(-1);
+      return focusNextRegion(-1);
     case 'Alt+ArrowDown':
-      return step(shell, 1, 'all');
+      return switchConversation(shell, 1, 'all');
     case 'Alt+ArrowUp':
-      return step(shell, -1, 'all');
+      return switchConversation(shell, -1, 'all');
     case 'Alt+Shift+ArrowDown':
-      return step(shell, 1, 'unread');
+      return switchConversation(shell, 1, 'unread');
     case 'Alt+Shift+ArrowUp':
-      return step(shell, -1, 'unread');
+      return switchConversation(shell, -1, 'unread');
     default:
       return false;
   }
@@ -55,24 +55,28 @@ const STOPS = [
   '.region-info button',
 ];
 
-function nextRegion(by: number): boolean {
+function focusNextRegion(by: number): boolean {
   const stops = STOPS.map((stop) => document.querySelector<HTMLElement>(stop)).filter(
     (stop) => stop !== null && stop.offsetParent !== null,
   );
-  const at = stops.findIndex((stop) => regionOf(stop) === regionOf(document.activeElement));
+  const at = stops.findIndex((stop) => findRegion(stop) === findRegion(document.activeElement));
   const next = at === -1 ? 0 : (at + by + stops.length) % stops.length;
   stops[next]?.focus();
   return stops.length > 0;
 }
 
-function regionOf(node: Element | null): Element | null {
+function findRegion(node: Element | null): Element | null {
   return node?.closest('.composer, .timeline, [data-region]') ?? null;
 }
 
 /** The number of conversations, counted from the top of the list, that the Alt+arrow keys can reach. */
 const WALK_MAX = 200;
 
-function step(shell: ShellKeys, by: number, filter: 'all' | 'unread'): boolean {
+function switchConversation(
+  shell: ShellKeysOptions,
+  by: number,
+  filter: 'all' | 'unread',
+): boolean {
   const list = shell.client.conversations({ filter: 'all' });
   list.show(0, WALK_MAX);
   const { rows } = list.get();

@@ -5,14 +5,14 @@
 import { useStore } from '@parley/sdk/react';
 import { createContext, type ReactNode, useContext, useEffect, useMemo } from 'react';
 import { Calendar } from '../text/calendar.ts';
-import type { Times } from '../text/times.ts';
-import { chosenLanguage, localeFor } from '../words/words.ts';
+import type { TimeFormatter } from '../text/times.ts';
+import { getChosenLanguage, resolveLocale } from '../words/words.ts';
 
-const LOOK_EVERY_MS = 15_000;
+const CHECK_INTERVAL_MS = 15_000;
 
-const TimesContext = createContext<Times | undefined>(undefined);
+const TimesContext = createContext<TimeFormatter | undefined>(undefined);
 
-export function useTimes(): Times {
+export function useTimes(): TimeFormatter {
   const times = useContext(TimesContext);
   // Every screen in chat/ is rendered inside the provider, so a missing provider is a bug in the component tree.
   if (times === undefined) throw new TypeError('missing calendar provider');
@@ -21,17 +21,17 @@ export function useTimes(): Times {
 
 export function TimesProvider({ children }: { children: ReactNode }): ReactNode {
   const calendar = useMemo(
-    () => new Calendar(Date.now, localeFor(chosenLanguage(), navigator.languages)),
+    () => new Calendar(Date.now, resolveLocale(getChosenLanguage(), navigator.languages)),
     [],
   );
   useEffect(() => {
-    const look = (): void => calendar.look();
-    const timer = setInterval(look, LOOK_EVERY_MS);
+    const check = (): void => calendar.refresh();
+    const timer = setInterval(check, CHECK_INTERVAL_MS);
     // Timers are delayed on a hidden page and paused on a sleeping machine.
-    document.addEventListener('visibilitychange', look);
+    document.addEventListener('visibilitychange', check);
     return () => {
       clearInterval(timer);
-      document.removeEventListener('visibilitychange', look);
+      document.removeEventListener('visibilitychange', check);
     };
   }, [calendar]);
   return <TimesContext value={useStore(calendar)}>{children}</TimesContext>;

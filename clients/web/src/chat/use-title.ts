@@ -1,8 +1,8 @@
 /** Hooks for the names of users and conversations, and for whether this tab may write. */
 import type { Conversation } from '@parley/sdk';
 import { useConnection, useInfo, useMe, usePerson } from '@parley/sdk/react';
-import { nameOfUser } from '../text/names.ts';
-import { words } from '../words/words.ts';
+import { getDisplayName } from '../text/names.ts';
+import { strings } from '../words/words.ts';
 
 /** True while another tab owns the data. This tab displays the data but does not write to it. */
 export function useIsReadOnly(): boolean {
@@ -11,7 +11,7 @@ export function useIsReadOnly(): boolean {
 
 /** Returns the user's display name, falling back to the username, or nothing if neither is known yet. */
 export function useName(userId: string | undefined): string {
-  return nameOfUser(usePerson(userId));
+  return getDisplayName(usePerson(userId));
 }
 
 /** Returns a conversation's title, which is never empty. */
@@ -19,17 +19,17 @@ export function useTitle(conversation: Conversation): string {
   const info = useInfo(conversation);
   const me = useMe();
   const peer = useName(info.kind === 'direct' ? info.peer : undefined);
-  return titleOf({ ...info, name: peer || info.name }, me.userId);
+  return getTitle({ ...info, name: peer || info.name }, me.userId);
 }
 
-interface Titled {
+interface TitleSource {
   readonly kind: 'direct' | 'group';
   readonly name: string;
   readonly peer?: string;
 }
 
-export function titleOf(conversation: Titled, myUserId: string): string {
-  if (conversation.kind === 'direct' && conversation.peer === myUserId) return words.notesToSelf;
+export function getTitle(conversation: TitleSource, myUserId: string): string {
+  if (conversation.kind === 'direct' && conversation.peer === myUserId) return strings.notesToSelf;
   if (conversation.name !== '') return conversation.name;
-  return conversation.kind === 'group' ? words.group : words.someone;
+  return conversation.kind === 'group' ? strings.group : strings.someone;
 }

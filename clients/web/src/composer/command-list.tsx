@@ -1,8 +1,8 @@
 /** Suggests commands that match the current input. Focus stays in the text field. */
 import type { ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
-import { nameOfUser } from '../text/names.ts';
-import { words } from '../words/words.ts';
+import { getDisplayName } from '../text/names.ts';
+import { strings } from '../words/words.ts';
 import type { Commands } from './commands.ts';
 
 interface CommandListProps {
@@ -13,10 +13,10 @@ interface CommandListProps {
 export function CommandList({ id, commands }: CommandListProps): ReactNode {
   if (commands.offered.length === 0) return null;
   return (
-    <div className="mentions" role="listbox" id={id} aria-label={words.askWhat}>
+    <div className="mentions" role="listbox" id={id} aria-label={strings.askWhat}>
       {commands.offered.map((offered, i) => {
         const { bot, command } = offered;
-        const facts = [command.description ?? '', command.hidden === true ? words.onlyToBot : ''];
+        const facts = [command.description ?? '', command.hidden === true ? strings.onlyToBot : ''];
         return (
           <div
             key={`${bot.userId} ${command.name}`}
@@ -28,7 +28,7 @@ export function CommandList({ id, commands }: CommandListProps): ReactNode {
             onPointerDown={(e) => e.preventDefault()}
             onClick={() => commands.choose(offered)}
           >
-            <FlagAvatar id={bot.userId} name={nameOfUser(bot)} size="small" />
+            <FlagAvatar id={bot.userId} name={getDisplayName(bot)} size="small" />
             <span className="stack">
               <span className="name clip">/{command.name}</span>
               <span className="under clip">{facts.filter((fact) => fact !== '').join(' · ')}</span>

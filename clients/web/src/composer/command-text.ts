@@ -1,7 +1,7 @@
 /** Parses bot commands in text, for completion and for finding the receiving bot. */
 import type { BotCommand, User } from '@parley/sdk';
 
-export interface OfferedCommand {
+export interface CommandSuggestion {
   readonly bot: User;
   readonly command: BotCommand;
 }
@@ -11,18 +11,21 @@ const GIVEN = /^\/([a-z0-9_-]+)(?:\s+@([a-z0-9._-]+))?(?:\s|$)/;
 const SHOWN_MAX = 8;
 
 /** Returns the partial command name before the caret, or undefined if no command is being typed. */
-export function begunIn(beforeCaret: string): string | undefined {
+export function getCommandPrefix(beforeCaret: string): string | undefined {
   return BEGUN.exec(beforeCaret)?.[1];
 }
 
-export function fitting(all: readonly OfferedCommand[], begun: string): OfferedCommand[] {
+export function filterCommands(
+  all: readonly CommandSuggestion[],
+  begun: string,
+): CommandSuggestion[] {
   return all.filter(({ command }) => command.name.startsWith(begun)).slice(0, SHOWN_MAX);
 }
 
 /** Replaces the partial command with the selected one. In a group, the command includes the bot's name. */
-export function withCommand(
+export function completeCommand(
   text: string,
-  { bot, command }: OfferedCommand,
+  { bot, command }: CommandSuggestion,
   isGroup: boolean,
 ): string {
   const rest = text.replace(/^\/[a-z0-9_-]*\s*/, '');
@@ -30,9 +33,12 @@ export function withCommand(
 }
 
 /** Returns the bot that receives this text as a hidden command, or undefined if it is an ordinary message. */
-export function hiddenFor(text: string, all: readonly OfferedCommand[]): User | undefined {
+export function findHiddenRecipient(
+  text: string,
+  all: readonly CommandSuggestion[],
+): User | undefined {
   const [, name, username] = GIVEN.exec(text) ?? [];
-  const isMeant = ({ bot, command }: OfferedCommand): boolean =>
+  const isMeant = ({ bot, command }: CommandSuggestion): boolean =>
     command.name === name && (username === undefined || bot.username === username);
   return all.find((each) => isMeant(each) && each.command.hidden === true)?.bot;
 }

@@ -5,17 +5,23 @@
 import type { Client, Conversation } from '@parley/sdk';
 import { useClient, usePerson, useStore } from '@parley/sdk/react';
 import { type RefObject, useMemo, useState } from 'react';
-import { reasonOf } from '../text/reason-text.ts';
-import { begunIn, fitting, hiddenFor, type OfferedCommand, withCommand } from './command-text.ts';
+import { getReason } from '../text/reason-text.ts';
+import {
+  getCommandPrefix,
+  filterCommands,
+  findHiddenRecipient,
+  type CommandSuggestion,
+  completeCommand,
+} from './command-text.ts';
 
 export interface Commands {
-  readonly offered: readonly OfferedCommand[];
+  readonly offered: readonly CommandSuggestion[];
   readonly active: number;
-  readonly choose: (chosen: OfferedCommand) => void;
+  readonly choose: (chosen: CommandSuggestion) => void;
   /** Returns true if the list handled the key. */
   readonly onKey: (key: string) => boolean;
   /** Call this when the text or caret changes. */
-  readonly look: () => void;
+  readonly update: () => void;
 }
 
 export function useCommands(
@@ -29,22 +35,22 @@ export function useCommands(
   const [begun, setBegun] = useState<string | undefined>(undefined);
   const [active, setActive] = useState(0);
   const offered = useMemo(
-    () => (begun === undefined ? [] : fitting(commandsOf(client, conversation), begun)),
-    // oxlint-disable-next-line react-hooks/exhaustive-deps -- commandsOf reads `items` and `peer`
+    () => (begun === undefined ? [] : filterCommands(listCommands(client, conversation), begun)),
+    // oxlint-disable-next-line react-hooks/exhaustive-deps -- listCommands reads `items` and `peer`
     [client, conversation, begun, items, peer],
   );
-  const look = (): void => {
+  const update = (): void => {
     const { value = '', selectionStart = 0 } = field.current ?? {};
-    const next = begunIn(value.slice(0, selectionStart));
+    const next = getCommandPrefix(value.slice(0, selectionStart));
     // While the members are loading or the device is offline, suggestions come from the cached members.
     if (next !== undefined && begun === undefined && conversation.info.get().kind === 'group')
       conversation.members.load().catch(() => undefined);
     setBegun(next);
     setActive(0);
   };
-  const choose = (chosen: OfferedCommand): void => {
+  const choose = (chosen: CommandSuggestion): void => {
     const isGroup = conversation.info.get().kind === 'group';
-    write(withCommand(field.current?.value ?? '', chosen, isGroup));
+    write(completeCommand(field.current?.value ?? '', chosen, isGroup));
     setBegun(undefined);
     requestAnimationFrame(() => field.current?.focus());
   };
@@ -58,11 +64,11 @@ export function useCommands(
     else return false;
     return true;
   };
-  return { offered, active, choose, onKey, look };
+  return { offered, active, choose, onKey, update };
 }
 
 /** Sends the draft to its bot if it is a hidden command. Returns false if it is an ordinary message. */
-export function isForBot(
+export function trySendHidden(
   client: Client,
   conversation: Conversation,
   refuse: (reason: string | undefined) => void,
@@ -70,18 +76,18 @@ export function isForBot(
   const draft = conversation.draft.get();
   const bot =
     draft.editOf === undefined
-      ? hiddenFor(draft.text, commandsOf(client, conversation))
+      ? findHiddenRecipient(draft.text, listCommands(client, conversation))
       : undefined;
   if (bot === undefined) return false;
   conversation.bots.run(bot.userId, draft.text.trim()).then(
     // Keep anything that was typed in the meantime.
     () => conversation.draft.get() === draft && conversation.draft.set({ text: '' }),
-    (error: unknown) => refuse(reasonOf(error)),
+    (error: unknown) => refuse(getReason(error)),
   );
   return true;
 }
 
-function commandsOf(client: Client, conversation: Conversation): OfferedCommand[] {
+function listCommands(client: Client, conversation: Conversation): CommandSuggestion[] {
   const { kind, peer } = conversation.info.get();
   const members = conversation.members.get().items.map(({ userId }) => userId);
   const users = kind === 'group' ? members : peer === undefined ? [] : [peer];

@@ -27,35 +27,35 @@ import {
 } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { useName } from '../chat/use-title.ts';
-import { marked } from '../markup/markup.ts';
-import { codePoints } from '../text/form-text.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { useStaging, WithFiles } from '../media/add-files.tsx';
+import { parseMarkup } from '../markup/markup.ts';
+import { countCodePoints } from '../text/form-text.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { useStaging, ComposerRow } from '../media/add-files.tsx';
 import type { StagedFiles } from '../media/staged.ts';
 import { StagedList } from '../media/staged-list.tsx';
-import { cleanField, isSeen } from '../text/typed-text.ts';
-import { saidOf } from '../timeline/row-text.ts';
-import { useTell } from '../status/notices.tsx';
-import { words } from '../words/words.ts';
+import { cleanField, hasVisibleText } from '../text/typed-text.ts';
+import { getSpokenText } from '../timeline/row-text.ts';
+import { useToast } from '../status/notices.tsx';
+import { strings } from '../words/words.ts';
 import { CommandList } from './command-list.tsx';
-import { type Commands, isForBot, useCommands } from './commands.ts';
+import { type Commands, trySendHidden, useCommands } from './commands.ts';
 import { EmojiButton } from './emoji-button.tsx';
 import { isSendKey } from './enter-key.ts';
 import { MentionList } from './mention-list.tsx';
-import { findMentioned, type Mentions, typeInto, useMentions } from './mentions.ts';
-import { StagedCardNote, useStagedCard } from './staged-card.tsx';
-import { useVanishing, vanishing } from './vanishing.ts';
+import { createMentionResolver, type Mentions, insertText, useMentions } from './mentions.ts';
+import { StagedPreviewNote, useStagedPreview } from './staged-card.tsx';
+import { useMessageTimer, applyMessageTimer } from './vanishing.ts';
 
 interface ComposerProps {
   readonly conversation: Conversation;
   readonly timeline: Timeline;
   readonly title: string;
   readonly field: RefObject<HTMLTextAreaElement | null>;
-  readonly sent: () => void;
-  readonly editLast: () => void;
+  readonly onSent: () => void;
+  readonly onEditLast: () => void;
   /** Restores the draft that was in the field before the edit. */
-  readonly cancelEdit: () => void;
-  readonly leave: () => void;
+  readonly onCancelEdit: () => void;
+  readonly onLeave: () => void;
 }
 
 /** The server's limit on code points per message. */
@@ -70,17 +70,17 @@ export function Composer(props: ComposerProps): ReactNode {
   const info = useStore(conversation.info);
   const draft = useStore(conversation.draft);
   const { readOnly } = useStore(client.connection);
-  const [refusal, setRefusal] = useState<Refusal | undefined>(undefined);
-  useGrow(field, draft.text);
+  const [rejection, setRejection] = useState<DraftRejection | undefined>(undefined);
+  useAutoResize(field, draft.text);
   const isEditing = draft.editOf !== undefined;
   const staging = useStaging(conversation.id, info.canSend && !readOnly && !isEditing);
-  const edited = rowWith(props.timeline, draft.editOf);
-  const link = useStagedCard({ text: draft.text, info, edited });
+  const edited = findRow(props.timeline, draft.editOf);
+  const link = useStagedPreview({ text: draft.text, info, edited });
   useEffect(() => {
     if (isEditing) field.current?.focus();
   }, [isEditing, field]);
 
-  const closed = closedText(info);
+  const closed = getDisabledReason(info);
   if (closed !== undefined && draft.text === '') {
     return (
       <div className="composer">
@@ -90,73 +90,74 @@ export function Composer(props: ComposerProps): ReactNode {
       </div>
     );
   }
-  const isSaid = isSendableText(draft.text) || (staging.hasFiles && !isSeen(draft.text));
-  const isSendable = closed === undefined && !readOnly && isSaid && staging.isReady;
+  const hasContent =
+    isSendableText(draft.text) || (staging.hasFiles && !hasVisibleText(draft.text));
+  const isSendable = closed === undefined && !readOnly && hasContent && staging.isReady;
   const submit = (): void => {
     if (!isSendable) return;
-    const refuse = (reason: string | undefined): void => setRefusal({ draft, reason });
+    const refuse = (reason: string | undefined): void => setRejection({ draft, reason });
     const { staged } = staging;
-    if (!isForBot(client, conversation, refuse))
-      setRefusal(submitDraft(props, client, { draft, staged, edited, card: link.card }));
+    if (!trySendHidden(client, conversation, refuse))
+      setRejection(submitDraft(props, client, { draft, staged, edited, card: link.card }));
     field.current?.focus();
   };
   return (
     <div className="composer">
       <div className="composer-inner">
-        <Notes {...props} closed={closed} draft={draft} />
+        <ComposerNote {...props} closed={closed} draft={draft} />
         <StagedList staged={staging.staged} />
-        <StagedCardNote staged={link} />
-        <WithFiles
+        <StagedPreviewNote staged={link} />
+        <ComposerRow
           staging={staging}
           maySpeak={draft.text === ''}
           send={
             closed === undefined && (
-              <SendButton isEditing={isEditing} isSendable={isSendable} submit={submit} />
+              <SendButton isEditing={isEditing} isSendable={isSendable} onSubmit={submit} />
             )
           }
-          speak={(file) => sendSpoken(props, file)}
+          onRecorded={(file) => sendVoiceMessage(props, file)}
         >
           <Field
             {...props}
             draft={draft}
             isReadOnly={closed !== undefined || readOnly}
-            submit={submit}
-            paste={staging.paste}
+            onSubmit={submit}
+            onPaste={staging.onPaste}
           />
-        </WithFiles>
-        {refusal?.draft === draft && (
+        </ComposerRow>
+        {rejection?.draft === draft && (
           <p className="error" role="alert">
-            {sentenceOf(refusal.reason)}
+            {describeReason(rejection.reason)}
           </p>
         )}
-        <Length draft={draft} />
+        <LengthCounter draft={draft} />
       </div>
     </div>
   );
 }
 
 /** Keeps the current draft. */
-function sendSpoken({ conversation, sent }: ComposerProps, file: OutgoingFile): void {
-  conversation.send(vanishing(conversation.id, {}), { files: [file], keepDraft: true });
-  sent();
+function sendVoiceMessage({ conversation, onSent }: ComposerProps, file: OutgoingFile): void {
+  conversation.send(applyMessageTimer(conversation.id, {}), { files: [file], keepDraft: true });
+  onSent();
 }
 
 interface SendButtonProps {
   readonly isEditing: boolean;
   readonly isSendable: boolean;
-  readonly submit: () => void;
+  readonly onSubmit: () => void;
 }
 
-function SendButton({ isEditing, isSendable, submit }: SendButtonProps): ReactNode {
+function SendButton({ isEditing, isSendable, onSubmit }: SendButtonProps): ReactNode {
   return (
     <button
       type="button"
       className="icon-button send"
       disabled={!isSendable}
-      aria-label={isEditing ? words.save : words.send}
+      aria-label={isEditing ? strings.save : strings.send}
       // Keep the on-screen keyboard open.
       onPointerDown={(e) => e.preventDefault()}
-      onClick={submit}
+      onClick={onSubmit}
     >
       <Icon name={isEditing ? 'check' : 'send'} />
     </button>
@@ -165,13 +166,15 @@ function SendButton({ isEditing, isSendable, submit }: SendButtonProps): ReactNo
 
 function Unblock({ userId }: { userId: string }): ReactNode {
   const { people } = useClient();
-  const tell = useTell();
+  const notify = useToast();
   const free = (): void => {
-    people.setContact(userId, 'none').catch((error: unknown) => tell(sentenceOf(reasonOf(error))));
+    people
+      .setContact(userId, 'none')
+      .catch((error: unknown) => notify(describeReason(getReason(error))));
   };
   return (
     <button type="button" className="link-button" onClick={free}>
-      {words.unblock}
+      {strings.unblock}
     </button>
   );
 }
@@ -179,8 +182,8 @@ function Unblock({ userId }: { userId: string }): ReactNode {
 interface FieldProps extends ComposerProps {
   readonly draft: Draft;
   readonly isReadOnly: boolean;
-  readonly submit: () => void;
-  readonly paste: (e: ClipboardEvent) => void;
+  readonly onSubmit: () => void;
+  readonly onPaste: (e: ClipboardEvent) => void;
 }
 
 /** The text field, with its mention and emoji suggestions. */
@@ -188,23 +191,23 @@ function Field(props: FieldProps): ReactNode {
   const { conversation, field, draft, isReadOnly } = props;
   const id = useId();
   const isTouch = useIsTouch();
-  const isVanishing = useVanishing(conversation.id) > 0;
+  const isVanishing = useMessageTimer(conversation.id) > 0;
   const write = (text: string): void => conversation.draft.set({ ...draft, text });
   const mentions = useMentions(conversation, field, write);
   const commands = useCommands(conversation, field, write);
-  const isAsked = commands.offered.length > 0;
-  const isOffering = isAsked || mentions.users.length > 0;
-  const active = isAsked ? commands.active : mentions.active;
-  const look = (): void => {
-    mentions.look();
-    commands.look();
+  const hasCommands = commands.offered.length > 0;
+  const isOffering = hasCommands || mentions.users.length > 0;
+  const active = hasCommands ? commands.active : mentions.active;
+  const updateSuggestions = (): void => {
+    mentions.update();
+    commands.update();
   };
   const insert = (emoji: string): void => {
-    if (field.current !== null) write(typeInto(field.current, emoji));
+    if (field.current !== null) write(insertText(field.current, emoji));
   };
   return (
     <div className="composer-field">
-      {isAsked ? (
+      {hasCommands ? (
         <CommandList id={id} commands={commands} />
       ) : (
         <MentionList id={id} mentions={mentions} />
@@ -213,36 +216,36 @@ function Field(props: FieldProps): ReactNode {
         ref={field}
         rows={1}
         dir="auto"
-        aria-label={words.messageTo(props.title)}
+        aria-label={strings.messageTo(props.title)}
         aria-autocomplete="list"
         aria-controls={isOffering ? id : undefined}
         aria-activedescendant={isOffering ? `${id}-${active}` : undefined}
-        placeholder={isVanishing ? words.vanishingMessage : words.message}
+        placeholder={isVanishing ? strings.vanishingMessage : strings.message}
         value={draft.text}
         readOnly={isReadOnly}
         enterKeyHint={isTouch ? 'enter' : 'send'}
         onChange={(e) => {
           const text = cleanField(e.target);
           write(text);
-          look();
+          updateSuggestions();
           if (text !== '' && draft.editOf === undefined) conversation.setTyping();
         }}
-        onSelect={look}
-        onPaste={props.paste}
-        onKeyDown={(e) => onKey(e, { ...props, isTouch, mentions, commands })}
+        onSelect={updateSuggestions}
+        onPaste={props.onPaste}
+        onKeyDown={(e) => handleKeyDown(e, { ...props, isTouch, mentions, commands })}
       />
-      {!isReadOnly && <EmojiButton choose={insert} />}
+      {!isReadOnly && <EmojiButton onSelect={insert} />}
     </div>
   );
 }
 
 /** An error that is shown until the draft changes. */
-interface Refusal {
+interface DraftRejection {
   readonly draft: Draft;
   readonly reason: string | undefined;
 }
 
-interface Written {
+interface DraftContent {
   readonly draft: Draft;
   readonly staged: StagedFiles;
   readonly edited: MessageRow | undefined;
@@ -253,24 +256,24 @@ interface Written {
 function submitDraft(
   props: ComposerProps,
   client: Client,
-  { draft, staged, edited, card }: Written,
-): Refusal | undefined {
+  { draft, staged, edited, card }: DraftContent,
+): DraftRejection | undefined {
   const { conversation } = props;
-  const { body, entities } = marked(draft.text, findMentioned(client, conversation));
+  const { body, entities } = parseMarkup(draft.text, createMentionResolver(client, conversation));
   const text = entities.length === 0 ? { body } : { body, entities };
-  const content = isSeen(body) ? { text, ...(card === undefined ? {} : { card }) } : {};
+  const content = hasVisibleText(body) ? { text, ...(card === undefined ? {} : { card }) } : {};
   const { replyTo } = draft;
   try {
     if (draft.editOf === undefined) {
       const files = staged.take();
       const options = replyTo === undefined ? {} : { replyTo };
-      const sent = vanishing(conversation.id, content);
+      const sent = applyMessageTimer(conversation.id, content);
       conversation.send(sent, { ...options, files: files.slice(0, FILES_MAX) });
       for (let at = FILES_MAX; at < files.length; at += FILES_MAX)
-        conversation.send(vanishing(conversation.id, {}), {
+        conversation.send(applyMessageTimer(conversation.id, {}), {
           files: files.slice(at, at + FILES_MAX),
         });
-      props.sent();
+      props.onSent();
     } else {
       // An edit replaces the whole message, so keep its attachments.
       const { attachments } = edited?.content ?? {};
@@ -279,7 +282,7 @@ function submitDraft(
     }
     return undefined;
   } catch (error) {
-    return { draft, reason: reasonOf(error) };
+    return { draft, reason: getReason(error) };
   }
 }
 
@@ -289,40 +292,40 @@ interface KeyContext extends FieldProps {
   readonly commands: Commands;
 }
 
-function onKey(e: KeyboardEvent<HTMLTextAreaElement>, context: KeyContext): void {
+function handleKeyDown(e: KeyboardEvent<HTMLTextAreaElement>, context: KeyContext): void {
   const { draft, conversation } = context;
   const isPlain = !e.nativeEvent.isComposing && !e.shiftKey;
   if (isPlain && (context.commands.onKey(e.key) || context.mentions.onKey(e.key))) {
     e.preventDefault();
   } else if (isSendKey(e.nativeEvent, context.isTouch)) {
     e.preventDefault();
-    context.submit();
+    context.onSubmit();
   } else if (e.nativeEvent.isComposing) {
     return;
   } else if (e.key === 'ArrowUp' && draft.text === '' && !e.altKey) {
     // Editing is not possible in a read-only field.
     if (e.currentTarget.readOnly) return;
     e.preventDefault();
-    context.editLast();
+    context.onEditLast();
   } else if (e.key === 'Escape') {
-    if (draft.editOf !== undefined) context.cancelEdit();
+    if (draft.editOf !== undefined) context.onCancelEdit();
     else if (draft.replyTo !== undefined) conversation.draft.set({ text: draft.text });
-    else context.leave();
+    else context.onLeave();
   }
 }
 
-interface NotesProps extends ComposerProps {
+interface ComposerNoteProps extends ComposerProps {
   readonly closed: string | undefined;
   readonly draft: Draft;
 }
 
 /** The note above the field. It indicates that the user is replying or editing, or that the text can no longer be sent. */
-function Notes(props: NotesProps): ReactNode {
+function ComposerNote(props: ComposerNoteProps): ReactNode {
   const { closed, draft, conversation } = props;
   if (closed !== undefined) {
     return (
       <p className="composer-note" role="status">
-        {closed} {words.keptToCopy}
+        {closed} {strings.keptToCopy}
       </p>
     );
   }
@@ -330,9 +333,9 @@ function Notes(props: NotesProps): ReactNode {
     return (
       <div className="composer-note">
         <Icon name="edit" size={18} />
-        <span className="grow">{words.editing}</span>
-        <button type="button" className="link-button" onClick={props.cancelEdit}>
-          {words.cancel}
+        <span className="grow">{strings.editing}</span>
+        <button type="button" className="link-button" onClick={props.onCancelEdit}>
+          {strings.cancel}
         </button>
       </div>
     );
@@ -341,11 +344,11 @@ function Notes(props: NotesProps): ReactNode {
   return (
     <div className="composer-note">
       <Icon name="reply" size={18} />
-      <Answered timeline={props.timeline} messageKey={draft.replyTo} />
+      <ReplyPreview timeline={props.timeline} messageKey={draft.replyTo} />
       <button
         type="button"
         className="icon-button"
-        aria-label={words.noReply}
+        aria-label={strings.noReply}
         onClick={() => {
           conversation.draft.set({ text: draft.text });
           props.field.current?.focus();
@@ -357,56 +360,60 @@ function Notes(props: NotesProps): ReactNode {
   );
 }
 
-interface AnsweredProps {
+interface ReplyPreviewProps {
   readonly timeline: Timeline;
   readonly messageKey: string;
 }
 
-function Answered({ timeline, messageKey }: AnsweredProps): ReactNode {
+function ReplyPreview({ timeline, messageKey }: ReplyPreviewProps): ReactNode {
   const client = useClient();
   const row = useStore(timeline).rows.find((each) => each.key === messageKey);
   const message = row?.is === 'message' ? row : undefined;
   const name = useName(message?.sender);
   return (
     <span className="grow answered">
-      <b>{message?.mine === true ? words.replyToYourself : words.replyTo(name || words.someone)}</b>
+      <b>
+        {message?.mine === true
+          ? strings.replyToYourself
+          : strings.replyTo(name || strings.someone)}
+      </b>
       <span className="clip" dir="auto">
-        {message === undefined ? '…' : saidOf(message, client)}
+        {message === undefined ? '…' : getSpokenText(message, client)}
       </span>
     </span>
   );
 }
 
-function Length({ draft }: { draft: Draft }): ReactNode {
+function LengthCounter({ draft }: { draft: Draft }): ReactNode {
   const { text } = draft;
   // A string never has more code points than code units.
   if (text.length <= NEARLY_FULL) return null;
-  const count = codePoints(text);
+  const count = countCodePoints(text);
   return (
     <p className={count > BODY_MAX ? 'error' : 'note'} role="status">
-      {words.length(count, BODY_MAX)}
-      {!isDraftKept(draft) && ` ${words.tooLongToKeep}`}
+      {strings.length(count, BODY_MAX)}
+      {!isDraftKept(draft) && ` ${strings.tooLongToKeep}`}
     </p>
   );
 }
 
 /** Reads the row's current value without subscribing, because the composer does not track other timeline changes. */
-function rowWith(timeline: Timeline, key: string | undefined): MessageRow | undefined {
+function findRow(timeline: Timeline, key: string | undefined): MessageRow | undefined {
   const row = timeline.get().rows.find((each) => each.key === key);
   return row?.is === 'message' ? row : undefined;
 }
 
 function isSendableText(text: string): boolean {
-  return isSeen(text) && (text.length <= BODY_MAX || codePoints(text) <= BODY_MAX);
+  return hasVisibleText(text) && (text.length <= BODY_MAX || countCodePoints(text) <= BODY_MAX);
 }
 
-function closedText(info: Info): string | undefined {
-  if (info.failed !== undefined) return `${words.groupNotMade} ${sentenceOf(info.failed)}`;
+function getDisabledReason(info: Info): string | undefined {
+  if (info.failed !== undefined) return `${strings.groupNotMade} ${describeReason(info.failed)}`;
   if (info.canSend) return undefined;
-  if (info.blocked) return words.youBlock;
-  if (info.role === undefined) return words.notAMember;
-  if (info.closed) return info.kind === 'group' ? words.groupClosed : words.accountDeleted;
-  return words.onlyAdminsWrite;
+  if (info.blocked) return strings.youBlock;
+  if (info.role === undefined) return strings.notAMember;
+  if (info.closed) return info.kind === 'group' ? strings.groupClosed : strings.accountDeleted;
+  return strings.onlyAdminsWrite;
 }
 
 function subscribeTouch(fn: () => void): () => void {
@@ -420,7 +427,7 @@ function useIsTouch(): boolean {
 }
 
 /** Resizes the field by measuring it in browsers that do not support `field-sizing: content`. */
-function useGrow(field: RefObject<HTMLTextAreaElement | null>, text: string): void {
+function useAutoResize(field: RefObject<HTMLTextAreaElement | null>, text: string): void {
   useLayoutEffect(() => {
     const area = field.current;
     if (area === null || CSS.supports('field-sizing', 'content')) return;

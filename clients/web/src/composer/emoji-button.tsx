@@ -1,10 +1,10 @@
 /** Opens the emoji picker for the composer. */
 import { type ReactNode, useRef, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 import { EmojiPopover, type EmojiPopoverHandle } from './emoji-popover.tsx';
 
-export function EmojiButton({ choose }: { choose: (emoji: string) => void }): ReactNode {
+export function EmojiButton({ onSelect }: { onSelect: (emoji: string) => void }): ReactNode {
   const picker = useRef<EmojiPopoverHandle>(null);
   const [isOpen, setOpen] = useState(false);
   return (
@@ -12,14 +12,14 @@ export function EmojiButton({ choose }: { choose: (emoji: string) => void }): Re
       <button
         type="button"
         className="icon-button"
-        aria-label={words.emoji}
+        aria-label={strings.emoji}
         aria-haspopup="dialog"
         aria-expanded={isOpen}
         onClick={(e) => picker.current?.open(e.currentTarget)}
       >
         <Icon name="smile" />
       </button>
-      <EmojiPopover ref={picker} choose={choose} toggled={setOpen} />
+      <EmojiPopover ref={picker} onSelect={onSelect} onToggle={setOpen} />
     </>
   );
 }

@@ -1,9 +1,9 @@
 /** The emoji picker. Its data is served by this server, in the user's language. */
 import { EmojiPicker } from 'frimousse';
 import { type ReactNode, useEffect, useRef } from 'react';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 
-export function EmojiPanel({ choose }: { choose: (emoji: string) => void }): ReactNode {
+export function EmojiPanel({ onSelect }: { onSelect: (emoji: string) => void }): ReactNode {
   const panel = useRef<HTMLDivElement>(null);
   const search = useRef<HTMLInputElement>(null);
   useEffect(() => {
@@ -16,19 +16,19 @@ export function EmojiPanel({ choose }: { choose: (emoji: string) => void }): Rea
       ref={panel}
       tabIndex={-1}
       emojibaseUrl="/emoji"
-      locale={words.emojiData}
+      locale={strings.emojiData}
       columns={8}
-      onEmojiSelect={({ emoji }) => choose(emoji)}
+      onEmojiSelect={({ emoji }) => onSelect(emoji)}
     >
       <EmojiPicker.Search
         ref={search}
         className="input"
-        aria-label={words.findEmoji}
-        placeholder={words.findEmoji}
+        aria-label={strings.findEmoji}
+        placeholder={strings.findEmoji}
       />
       <EmojiPicker.Viewport className="emoji-viewport">
-        <EmojiPicker.Loading className="note">{words.loading}</EmojiPicker.Loading>
-        <EmojiPicker.Empty className="note">{words.noEmoji}</EmojiPicker.Empty>
+        <EmojiPicker.Loading className="note">{strings.loading}</EmojiPicker.Loading>
+        <EmojiPicker.Empty className="note">{strings.noEmoji}</EmojiPicker.Empty>
         <EmojiPicker.List />
       </EmojiPicker.Viewport>
     </EmojiPicker.Root>

@@ -8,8 +8,8 @@ import {
   useRef,
   useState,
 } from 'react';
-import { openBeside } from '../chat/menu.ts';
-import { words } from '../words/words.ts';
+import { openMenuAt } from '../chat/menu.ts';
+import { strings } from '../words/words.ts';
 
 const EmojiPanel = lazy(async () => ({
   default: (await import('./emoji-panel.tsx')).EmojiPanel,
@@ -21,18 +21,18 @@ export interface EmojiPopoverHandle {
 
 interface EmojiPopoverProps {
   readonly ref: Ref<EmojiPopoverHandle>;
-  readonly choose: (emoji: string) => void;
-  readonly toggled?: (isOpen: boolean) => void;
+  readonly onSelect: (emoji: string) => void;
+  readonly onToggle?: (isOpen: boolean) => void;
 }
 
-export function EmojiPopover({ ref, choose, toggled }: EmojiPopoverProps): ReactNode {
+export function EmojiPopover({ ref, onSelect, onToggle }: EmojiPopoverProps): ReactNode {
   const panel = useRef<HTMLDivElement>(null);
   const origin = useRef<Element | null>(null);
   const [isOpen, setOpen] = useState(false);
   useImperativeHandle(ref, () => ({
     open(near) {
       origin.current = document.activeElement;
-      if (panel.current !== null && near !== undefined) openBeside(panel.current, near);
+      if (panel.current !== null && near !== undefined) openMenuAt(panel.current, near);
     },
   }));
   const close = (): void => {
@@ -45,10 +45,10 @@ export function EmojiPopover({ ref, choose, toggled }: EmojiPopoverProps): React
       className="menu emoji-panel"
       popover="manual"
       role="dialog"
-      aria-label={words.emoji}
+      aria-label={strings.emoji}
       onToggle={(e) => {
         setOpen(e.newState === 'open');
-        toggled?.(e.newState === 'open');
+        onToggle?.(e.newState === 'open');
       }}
       onKeyDown={(e) => {
         e.stopPropagation();
@@ -56,11 +56,11 @@ export function EmojiPopover({ ref, choose, toggled }: EmojiPopoverProps): React
       }}
     >
       {isOpen && (
-        <Suspense fallback={<p className="note">{words.loading}</p>}>
+        <Suspense fallback={<p className="note">{strings.loading}</p>}>
           <EmojiPanel
-            choose={(emoji) => {
+            onSelect={(emoji) => {
               close();
-              choose(emoji);
+              onSelect(emoji);
             }}
           />
         </Suspense>

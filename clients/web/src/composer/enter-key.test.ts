@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { type EnterKey, isSendKey } from './enter-key.ts';
+import { type EnterKeyEvent, isSendKey } from './enter-key.ts';
 
-const ENTER: EnterKey = {
+const ENTER: EnterKeyEvent = {
   key: 'Enter',
   keyCode: 13,
   isComposing: false,

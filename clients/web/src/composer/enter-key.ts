@@ -1,6 +1,6 @@
 /** Handles the Enter key in the composer. */
 
-export interface EnterKey {
+export interface EnterKeyEvent {
   readonly key: string;
   readonly keyCode: number;
   readonly isComposing: boolean;
@@ -14,7 +14,7 @@ export interface EnterKey {
 const IME_KEY_CODE = 229;
 
 /** Whether this key press sends the message. On touch devices, Enter inserts a new line and the button sends. */
-export function isSendKey(e: EnterKey, isTouch: boolean): boolean {
+export function isSendKey(e: EnterKeyEvent, isTouch: boolean): boolean {
   if (e.key !== 'Enter' || e.isComposing || e.keyCode === IME_KEY_CODE) return false;
   if (e.ctrlKey || e.metaKey) return true;
   return !e.shiftKey && !e.altKey && !isTouch;

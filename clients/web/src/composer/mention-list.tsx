@@ -1,9 +1,9 @@
 /** Suggests users who match the mention being typed. Focus stays in the text field. */
 import type { ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
-import { PersonLines } from '../list/person-lines.tsx';
-import { nameOfUser } from '../text/names.ts';
-import { words } from '../words/words.ts';
+import { UserLabel } from '../list/person-lines.tsx';
+import { getDisplayName } from '../text/names.ts';
+import { strings } from '../words/words.ts';
 import type { Mentions } from './mentions.ts';
 
 interface MentionListProps {
@@ -14,7 +14,7 @@ interface MentionListProps {
 export function MentionList({ id, mentions }: MentionListProps): ReactNode {
   if (mentions.users.length === 0) return null;
   return (
-    <div className="mentions" role="listbox" id={id} aria-label={words.mentionWhom}>
+    <div className="mentions" role="listbox" id={id} aria-label={strings.mentionWhom}>
       {mentions.users.map((user, i) => (
         <div
           key={user.userId}
@@ -24,10 +24,10 @@ export function MentionList({ id, mentions }: MentionListProps): ReactNode {
           className="person"
           // Keep focus in the text field.
           onPointerDown={(e) => e.preventDefault()}
-          onClick={() => mentions.choose(user)}
+          onClick={() => mentions.select(user)}
         >
-          <FlagAvatar id={user.userId} name={nameOfUser(user)} size="small" />
-          <PersonLines user={user} />
+          <FlagAvatar id={user.userId} name={getDisplayName(user)} size="small" />
+          <UserLabel user={user} />
         </div>
       ))}
     </div>

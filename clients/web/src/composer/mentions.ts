@@ -2,8 +2,8 @@
 import type { Client, Conversation, User } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type RefObject, useEffect, useMemo, useState } from 'react';
-import { type FindMentioned, foldName, MENTION_START } from '../markup/markup.ts';
-import { nameOfUser } from '../text/names.ts';
+import { type MentionResolver, foldName, MENTION_START } from '../markup/markup.ts';
+import { getDisplayName } from '../text/names.ts';
 
 /** Matches a word that starts with `@` and ends at the caret. */
 const BEGUN = new RegExp(`(?<!/)${MENTION_START.source}([\\p{L}\\p{M}\\p{N}._-]*)$`, 'u');
@@ -13,31 +13,32 @@ export interface Mentions {
   /** The users who match the input. Empty if no mention is being typed. */
   readonly users: readonly User[];
   readonly active: number;
-  readonly choose: (user: User) => void;
+  readonly select: (user: User) => void;
   /** Returns true if the list handled the key. */
   readonly onKey: (key: string) => boolean;
   /** Call this when the text or caret changes. */
-  readonly look: () => void;
+  readonly update: () => void;
 }
 
-export function findMentioned(client: Client, conversation: Conversation): FindMentioned {
+export function createMentionResolver(client: Client, conversation: Conversation): MentionResolver {
   if (conversation.info.get().kind !== 'group') return () => undefined;
-  let find: FindMentioned | undefined;
-  return (name) => (find ??= findAmong(membersOf(client, conversation)))(name);
+  let find: MentionResolver | undefined;
+  return (name) => (find ??= createMemberResolver(getMembers(client, conversation)))(name);
 }
 
 /** Usernames take precedence, then `all`, then display names that are unique among the members. */
-export function findAmong(members: readonly User[]): FindMentioned {
+export function createMemberResolver(members: readonly User[]): MentionResolver {
   const byName = new Map<string | undefined, User | undefined>();
   for (const user of members) {
-    const name = foldName(nameOfUser(user));
+    const name = foldName(getDisplayName(user));
     byName.set(name, byName.has(name) ? undefined : user);
   }
   byName.delete('all');
   for (const user of members) byName.set(user.username, user);
   return (name) => {
     const user = byName.get(name);
-    if (user !== undefined) return { type: 'mention', userId: user.userId, name: nameOfUser(user) };
+    if (user !== undefined)
+      return { type: 'mention', userId: user.userId, name: getDisplayName(user) };
     return name === 'all' ? { type: 'mention_all' } : undefined;
   };
 }
@@ -52,26 +53,29 @@ export function useMentions(
   const { kind } = useStore(conversation.info);
   const [begun, setBegun] = useState<string | undefined>(undefined);
   const [active, setActive] = useState(0);
-  const isAsking = begun !== undefined && kind === 'group';
+  const isSuggesting = begun !== undefined && kind === 'group';
   useEffect(() => {
     // Cached members are suggested while this loads, and when offline.
-    if (isAsking) conversation.members.load().catch(() => undefined);
-  }, [conversation, isAsking]);
+    if (isSuggesting) conversation.members.load().catch(() => undefined);
+  }, [conversation, isSuggesting]);
   const users = useMemo(
-    () => (isAsking ? fitting(membersOf(client, conversation), begun, client.me.get().userId) : []),
+    () =>
+      isSuggesting
+        ? filterByPrefix(getMembers(client, conversation), begun, client.me.get().userId)
+        : [],
     // oxlint-disable-next-line react-hooks/exhaustive-deps -- `items` are the members that are read inside
-    [client, conversation, begun, isAsking, items],
+    [client, conversation, begun, isSuggesting, items],
   );
-  const look = (): void => {
+  const update = (): void => {
     const { value = '', selectionStart = 0 } = field.current ?? {};
     setBegun(BEGUN.exec(value.slice(0, selectionStart))?.[1]);
     setActive(0);
   };
-  const choose = (user: User): void => {
+  const select = (user: User): void => {
     const area = field.current;
     if (area === null) return;
     const from = area.selectionStart - (begun?.length ?? 0);
-    write(typeInto(area, `${user.username ?? ''} `, from));
+    write(insertText(area, `${user.username ?? ''} `, from));
     setBegun(undefined);
   };
   const onKey = (key: string): boolean => {
@@ -79,19 +83,19 @@ export function useMentions(
     if (chosen === undefined) return false;
     const step = { ArrowDown: 1, ArrowUp: users.length - 1 }[key];
     if (step !== undefined) setActive((active + step) % users.length);
-    else if (key === 'Enter' || key === 'Tab') choose(chosen);
+    else if (key === 'Enter' || key === 'Tab') select(chosen);
     else if (key === 'Escape') setBegun(undefined);
     else return false;
     return true;
   };
-  return { users, active, choose, onKey, look };
+  return { users, active, select, onKey, update };
 }
 
 /**
  * Replaces the field's text from `from` to the caret, and returns the full text. The field is updated synchronously, so
  * that the next keystroke lands after the inserted text.
  */
-export function typeInto(
+export function insertText(
   area: HTMLTextAreaElement,
   text: string,
   from: number = area.selectionStart,
@@ -102,18 +106,18 @@ export function typeInto(
   return area.value;
 }
 
-function membersOf(client: Client, conversation: Conversation): User[] {
+function getMembers(client: Client, conversation: Conversation): User[] {
   return conversation.members
     .get()
     .items.map(({ userId }) => client.people.get(userId).get())
     .filter((user) => user !== undefined);
 }
 
-function fitting(users: readonly User[], begun: string, me: string): User[] {
+function filterByPrefix(users: readonly User[], begun: string, me: string): User[] {
   const wanted = foldName(begun);
   const fits = (text: string): boolean => foldName(text).startsWith(wanted);
   return users
     .filter(({ userId, username }) => userId !== me && username !== undefined)
-    .filter((user) => fits(user.username ?? '') || nameOfUser(user).split(/\s+/).some(fits))
+    .filter((user) => fits(user.username ?? '') || getDisplayName(user).split(/\s+/).some(fits))
     .slice(0, SHOWN_MAX);
 }

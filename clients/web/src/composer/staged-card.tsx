@@ -3,21 +3,21 @@ import type { Info, LinkCard, MessageRow } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useMemo, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { useOffers } from '../chat/use-feature.ts';
-import { isSurelyClear } from '../encryption/in-the-clear.ts';
+import { useHasFeature } from '../chat/use-feature.ts';
+import { isKnownPlaintext } from '../encryption/in-the-clear.ts';
 import { useEncryption } from '../encryption/use-encryption.ts';
-import { linksIn } from '../markup/links.ts';
-import { wantsCards } from '../media/card-choice.ts';
+import { findLinks } from '../markup/links.ts';
+import { areLinkPreviewsOn } from '../media/card-choice.ts';
 import { useFiles } from '../media/files.tsx';
-import { CardWords } from '../media/link-card.tsx';
-import { words } from '../words/words.ts';
+import { LinkPreviewText } from '../media/link-card.tsx';
+import { strings } from '../words/words.ts';
 
-export interface StagedCard {
+export interface StagedPreview {
   readonly card: LinkCard | undefined;
-  readonly leaveOut: () => void;
+  readonly dismiss: () => void;
 }
 
-interface Written {
+interface PreviewInput {
   readonly text: string;
   readonly info: Info;
   /** The message that is being edited. */
@@ -27,23 +27,23 @@ interface Written {
 /** Debounces preview requests while the user is typing a URL. */
 const PAUSE_MS = 600;
 
-export function useStagedCard({ text, info, edited }: Written): StagedCard {
+export function useStagedPreview({ text, info, edited }: PreviewInput): StagedPreview {
   const files = useFiles();
   const { encrypted } = useClient();
   const { id } = info;
-  const isOffered = useOffers()('cards');
-  const url = useMemo(() => firstPage(text), [text]);
+  const isOffered = useHasFeature()('cards');
+  const url = useMemo(() => findFirstWebLink(text), [text]);
   const [found, setFound] = useState<LinkCard | undefined>(undefined);
   const [leftOut, setLeftOut] = useState<string | undefined>(undefined);
   // If the link was already in the message being edited, keep its existing preview, or leave it without one.
   const { text: before, card: held } = edited?.content ?? {};
-  const isOld = url !== undefined && firstPage(before?.body ?? '') === url;
+  const isOld = url !== undefined && findFirstWebLink(before?.body ?? '') === url;
   const { phase } = useEncryption();
   // In an encrypted conversation, a preview request would reveal the link to the server.
-  const mayAsk = isOffered && isSurelyClear(info, phase);
-  const isAsked = url !== undefined && !isOld && mayAsk && wantsCards();
+  const canFetch = isOffered && isKnownPlaintext(info, phase);
+  const shouldFetch = url !== undefined && !isOld && canFetch && areLinkPreviewsOn();
   useEffect(() => {
-    if (!isAsked) return undefined;
+    if (!shouldFetch) return undefined;
     let isOver = false;
     // Another of the account's devices may know that the conversation is encrypted.
     const fetchCard = async (): Promise<LinkCard | undefined> =>
@@ -59,27 +59,27 @@ export function useStagedCard({ text, info, edited }: Written): StagedCard {
       isOver = true;
       clearTimeout(pause);
     };
-  }, [files, encrypted, id, url, isAsked]);
-  const card = isOld ? held : isAsked && found?.url === url ? found : undefined;
+  }, [files, encrypted, id, url, shouldFetch]);
+  const card = isOld ? held : shouldFetch && found?.url === url ? found : undefined;
   return {
     card: url === leftOut ? undefined : card,
-    leaveOut: () => setLeftOut(url),
+    dismiss: () => setLeftOut(url),
   };
 }
 
-export function StagedCardNote({ staged }: { staged: StagedCard }): ReactNode {
-  const { card, leaveOut } = staged;
+export function StagedPreviewNote({ staged }: { staged: StagedPreview }): ReactNode {
+  const { card, dismiss } = staged;
   if (card === undefined) return null;
   const { preview } = card.picture ?? {};
   return (
-    <div className="staged-card" role="group" aria-label={words.linkCard}>
-      <StagedPicture key={card.url} card={card} preview={preview} />
-      <CardWords card={card} />
+    <div className="staged-card" role="group" aria-label={strings.linkCard}>
+      <StagedImage key={card.url} card={card} preview={preview} />
+      <LinkPreviewText card={card} />
       <button
         type="button"
         className="icon-button"
-        aria-label={words.noLinkCard}
-        onClick={leaveOut}
+        aria-label={strings.noLinkCard}
+        onClick={dismiss}
       >
         <Icon name="close" size={18} />
       </button>
@@ -87,12 +87,12 @@ export function StagedCardNote({ staged }: { staged: StagedCard }): ReactNode {
   );
 }
 
-interface StagedPictureProps {
+interface StagedImageProps {
   readonly card: LinkCard;
   readonly preview: string | undefined;
 }
 
-function StagedPicture({ card, preview }: StagedPictureProps): ReactNode {
+function StagedImage({ card, preview }: StagedImageProps): ReactNode {
   const files = useFiles();
   const [url, setUrl] = useState<string | undefined>(undefined);
   const { picture } = card;
@@ -120,6 +120,6 @@ function StagedPicture({ card, preview }: StagedPictureProps): ReactNode {
 }
 
 /** Skips email addresses, because they do not link to a web page. */
-function firstPage(text: string): string | undefined {
-  return linksIn(text).find(({ href }) => /^https?:/.test(href))?.href;
+function findFirstWebLink(text: string): string | undefined {
+  return findLinks(text).find(({ href }) => /^https?:/.test(href))?.href;
 }

@@ -9,28 +9,28 @@ const KEY = 'parley.vanishing';
 const listeners = new Set<() => void>();
 
 /** Returns 0 if messages do not disappear. */
-export function useVanishing(id: ConversationId): number {
-  return useSyncExternalStore(subscribe, () => chosen()[id] ?? 0);
+export function useMessageTimer(id: ConversationId): number {
+  return useSyncExternalStore(subscribe, () => readTimers()[id] ?? 0);
 }
 
-export function chooseVanishing(id: ConversationId, afterMs: number): void {
-  const { [id]: _, ...others } = chosen();
+export function setMessageTimer(id: ConversationId, afterMs: number): void {
+  const { [id]: _, ...others } = readTimers();
   const next = afterMs > 0 ? { ...others, [id]: afterMs } : others;
   localStorage.setItem(KEY, JSON.stringify(next));
   for (const fn of listeners) fn();
 }
 
 /** Adds the selected time to live to the content, if one is set. */
-export function vanishing(id: ConversationId, content: Content): Content {
-  const expireAfterMs = chosen()[id] ?? 0;
+export function applyMessageTimer(id: ConversationId, content: Content): Content {
+  const expireAfterMs = readTimers()[id] ?? 0;
   return expireAfterMs > 0 ? { ...content, expireAfterMs } : content;
 }
 
-export function forgetVanishing(): void {
+export function clearMessageTimers(): void {
   localStorage.removeItem(KEY);
 }
 
-function chosen(): Readonly<Record<ConversationId, number>> {
+function readTimers(): Readonly<Record<ConversationId, number>> {
   try {
     return JSON.parse(localStorage.getItem(KEY) ?? '{}') as Record<ConversationId, number>;
   } catch {

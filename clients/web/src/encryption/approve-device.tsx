@@ -1,13 +1,13 @@
 /** Links a new device from an existing one, using either device's QR code or a typed code. */
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
-import { AskHere } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/ask-here.tsx';
 import { Sheet } from '../chat/sheet.tsx';
-import { useTell } from '../status/notices.tsx';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { useToast } from '../status/notices.tsx';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 import { CodeForm } from './code-form.tsx';
-import { Grouped } from './grouped.tsx';
+import { GroupedCode } from './grouped.tsx';
 import { LinkQr } from './link-qr.tsx';
 import { useEncryption, useEndToEnd } from './use-encryption.ts';
 import { findWaitingDevices } from './waiting-devices.ts';
@@ -17,36 +17,36 @@ const POLL_MS = 2_000;
 export interface ApproveSheetProps {
   /** The code from the new device's QR code if the user scanned it, otherwise the device's name. */
   readonly device: { readonly code: string } | { readonly name: string };
-  readonly close: () => void;
+  readonly onClose: () => void;
 }
 
-export function ApproveSheet({ device, close }: ApproveSheetProps): ReactNode {
+export function ApproveSheet({ device, onClose }: ApproveSheetProps): ReactNode {
   const { phase } = useEncryption();
-  const tell = useTell();
+  const notify = useToast();
   const linked = (): void => {
-    close();
-    tell(words.deviceIsIn);
+    onClose();
+    notify(strings.deviceIsIn);
   };
   return (
-    <Sheet title={words.letIn} close={close}>
+    <Sheet title={strings.letIn} close={onClose}>
       <div className="sheet-body" data-focus tabIndex={-1}>
         {'name' in device ? (
           // The new device is already showing a QR code, so this device does not show one.
           <>
             <p>
-              <b>{words.deviceWantsLink(device.name)}</b>
+              <b>{strings.deviceWantsLink(device.name)}</b>
             </p>
-            <p>{words.enterOrScanCode}</p>
-            <TypedCode label={words.codeFromDevice} linked={linked} />
+            <p>{strings.enterOrScanCode}</p>
+            <LinkCodeForm label={strings.codeFromDevice} onLinked={linked} />
           </>
         ) : phase === 'locked' ? (
           // The camera app may open a different browser from the one that has the keys.
           <>
-            <p>{words.cannotApproveHere}</p>
-            <Grouped text={device.code} size={4} columns={4} />
+            <p>{strings.cannotApproveHere}</p>
+            <GroupedCode text={device.code} size={4} columns={4} />
           </>
         ) : (
-          <ApproveScanned code={device.code} linked={linked} cancel={close} />
+          <ApproveScanned code={device.code} onLinked={linked} onCancel={onClose} />
         )}
       </div>
     </Sheet>
@@ -60,28 +60,28 @@ export function LinkDevice({ linked }: { linked: () => void }): ReactNode {
   const { name } = useDeviceWithCode(code);
   if (name !== undefined) {
     const cancel = (): void => setCode(endToEnd.newLinkCode());
-    return <ApprovalPrompt name={name} code={code} linked={linked} cancel={cancel} />;
+    return <ApprovalPrompt name={name} code={code} onLinked={linked} onCancel={cancel} />;
   }
   return (
     <>
-      <p>{words.scanWithNew}</p>
+      <p>{strings.scanWithNew}</p>
       <LinkQr action="link" code={code} />
-      <TypedCode label={words.codeOfNewDevice} linked={linked} />
+      <LinkCodeForm label={strings.codeOfNewDevice} onLinked={linked} />
     </>
   );
 }
 
-function TypedCode({ label, linked }: { label: string; linked: () => void }): ReactNode {
+function LinkCodeForm({ label, onLinked }: { label: string; onLinked: () => void }): ReactNode {
   const endToEnd = useEndToEnd();
   return (
     <CodeForm
       label={label}
-      note={words.letInNote}
-      act={words.letItIn}
-      wrong={words.noSuchDevice}
+      note={strings.letInNote}
+      act={strings.letItIn}
+      wrong={strings.noSuchDevice}
       submit={async (typed) => {
         await endToEnd.approve(typed);
-        linked();
+        onLinked();
       }}
     />
   );
@@ -89,8 +89,8 @@ function TypedCode({ label, linked }: { label: string; linked: () => void }): Re
 
 interface ApprovalProps {
   readonly code: string;
-  readonly linked: () => void;
-  readonly cancel: () => void;
+  readonly onLinked: () => void;
+  readonly onCancel: () => void;
 }
 
 function ApproveScanned(props: ApprovalProps): ReactNode {
@@ -98,7 +98,7 @@ function ApproveScanned(props: ApprovalProps): ReactNode {
   if (name !== undefined) return <ApprovalPrompt {...props} name={name} />;
   return (
     <p className={problem === undefined ? 'note' : 'error'} role="status">
-      {problem ?? words.oneMoment}
+      {problem ?? strings.oneMoment}
     </p>
   );
 }
@@ -106,27 +106,27 @@ function ApproveScanned(props: ApprovalProps): ReactNode {
 function ApprovalPrompt({
   name,
   code,
-  linked,
-  cancel,
+  onLinked,
+  onCancel,
 }: ApprovalProps & { name: string }): ReactNode {
   const endToEnd = useEndToEnd();
   const [problem, setProblem] = useState('');
   const approve = (): void => {
     setProblem('');
-    endToEnd.approve(code).then(linked, (error: unknown) => {
-      const reason = reasonOf(error);
-      setProblem(reason === 'BAD_FIELD' ? words.noWaitingDevice : sentenceOf(reason));
+    endToEnd.approve(code).then(onLinked, (error: unknown) => {
+      const reason = getReason(error);
+      setProblem(reason === 'BAD_FIELD' ? strings.noWaitingDevice : describeReason(reason));
     });
   };
   return (
     <>
-      <AskHere
-        question={words.askApprove(name)}
-        follows={words.askApproveMore}
-        yes={words.letItIn}
+      <InlineConfirm
+        question={strings.askApprove(name)}
+        follows={strings.askApproveMore}
+        yes={strings.letItIn}
         isHarmless
-        stay={cancel}
-        act={approve}
+        onCancel={onCancel}
+        onConfirm={approve}
       />
       {problem !== '' && (
         <p className="error" role="alert">
@@ -155,9 +155,9 @@ function useDeviceWithCode(code: string): DeviceWithCode {
       const result = await findWaitingDevices(client, endToEnd, code).then(
         ([device]): DeviceWithCode =>
           device === undefined
-            ? { problem: words.noWaitingDevice }
-            : { name: device.name || words.aDevice },
-        (error: unknown): DeviceWithCode => ({ problem: sentenceOf(reasonOf(error)) }),
+            ? { problem: strings.noWaitingDevice }
+            : { name: device.name || strings.aDevice },
+        (error: unknown): DeviceWithCode => ({ problem: describeReason(getReason(error)) }),
       );
       if (isOver) return;
       setFound({ ...result, code });

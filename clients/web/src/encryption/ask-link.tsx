@@ -1,7 +1,7 @@
 /** Shows a prompt on an existing device when a new device is waiting to be linked. Otherwise renders its children. */
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useContext, useEffect, useState } from 'react';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 import { dismissDevice, isDeviceDismissed } from './put-off.ts';
 import { EncryptionContext, useEncryption } from './use-encryption.ts';
 import { useEncryptionSheet } from './use-encryption-sheet.ts';
@@ -16,7 +16,7 @@ const ACTIVITY_CHECK_MS = 30_000;
 const SHOWN_CHECK_MS = 3_000;
 const ACTIVITY = ['pointermove', 'pointerdown', 'keydown'] as const;
 
-export function AskLink({ children }: { children: ReactNode }): ReactNode {
+export function LinkPrompt({ children }: { children: ReactNode }): ReactNode {
   const [device, setDevice] = useWaitingDevice();
   const show = useEncryptionSheet();
   if (device === undefined) return children;
@@ -24,19 +24,19 @@ export function AskLink({ children }: { children: ReactNode }): ReactNode {
     dismissDevice(device.deviceId);
     setDevice(undefined);
   };
-  const text = words.deviceWantsLink(device.name);
+  const text = strings.deviceWantsLink(device.name);
   return (
     <div className="ask" role="group" aria-label={text}>
       <p>{text}</p>
       <button type="button" className="link-button" onClick={dismiss}>
-        {words.ignoreDevice}
+        {strings.ignoreDevice}
       </button>
       <button
         type="button"
         className="button pill"
         onClick={() => show({ approve: { name: device.name } })}
       >
-        {words.reviewDevice}
+        {strings.reviewDevice}
       </button>
     </div>
   );

@@ -4,38 +4,44 @@
  */
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
-import { useFoundConversations } from '../list/people-search.ts';
-import { words } from '../words/words.ts';
-import { isPutOff, putOff } from './put-off.ts';
+import { useConversationSearch } from '../list/people-search.ts';
+import { strings } from '../words/words.ts';
+import { isPromptDismissed, dismissPrompt } from './put-off.ts';
 import { useEncryption } from './use-encryption.ts';
 import { useEncryptionSheet } from './use-encryption-sheet.ts';
 
-export function AskRecovery({ children }: { children: ReactNode }): ReactNode {
+export function RecoveryPrompt({ children }: { children: ReactNode }): ReactNode {
   const { phase, hasRecovery } = useEncryption();
-  const [isOff, setOff] = useState(() => isPutOff('recovery'));
+  const [isOff, setOff] = useState(() => isPromptDismissed('recovery'));
   if (phase !== 'ready' || hasRecovery || isOff) return children;
   const never = (): void => {
-    putOff('recovery');
+    dismissPrompt('recovery');
     setOff(true);
   };
-  return <Question never={never}>{children}</Question>;
+  return <RecoveryBanner onDismiss={never}>{children}</RecoveryBanner>;
 }
 
-function Question({ never, children }: { never: () => void; children: ReactNode }): ReactNode {
+function RecoveryBanner({
+  onDismiss,
+  children,
+}: {
+  onDismiss: () => void;
+  children: ReactNode;
+}): ReactNode {
   const client = useClient();
   const show = useEncryptionSheet();
-  const hasSecrets = useFoundConversations('').some(
+  const hasSecrets = useConversationSearch('').some(
     ({ id, last }) => last !== undefined && client.conversation(id).info.get().encrypted,
   );
   if (!hasSecrets) return children;
   return (
-    <div className="ask" role="group" aria-label={words.recoveryCode}>
-      <p>{words.askRecovery}</p>
-      <button type="button" className="link-button" onClick={never}>
-        {words.noThanks}
+    <div className="ask" role="group" aria-label={strings.recoveryCode}>
+      <p>{strings.askRecovery}</p>
+      <button type="button" className="link-button" onClick={onDismiss}>
+        {strings.noThanks}
       </button>
       <button type="button" className="button pill" onClick={() => show('recovery')}>
-        {words.makeCode}
+        {strings.makeCode}
       </button>
     </div>
   );

@@ -1,8 +1,8 @@
 /** An input for a code. It accepts spaces and lowercase letters, and the encryption module normalizes the value. */
 import { type ReactNode, type SubmitEvent, useId, useRef, useState } from 'react';
-import { fieldText } from '../text/form-text.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { readField } from '../text/form-text.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
 interface CodeFormProps {
   readonly label: string;
@@ -18,19 +18,19 @@ export function CodeForm(props: CodeFormProps): ReactNode {
   const id = useId();
   const field = useRef<HTMLInputElement>(null);
   const [isBusy, setBusy] = useState(false);
-  const [trouble, setTrouble] = useState('');
+  const [problem, setProblem] = useState('');
   const submit = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
     e.preventDefault();
     const form = e.currentTarget;
     if (isBusy) return;
     setBusy(true);
-    setTrouble('');
+    setProblem('');
     try {
-      await props.submit(fieldText(form, 'code'));
+      await props.submit(readField(form, 'code'));
       form.reset();
     } catch (error) {
-      const reason = reasonOf(error);
-      setTrouble(reason === 'BAD_FIELD' ? props.wrong : sentenceOf(reason));
+      const reason = getReason(error);
+      setProblem(reason === 'BAD_FIELD' ? props.wrong : describeReason(reason));
       field.current?.select();
     } finally {
       setBusy(false);
@@ -52,15 +52,15 @@ export function CodeForm(props: CodeFormProps): ReactNode {
           autoCorrect="off"
           spellCheck={false}
           autoFocus={props.isFirst === true}
-          aria-invalid={trouble !== ''}
+          aria-invalid={problem !== ''}
           aria-describedby={`${id}-note`}
         />
         <button type="submit" className="button primary">
           {props.act}
         </button>
       </div>
-      <p className={trouble === '' ? 'note' : 'error'} id={`${id}-note`} role="status">
-        {trouble || (isBusy ? words.oneMoment : props.note)}
+      <p className={problem === '' ? 'note' : 'error'} id={`${id}-note`} role="status">
+        {problem || (isBusy ? strings.oneMoment : props.note)}
       </p>
     </form>
   );

@@ -5,26 +5,26 @@
 import type { Conversation } from '@parley/sdk';
 import { useInfo, usePerson } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
-import { AskHere } from '../chat/ask-here.tsx';
-import { useOffers } from '../chat/use-feature.ts';
+import { InlineConfirm } from '../chat/ask-here.tsx';
+import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
-import { nameOfUser } from '../text/names.ts';
-import { metadataOf, reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { getDisplayName } from '../text/names.ts';
+import { getMetadata, getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 import { useEncryption, useEndToEnd } from './use-encryption.ts';
 import { useEncryptionSheet } from './use-encryption-sheet.ts';
 
 export function EnableEncryption({ conversation }: { conversation: Conversation }): ReactNode {
   const info = useInfo(conversation);
-  const isOffered = useOffers()('optionalEncryption');
+  const isOffered = useHasFeature()('optionalEncryption');
   const { phase } = useEncryption();
   const isBot = usePerson(info.peer)?.kind === 'bot';
   const isGroup = info.kind === 'group';
   const isOpen = info.role !== undefined && !info.closed && !info.blocked;
   if (!isOffered || !isOpen || isBot || (isGroup && !info.onServer)) return null;
   if (isGroup && info.role !== 'owner' && info.role !== 'admin')
-    return <p className="note">{words.adminsCanEncrypt}</p>;
-  if (phase === 'off') return <p className="note">{words.browserCannotEncrypt}</p>;
+    return <p className="note">{strings.adminsCanEncrypt}</p>;
+  if (phase === 'off') return <p className="note">{strings.browserCannotEncrypt}</p>;
   return <EnableButton conversation={conversation} isGroup={isGroup} />;
 }
 
@@ -43,40 +43,44 @@ function EnableButton(props: { conversation: Conversation; isGroup: boolean }): 
       (error: unknown) => setStep({ error }),
     );
   };
-  const ask = (): void => {
+  const requestConfirmation = (): void => {
     setStep('asking');
     // The confirmation appears once this device is linked.
     if (phase === 'locked') show('unlock');
   };
   if (step === 'asking' && phase !== 'locked')
     return (
-      <AskHere
-        question={words.askEncrypt}
+      <InlineConfirm
+        question={strings.askEncrypt}
         follows={
-          props.isGroup ? `${words.askEncryptMore} ${words.askEncryptGroup}` : words.askEncryptMore
+          props.isGroup
+            ? `${strings.askEncryptMore} ${strings.askEncryptGroup}`
+            : strings.askEncryptMore
         }
-        yes={words.turnOn}
+        yes={strings.turnOn}
         isHarmless
-        stay={() => setStep('idle')}
-        act={enable}
+        onCancel={() => setStep('idle')}
+        onConfirm={enable}
       />
     );
   return (
     <>
-      {typeof step === 'object' && <Problem error={step.error} conversation={props.conversation} />}
+      {typeof step === 'object' && (
+        <EnableError error={step.error} conversation={props.conversation} />
+      )}
       <button
         type="button"
         className="button"
         disabled={isReadOnly || step === 'busy'}
-        onClick={ask}
+        onClick={requestConfirmation}
       >
-        {step === 'busy' ? words.oneMoment : words.turnOnEncryption}
+        {step === 'busy' ? strings.oneMoment : strings.turnOnEncryption}
       </button>
     </>
   );
 }
 
-function Problem({
+function EnableError({
   error,
   conversation,
 }: {
@@ -84,15 +88,15 @@ function Problem({
   conversation: Conversation;
 }): ReactNode {
   const { peer } = useInfo(conversation);
-  const { userId = peer, membersMax = '' } = metadataOf(error);
+  const { userId = peer, membersMax = '' } = getMetadata(error);
   const member = usePerson(userId);
-  const name = nameOfUser(member) || words.someone;
-  const reason = reasonOf(error);
-  let text = sentenceOf(reason);
-  if (reason === 'KEYS_EXHAUSTED') text = words.memberHasNoKeys(name);
-  if (reason === 'GROUP_FULL' && membersMax !== '') text = words.tooLargeToEncrypt(membersMax);
+  const name = getDisplayName(member) || strings.someone;
+  const reason = getReason(error);
+  let text = describeReason(reason);
+  if (reason === 'KEYS_EXHAUSTED') text = strings.memberHasNoKeys(name);
+  if (reason === 'GROUP_FULL' && membersMax !== '') text = strings.tooLargeToEncrypt(membersMax);
   if (reason === 'ENCRYPTION_MISMATCH' && member !== undefined)
-    text = member.kind === 'guest' ? words.removeGuestFirst(name) : words.removeBotFirst(name);
+    text = member.kind === 'guest' ? strings.removeGuestFirst(name) : strings.removeBotFirst(name);
   return (
     <p className="error" role="alert">
       {text}

@@ -1,9 +1,9 @@
 /** The switch that makes a new group encrypted, with an explanation. */
 import type { User } from '@parley/sdk';
 import { type ReactNode, useId, useState } from 'react';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 import { useEncryption } from './use-encryption.ts';
-import { useInTheWay } from './use-in-the-way.ts';
+import { useMissingKeys } from './use-in-the-way.ts';
 
 interface EncryptChoice {
   readonly encrypted: boolean;
@@ -17,24 +17,24 @@ export function useEncryptChoice(picked: readonly User[], isGroup: boolean): Enc
   const mayChoose = useEncryption().phase === 'ready' && isGroup;
   const [isOn, setOn] = useState(false);
   const encrypted = mayChoose && isOn;
-  const inTheWay = useInTheWay(picked, encrypted);
-  const field = mayChoose ? <EncryptSwitch isOn={isOn} choose={setOn} /> : null;
+  const inTheWay = useMissingKeys(picked, encrypted);
+  const field = mayChoose ? <EncryptSwitch isOn={isOn} onChange={setOn} /> : null;
   return { encrypted, inTheWay, field };
 }
 
 interface EncryptSwitchProps {
   readonly isOn: boolean;
-  readonly choose: (isOn: boolean) => void;
+  readonly onChange: (isOn: boolean) => void;
 }
 
-function EncryptSwitch({ isOn, choose }: EncryptSwitchProps): ReactNode {
+function EncryptSwitch({ isOn, onChange }: EncryptSwitchProps): ReactNode {
   const id = useId();
   return (
     <div className="setting">
       <span className="grow">
-        {words.encrypted}
+        {strings.encrypted}
         <span className="note" id={id}>
-          {words.encryptGroupNote}
+          {strings.encryptGroupNote}
         </span>
       </span>
       <button
@@ -42,9 +42,9 @@ function EncryptSwitch({ isOn, choose }: EncryptSwitchProps): ReactNode {
         role="switch"
         className="switch"
         aria-checked={isOn}
-        aria-label={words.encrypted}
+        aria-label={strings.encrypted}
         aria-describedby={id}
-        onClick={() => choose(!isOn)}
+        onClick={() => onChange(!isOn)}
       />
     </div>
   );

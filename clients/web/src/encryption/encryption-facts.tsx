@@ -4,37 +4,37 @@ import { useClient, useInfo } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { useName } from '../chat/use-title.ts';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 import { EnableEncryption } from './enable-encryption.tsx';
-import { isSurelyClear, wouldBeginClear } from './in-the-clear.ts';
+import { isKnownPlaintext, wouldStartPlaintext } from './in-the-clear.ts';
 import { SafetyNumber } from './safety-number.tsx';
 import { useEncryption } from './use-encryption.ts';
 
-export function EncryptionFacts({ conversation }: { conversation: Conversation }): ReactNode {
+export function EncryptionStatus({ conversation }: { conversation: Conversation }): ReactNode {
   const info = useInfo(conversation);
   const me = useClient().me.get().userId;
-  const name = useName(info.peer) || words.someone;
+  const name = useName(info.peer) || strings.someone;
   const { phase } = useEncryption();
   // The conversation has no messages yet, and nothing is known to prevent encryption.
-  const isOpen = !info.encrypted && !isSurelyClear(info, phase);
+  const isOpen = !info.encrypted && !isKnownPlaintext(info, phase);
   // This is the only reason that a client can detect when encryption is off.
   const reason = info.plainBecause ?? (phase === 'off' ? 'server' : undefined);
-  const outcome = wouldBeginClear(info) ? words.firstDecides : words.serverReads;
+  const outcome = wouldStartPlaintext(info) ? strings.firstDecides : strings.serverReads;
   const other = info.peer === me ? undefined : info.peer;
   return (
     <section className="section" aria-labelledby="encryption-title">
       <h3 id="encryption-title" className="with-icon">
         <Icon name={info.encrypted ? 'lock' : 'unlocked'} size={16} />
-        {info.encrypted ? words.encrypted : isOpen ? words.encryption : words.notEncrypted}
+        {info.encrypted ? strings.encrypted : isOpen ? strings.encryption : strings.notEncrypted}
       </h3>
       {info.encrypted ? (
         <>
           <p className="note">
-            {whoReads(info, other === undefined ? undefined : name)} {words.serverSees}
+            {describeReaders(info, other === undefined ? undefined : name)} {strings.serverSees}
           </p>
           {other !== undefined && phase !== 'off' && (
             <>
-              <h4>{words.safetyNumber}</h4>
+              <h4>{strings.safetyNumber}</h4>
               <SafetyNumber userId={other} asOf={info.head} />
             </>
           )}
@@ -43,8 +43,8 @@ export function EncryptionFacts({ conversation }: { conversation: Conversation }
         <>
           <p className="note">
             {isOpen
-              ? words.encryptedFromStart
-              : `${whyPlain(reason, name, info.onServer)} ${outcome}`}
+              ? strings.encryptedFromStart
+              : `${explainUnencrypted(reason, name, info.onServer)} ${outcome}`}
           </p>
           {!isOpen && <EnableEncryption key={info.id} conversation={conversation} />}
         </>
@@ -53,24 +53,24 @@ export function EncryptionFacts({ conversation }: { conversation: Conversation }
   );
 }
 
-function whoReads({ kind }: Info, other: string | undefined): string {
-  if (kind === 'group') return words.membersRead;
-  return other === undefined ? words.onlyYouRead : words.twoRead(other);
+function describeReaders({ kind }: Info, other: string | undefined): string {
+  if (kind === 'group') return strings.membersRead;
+  return other === undefined ? strings.onlyYouRead : strings.twoRead(other);
 }
 
 /** No explanation is needed for a group that was created unencrypted. */
-function whyPlain(reason: Info['plainBecause'], name: string, hasBegun: boolean): string {
+function explainUnencrypted(reason: Info['plainBecause'], name: string, hasBegun: boolean): string {
   if (reason === undefined || reason === 'optional') return '';
   // Once the conversation has messages, linking devices does not encrypt it automatically.
-  if (hasBegun && reason !== 'server') return words.plainByAge;
+  if (hasBegun && reason !== 'server') return strings.plainByAge;
   switch (reason) {
     case 'server':
-      return words.plainByServer;
+      return strings.plainByServer;
     case 'here':
-      return words.plainByYou;
+      return strings.plainByYou;
     case 'there':
-      return words.plainByOther(name);
+      return strings.plainByOther(name);
     case 'older':
-      return words.plainByAge;
+      return strings.plainByAge;
   }
 }

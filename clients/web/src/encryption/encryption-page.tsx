@@ -3,7 +3,7 @@
  * ways to unlock.
  */
 import { type ReactNode, useState } from 'react';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 import { LinkDevice } from './approve-device.tsx';
 import { NewRecoveryCode } from './recovery-code.tsx';
 import { Unlock } from './unlock.tsx';
@@ -14,30 +14,30 @@ export function EncryptionPage(): ReactNode {
   if (phase === 'locked') return <Unlock />;
   return (
     <>
-      <p className="note">{words.aboutEncryption}</p>
-      <Recovery />
-      <LetIn />
+      <p className="note">{strings.aboutEncryption}</p>
+      <RecoverySection />
+      <LinkDeviceSection />
     </>
   );
 }
 
-function Recovery(): ReactNode {
+function RecoverySection(): ReactNode {
   const { hasRecovery } = useEncryption();
   const [isMade, setMade] = useState(false);
   return (
     <section className="section" aria-labelledby="recovery-title">
-      <h3 id="recovery-title">{words.recoveryCode}</h3>
+      <h3 id="recovery-title">{strings.recoveryCode}</h3>
       {isMade ? (
         <NewRecoveryCode />
       ) : (
         <>
-          <p className="note">{hasRecovery ? words.recoveryThere : words.recoveryMissing}</p>
+          <p className="note">{hasRecovery ? strings.recoveryThere : strings.recoveryMissing}</p>
           <button
             type="button"
             className={hasRecovery ? 'button' : 'button primary'}
             onClick={() => setMade(true)}
           >
-            {hasRecovery ? words.makeNewCode : words.makeRecoveryCode}
+            {hasRecovery ? strings.makeNewCode : strings.makeRecoveryCode}
           </button>
         </>
       )}
@@ -45,20 +45,20 @@ function Recovery(): ReactNode {
   );
 }
 
-function LetIn(): ReactNode {
+function LinkDeviceSection(): ReactNode {
   const [step, setStep] = useState<'idle' | 'linking' | 'linked'>('idle');
   return (
     <section className="section" aria-labelledby="let-in-title">
-      <h3 id="let-in-title">{words.otherDevices}</h3>
+      <h3 id="let-in-title">{strings.otherDevices}</h3>
       {step === 'linking' ? (
         <LinkDevice linked={() => setStep('linked')} />
       ) : (
         <>
           <p className="note" role="status">
-            {step === 'linked' ? words.deviceIsIn : words.otherDevicesNote}
+            {step === 'linked' ? strings.deviceIsIn : strings.otherDevicesNote}
           </p>
           <button type="button" className="button" onClick={() => setStep('linking')}>
-            {words.letIn}
+            {strings.letIn}
           </button>
         </>
       )}

@@ -4,17 +4,17 @@
  */
 import type { ReactNode } from 'react';
 
-interface GroupedProps {
+interface GroupedCodeProps {
   /** Letters and digits. Any separators are ignored. */
   readonly text: string;
   readonly size: 4 | 5;
   readonly columns: 3 | 4;
 }
 
-export function Grouped({ text, size, columns }: GroupedProps): ReactNode {
+export function GroupedCode({ text, size, columns }: GroupedCodeProps): ReactNode {
   return (
     <p className="grouped" data-columns={columns} dir="ltr" translate="no">
-      {groupsOf(text, size).map((group, i) => (
+      {splitIntoGroups(text, size).map((group, i) => (
         // The space separates the groups when they are copied.
         <span key={i}>{group} </span>
       ))}
@@ -22,6 +22,6 @@ export function Grouped({ text, size, columns }: GroupedProps): ReactNode {
   );
 }
 
-export function groupsOf(text: string, size: number): string[] {
+export function splitIntoGroups(text: string, size: number): string[] {
   return text.replaceAll(/[^\dA-Za-z]/g, '').match(new RegExp(`.{1,${size}}`, 'g')) ?? [];
 }

@@ -4,11 +4,11 @@
  */
 import type { EncryptionState, Info } from '@parley/sdk';
 
-type Known = Pick<Info, 'kind' | 'encrypted' | 'onServer' | 'plainBecause'>;
+type EncryptionInfo = Pick<Info, 'kind' | 'encrypted' | 'onServer' | 'plainBecause'>;
 
 /** Also returns false while the status is unknown, because revealing data to the server cannot be undone. */
-export function isSurelyClear(
-  { kind, encrypted, onServer, plainBecause }: Known,
+export function isKnownPlaintext(
+  { kind, encrypted, onServer, plainBecause }: EncryptionInfo,
   phase: EncryptionState['phase'],
 ): boolean {
   if (encrypted) return false;
@@ -19,6 +19,6 @@ export function isSurelyClear(
  * Returns true if the conversation has no messages yet and a device without keys is preventing encryption. In that
  * case, waiting for the device would still allow encryption.
  */
-export function wouldBeginClear({ onServer, plainBecause }: Known): boolean {
+export function wouldStartPlaintext({ onServer, plainBecause }: EncryptionInfo): boolean {
   return !onServer && (plainBecause === 'here' || plainBecause === 'there');
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { EndToEnd } from '@parley/sdk';
 import { afterEach, beforeEach, describe, it } from 'mocha';
-import { changeKeys, isKeyChangeDue, oweKeyChange } from './key-change.ts';
+import { rotateKeys, isRotationPending, markRotationPending } from './key-change.ts';
 
 describe('an interrupted key change', () => {
   const before = Object.getOwnPropertyDescriptor(globalThis, 'localStorage');
@@ -25,12 +25,12 @@ describe('an interrupted key change', () => {
       if (!isUp) throw new Error('away');
     };
     const endToEnd = { changeKeys: change } as EndToEnd;
-    await assert.rejects(changeKeys(endToEnd, 'usr_ana'));
-    assert.deepEqual([isKeyChangeDue('usr_ana'), isKeyChangeDue('usr_bo')], [true, false]);
+    await assert.rejects(rotateKeys(endToEnd, 'usr_ana'));
+    assert.deepEqual([isRotationPending('usr_ana'), isRotationPending('usr_bo')], [true, false]);
     isUp = true;
-    await changeKeys(endToEnd, 'usr_ana');
-    assert.equal(isKeyChangeDue('usr_ana'), false);
-    oweKeyChange('usr_ana');
-    assert.equal(isKeyChangeDue('usr_ana'), true);
+    await rotateKeys(endToEnd, 'usr_ana');
+    assert.equal(isRotationPending('usr_ana'), false);
+    markRotationPending('usr_ana');
+    assert.equal(isRotationPending('usr_ana'), true);
   });
 });

@@ -4,24 +4,24 @@ import type { EndToEnd } from '@parley/sdk';
 const KEY = 'parley.key-change';
 
 /** Tracked per account, so that another account that signs in here later keeps its keys and recovery code. */
-export function isKeyChangeDue(userId: string): boolean {
+export function isRotationPending(userId: string): boolean {
   return localStorage.getItem(`${KEY}.${userId}`) === 'due';
 }
 
 /** A locked device cannot rotate the keys, so the rotation is deferred until the device is unlocked. */
-export function oweKeyChange(userId: string): void {
+export function markRotationPending(userId: string): void {
   localStorage.setItem(`${KEY}.${userId}`, 'due');
 }
 
 /** The ids of devices that were removed, or `others` to remove all other devices first. */
-export type Removed = readonly string[] | 'others';
+export type RemovedDevices = readonly string[] | 'others';
 
-export async function changeKeys(
+export async function rotateKeys(
   endToEnd: EndToEnd,
   userId: string,
-  removed: Removed = [],
+  removed: RemovedDevices = [],
 ): Promise<void> {
-  oweKeyChange(userId);
+  markRotationPending(userId);
   if (removed === 'others') await endToEnd.removeOtherDevices();
   else await endToEnd.changeKeys(removed);
   localStorage.removeItem(`${KEY}.${userId}`);

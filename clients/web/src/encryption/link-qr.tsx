@@ -1,14 +1,14 @@
 /** The QR code for linking a device. Space is reserved for it until the code is available. */
 import type { ReactNode } from 'react';
 import { QrCode } from '../account/qr-code.tsx';
-import { words } from '../words/words.ts';
-import { deviceLinkUrl, type LinkAction } from './link-url.ts';
+import { strings } from '../words/words.ts';
+import { buildDeviceLink, type LinkAction } from './link-url.ts';
 
 export function LinkQr({ action, code }: { action: LinkAction; code: string }): ReactNode {
-  const url = code === '' ? undefined : deviceLinkUrl(action, code);
+  const url = code === '' ? undefined : buildDeviceLink(action, code);
   return (
     <div className="link-qr" data-link={url}>
-      {url !== undefined && <QrCode text={url} label={words.linkQrCode} />}
+      {url !== undefined && <QrCode text={url} label={strings.linkQrCode} />}
     </div>
   );
 }

@@ -8,7 +8,7 @@ export type LinkAction = 'approve' | 'link';
 
 const LINK = /^#\/device\/(approve|link)\/((?:[0-9A-Z]{4}-){3}[0-9A-Z]{4})$/;
 
-export function deviceLinkUrl(action: LinkAction, code: string): string {
+export function buildDeviceLink(action: LinkAction, code: string): string {
   return `${location.origin}/#/device/${action}/${code}`;
 }
 

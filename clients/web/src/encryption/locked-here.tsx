@@ -3,11 +3,11 @@ import type { Conversation } from '@parley/sdk';
 import { useInfo } from '@parley/sdk/react';
 import { type ReactNode, useContext } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 import { EncryptionContext, useEncryption } from './use-encryption.ts';
 import { useEncryptionSheet } from './use-encryption-sheet.ts';
 
-export function LockedHere({ conversation }: { conversation: Conversation }): ReactNode {
+export function LockedBanner({ conversation }: { conversation: Conversation }): ReactNode {
   const { encrypted } = useInfo(conversation);
   const { phase } = useEncryption();
   const show = useEncryptionSheet();
@@ -17,16 +17,16 @@ export function LockedHere({ conversation }: { conversation: Conversation }): Re
     return (
       <div className="locked-here">
         <Icon name="lock" size={18} />
-        <span className="grow">{words.browserCannotEncrypt}</span>
+        <span className="grow">{strings.browserCannotEncrypt}</span>
       </div>
     );
   if (phase !== 'locked') return null;
   return (
     <div className="locked-here">
       <Icon name="lock" size={18} />
-      <span className="grow">{words.lockedHere}</span>
+      <span className="grow">{strings.lockedHere}</span>
       <button type="button" className="button pill" onClick={() => show('unlock')}>
-        {words.unlock}
+        {strings.unlock}
       </button>
     </div>
   );

@@ -1,8 +1,8 @@
 /** Lists the names of the accounts that hold or previously held an encrypted group's keys. The list is never truncated. */
 import { useClient, useStore } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
-import { handleOf, nameOfUser } from '../text/names.ts';
-import { words } from '../words/words.ts';
+import { getHandle, getDisplayName } from '../text/names.ts';
+import { strings } from '../words/words.ts';
 
 interface ReaderNamesProps {
   readonly summary: string;
@@ -27,7 +27,7 @@ function ReaderName({ userId }: { readonly userId: string }): ReactNode {
   const user = useStore(useClient().people.get(userId));
   return (
     <li>
-      <bdi>{nameOfUser(user) || words.someone}</bdi> {handleOf(user)}
+      <bdi>{getDisplayName(user) || strings.someone}</bdi> {getHandle(user)}
     </li>
   );
 }

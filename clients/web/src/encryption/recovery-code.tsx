@@ -4,21 +4,21 @@ import { type ReactNode, useCallback, useEffect, useState } from 'react';
 import { Sheet } from '../chat/sheet.tsx';
 import { saveBlob } from '../media/save.ts';
 import { useCopy } from '../status/notices.tsx';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
-import { Grouped, groupsOf } from './grouped.tsx';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
+import { GroupedCode, splitIntoGroups } from './grouped.tsx';
 import { Unlock } from './unlock.tsx';
 import { useEncryption, useEndToEnd } from './use-encryption.ts';
 
-export function RecoverySheet({ close }: { close: () => void }): ReactNode {
+export function RecoverySheet({ onClose }: { onClose: () => void }): ReactNode {
   const { phase } = useEncryption();
   return (
     <Sheet
-      title={words.recoveryCode}
-      close={close}
+      title={strings.recoveryCode}
+      close={onClose}
       foot={
-        <button type="button" className="button primary" onClick={close}>
-          {words.done}
+        <button type="button" className="button primary" onClick={onClose}>
+          {strings.done}
         </button>
       }
     >
@@ -32,69 +32,69 @@ export function RecoverySheet({ close }: { close: () => void }): ReactNode {
 export function NewRecoveryCode(): ReactNode {
   const endToEnd = useEndToEnd();
   const [code, setCode] = useState('');
-  const [trouble, setTrouble] = useState('');
+  const [problem, setProblem] = useState('');
   const make = useCallback(() => {
-    setTrouble('');
+    setProblem('');
     endToEnd.newRecoveryCode().then(setCode, (error: unknown) => {
-      setTrouble(sentenceOf(reasonOf(error)));
+      setProblem(describeReason(getReason(error)));
     });
   }, [endToEnd]);
   useEffect(make, [make]);
-  if (trouble !== '') {
+  if (problem !== '') {
     return (
       <p className="error" role="alert">
-        {trouble}{' '}
+        {problem}{' '}
         <button type="button" className="link-button" onClick={make}>
-          {words.retry}
+          {strings.retry}
         </button>
       </p>
     );
   }
   return (
     <div className="section" aria-busy={code === ''}>
-      <p>{words.recoveryOnce}</p>
-      <Printed code={code} />
-      <Keep code={code} />
+      <p>{strings.recoveryOnce}</p>
+      <PrintableCode code={code} />
+      <SaveActions code={code} />
     </div>
   );
 }
 
 /** The printed version also says what the code is and who it belongs to. */
-function Printed({ code }: { code: string }): ReactNode {
-  const whose = useWhose();
+function PrintableCode({ code }: { code: string }): ReactNode {
+  const whose = useRecoveryLabel();
   return (
     <div className="printed">
       <p className="only-printed">{whose}</p>
-      <Grouped text={code} size={4} columns={3} />
-      <p className="only-printed">{words.recoveryUse}</p>
+      <GroupedCode text={code} size={4} columns={3} />
+      <p className="only-printed">{strings.recoveryUse}</p>
     </div>
   );
 }
 
-function Keep({ code }: { code: string }): ReactNode {
+function SaveActions({ code }: { code: string }): ReactNode {
   const copy = useCopy();
-  const whose = useWhose();
-  const text = groupsOf(code, 4).join(' ');
+  const whose = useRecoveryLabel();
+  const text = splitIntoGroups(code, 4).join(' ');
   const toFile = (): void => {
-    const lines = [whose, '', text, '', words.recoveryUse, ''].join('\n');
+    const lines = [whose, '', text, '', strings.recoveryUse, ''].join('\n');
     saveBlob(new Blob([lines], { type: 'text/plain' }), 'parley-recovery-code.txt');
   };
   return (
     <div className="picked-actions alike">
       <button type="button" className="button" onClick={() => copy(text)}>
-        {words.copy}
+        {strings.copy}
       </button>
       <button type="button" className="button" onClick={() => print()}>
-        {words.print}
+        {strings.print}
       </button>
       <button type="button" className="button" onClick={toFile}>
-        {words.saveFile}
+        {strings.saveFile}
       </button>
     </div>
   );
 }
 
-function useWhose(): string {
+function useRecoveryLabel(): string {
   const { username = '' } = useMe();
-  return words.recoveryOf(username, location.host);
+  return strings.recoveryOf(username, location.host);
 }

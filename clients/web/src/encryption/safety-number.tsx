@@ -5,19 +5,19 @@ import { Icon } from '../art/icons.tsx';
 import { useRoute } from '../chat/route.ts';
 import { Sheet } from '../chat/sheet.tsx';
 import { useName } from '../chat/use-title.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
-import { Grouped } from './grouped.tsx';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
+import { GroupedCode } from './grouped.tsx';
 import { useEncryption, useEndToEnd } from './use-encryption.ts';
 
 export interface SafetySheetProps {
   readonly userId: string;
-  readonly close: () => void;
+  readonly onClose: () => void;
 }
 
-export function SafetySheet({ userId, close }: SafetySheetProps): ReactNode {
+export function SafetySheet({ userId, onClose }: SafetySheetProps): ReactNode {
   return (
-    <Sheet title={words.safetyNumber} close={close}>
+    <Sheet title={strings.safetyNumber} close={onClose}>
       <div className="sheet-body">
         <SafetyNumber userId={userId} />
       </div>
@@ -36,54 +36,54 @@ export function SafetyNumber({ userId, asOf }: SafetyNumberProps): ReactNode {
   const { phase } = useEncryption();
   // A user's key in a group can differ from their key in the DM, so use the open conversation's number.
   const conversationId = useRoute();
-  const name = useName(userId) || words.someone;
+  const name = useName(userId) || strings.someone;
   const [known, setKnown] = useState<Known | undefined>(undefined);
-  const [trouble, setTrouble] = useState('');
-  const look = useCallback(async () => {
+  const [problem, setProblem] = useState('');
+  const load = useCallback(async () => {
     try {
       setKnown(await endToEnd.safetyNumber(userId, conversationId));
-      setTrouble('');
+      setProblem('');
     } catch (error) {
-      setTrouble(sentenceOf(reasonOf(error)));
+      setProblem(describeReason(getReason(error)));
     }
   }, [endToEnd, userId, conversationId]);
   useEffect(() => {
     // A locked device cannot compute its own half of the number.
-    if (phase === 'ready') void look();
-  }, [look, phase, asOf]);
+    if (phase === 'ready') void load();
+  }, [load, phase, asOf]);
   const mark = (isVerified: boolean): void => {
-    endToEnd.setVerified(userId, isVerified, conversationId).then(look, (error: unknown) => {
-      setTrouble(sentenceOf(reasonOf(error)));
+    endToEnd.setVerified(userId, isVerified, conversationId).then(load, (error: unknown) => {
+      setProblem(describeReason(getReason(error)));
     });
   };
   return (
     <>
       {known !== undefined && (
         <>
-          <Grouped text={known.digits} size={5} columns={4} />
+          <GroupedCode text={known.digits} size={5} columns={4} />
           {known.isVerified ? (
             <p className="compared">
               <Icon name="check" size={18} />
-              <span className="grow">{words.youCompared}</span>
+              <span className="grow">{strings.youCompared}</span>
               <button type="button" className="link-button" onClick={() => mark(false)}>
-                {words.undo}
+                {strings.undo}
               </button>
             </p>
           ) : (
             <>
-              <p className="note">{words.howToCompare(name)}</p>
+              <p className="note">{strings.howToCompare(name)}</p>
               <button type="button" className="button" onClick={() => mark(true)}>
-                {words.markCompared}
+                {strings.markCompared}
               </button>
             </>
           )}
         </>
       )}
-      {trouble !== '' && (
+      {problem !== '' && (
         <p className="error" role="alert">
-          {trouble}{' '}
-          <button type="button" className="link-button" onClick={() => void look()}>
-            {words.retry}
+          {problem}{' '}
+          <button type="button" className="link-button" onClick={() => void load()}>
+            {strings.retry}
           </button>
         </p>
       )}

@@ -3,57 +3,57 @@
  * code, or create new keys.
  */
 import { type ReactNode, useCallback, useEffect, useState } from 'react';
-import { AskHere } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/ask-here.tsx';
 import { Sheet } from '../chat/sheet.tsx';
-import { ActRow } from '../info/act-row.tsx';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { ActionRow } from '../info/act-row.tsx';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 import { CodeForm } from './code-form.tsx';
-import { Grouped } from './grouped.tsx';
+import { GroupedCode } from './grouped.tsx';
 import { LinkQr } from './link-qr.tsx';
 import { useEncryption, useEndToEnd } from './use-encryption.ts';
 import { useHasOtherLinkedDevice } from './use-linked-device.ts';
 
 export interface UnlockSheetProps {
-  readonly close: () => void;
+  readonly onClose: () => void;
   /** The code from the QR code of an existing device. */
   readonly scanned?: string;
 }
 
 /** Closes automatically once the device is unlocked. */
-export function UnlockSheet({ close, scanned }: UnlockSheetProps): ReactNode {
+export function UnlockSheet({ onClose, scanned }: UnlockSheetProps): ReactNode {
   return (
     <Sheet
-      title={words.unlockTitle}
-      close={close}
+      title={strings.unlockTitle}
+      close={onClose}
       foot={
         scanned === undefined ? (
-          <button type="button" className="button" onClick={close}>
-            {words.later}
+          <button type="button" className="button" onClick={onClose}>
+            {strings.later}
           </button>
         ) : undefined
       }
     >
       {/* The sheet opens automatically, so do not focus any button, because it could be pressed by mistake. */}
       <div className="sheet-body" data-focus tabIndex={-1}>
-        {scanned === undefined ? <Unlock /> : <LinkWithScanned code={scanned} cancel={close} />}
+        {scanned === undefined ? <Unlock /> : <LinkWithScanned code={scanned} onCancel={onClose} />}
       </div>
     </Sheet>
   );
 }
 
 /** Anyone can send a link, so the user must confirm where the code came from. */
-function LinkWithScanned({ code, cancel }: { code: string; cancel: () => void }): ReactNode {
+function LinkWithScanned({ code, onCancel }: { code: string; onCancel: () => void }): ReactNode {
   const [isConfirmed, setConfirmed] = useState(false);
-  if (isConfirmed) return <CodeOfThisDevice scanned={code} />;
+  if (isConfirmed) return <DeviceCode scanned={code} />;
   return (
-    <AskHere
-      question={words.askScanned}
-      follows={words.askScannedMore}
-      yes={words.continueLinking}
+    <InlineConfirm
+      question={strings.askScanned}
+      follows={strings.askScannedMore}
+      yes={strings.continueLinking}
       isHarmless
-      stay={cancel}
-      act={() => setConfirmed(true)}
+      onCancel={onCancel}
+      onConfirm={() => setConfirmed(true)}
     />
   );
 }
@@ -66,68 +66,77 @@ export function Unlock(): ReactNode {
   return (
     <>
       <p>
-        {words.unlockWhy} {isOnlyDevice ? words.noLinkedDevice : words.scanWithExisting}
+        {strings.unlockWhy} {isOnlyDevice ? strings.noLinkedDevice : strings.scanWithExisting}
       </p>
-      {!isOnlyDevice && <CodeOfThisDevice />}
-      {isOnlyDevice && !hasRecovery && <p>{words.resetWithoutCode}</p>}
+      {!isOnlyDevice && <DeviceCode />}
+      {isOnlyDevice && !hasRecovery && <p>{strings.resetWithoutCode}</p>}
       {way === 'recovery' && (
         <CodeForm
-          label={words.recoveryCode}
-          note={words.recoveryCodeHint}
-          act={words.unlock}
-          wrong={words.wrongRecoveryCode}
+          label={strings.recoveryCode}
+          note={strings.recoveryCodeHint}
+          act={strings.unlock}
+          wrong={strings.wrongRecoveryCode}
           submit={(code) => endToEnd.recover(code)}
           isFirst
         />
       )}
       {way === 'anew' ? (
-        <BeginAnew stay={() => setWay(undefined)} />
+        <ResetKeys onCancel={() => setWay(undefined)} />
       ) : (
         <div className="card-list">
           {hasRecovery && way !== 'recovery' && (
-            <ActRow icon="key" label={words.useRecoveryCode} act={() => setWay('recovery')} />
+            <ActionRow
+              icon="key"
+              label={strings.useRecoveryCode}
+              onClick={() => setWay('recovery')}
+            />
           )}
-          <ActRow icon="trash" label={words.beginAnew} act={() => setWay('anew')} isGrave />
+          <ActionRow
+            icon="trash"
+            label={strings.beginAnew}
+            onClick={() => setWay('anew')}
+            isGrave
+          />
         </div>
       )}
     </>
   );
 }
 
-function CodeOfThisDevice({ scanned }: { scanned?: string }): ReactNode {
+function DeviceCode({ scanned }: { scanned?: string }): ReactNode {
   const endToEnd = useEndToEnd();
   const [code, setCode] = useState('');
-  const [trouble, setTrouble] = useState('');
-  const ask = useCallback(() => {
-    setTrouble('');
+  const [problem, setProblem] = useState('');
+  const requestCode = useCallback(() => {
+    setProblem('');
     const show = async (): Promise<void> => {
       const link = await endToEnd.link(scanned);
       setCode(link.code);
       await link.linked;
     };
-    show().catch((error: unknown) => setTrouble(sentenceOf(reasonOf(error))));
+    show().catch((error: unknown) => setProblem(describeReason(getReason(error))));
   }, [endToEnd, scanned]);
-  useEffect(ask, [ask]);
+  useEffect(requestCode, [requestCode]);
   return (
-    <section className="section" aria-label={words.codeOfThisDevice} aria-busy={code === ''}>
+    <section className="section" aria-label={strings.codeOfThisDevice} aria-busy={code === ''}>
       {scanned === undefined ? (
         <>
           <LinkQr action="approve" code={code} />
-          <p className="note">{words.linkSteps}</p>
-          <Grouped text={code} size={4} columns={4} />
+          <p className="note">{strings.linkSteps}</p>
+          <GroupedCode text={code} size={4} columns={4} />
         </>
       ) : (
-        <p>{words.approveOnOtherDevice}</p>
+        <p>{strings.approveOnOtherDevice}</p>
       )}
-      {trouble === '' ? (
+      {problem === '' ? (
         <p className="note waiting-note" role="status">
-          {words.waitingForDevice}
+          {strings.waitingForDevice}
         </p>
       ) : (
         <p className="error" role="alert">
-          {trouble}{' '}
-          <button type="button" className="link-button" onClick={ask}>
-            {words.retry}
+          {problem}{' '}
+          <button type="button" className="link-button" onClick={requestCode}>
+            {strings.retry}
           </button>
         </p>
       )}
@@ -135,24 +144,24 @@ function CodeOfThisDevice({ scanned }: { scanned?: string }): ReactNode {
   );
 }
 
-function BeginAnew({ stay }: { stay: () => void }): ReactNode {
+function ResetKeys({ onCancel }: { onCancel: () => void }): ReactNode {
   const endToEnd = useEndToEnd();
-  const [said, setSaid] = useState('');
+  const [status, setStatus] = useState('');
   const begin = (): void => {
-    setSaid(words.oneMoment);
-    endToEnd.beginAnew().catch((error: unknown) => setSaid(sentenceOf(reasonOf(error))));
+    setStatus(strings.oneMoment);
+    endToEnd.beginAnew().catch((error: unknown) => setStatus(describeReason(getReason(error))));
   };
   return (
     <>
-      <AskHere
-        question={words.askBeginAnew}
-        follows={words.askBeginAnewMore}
-        yes={words.beginAnew}
-        stay={stay}
-        act={begin}
+      <InlineConfirm
+        question={strings.askBeginAnew}
+        follows={strings.askBeginAnewMore}
+        yes={strings.beginAnew}
+        onCancel={onCancel}
+        onConfirm={begin}
       />
       <p className="note" role="status">
-        {said}
+        {status}
       </p>
     </>
   );

@@ -2,22 +2,28 @@
 import type { ReactNode } from 'react';
 import { Icon, type IconName } from '../art/icons.tsx';
 
-interface ActRowProps {
+interface ActionRowProps {
   readonly icon: IconName;
   readonly label: string;
-  readonly act: () => void;
+  readonly onClick: () => void;
   readonly disabled?: boolean;
   /** True for a destructive action. */
   readonly isGrave?: boolean;
 }
 
-export function ActRow({ icon, label, act, disabled = false, isGrave }: ActRowProps): ReactNode {
+export function ActionRow({
+  icon,
+  label,
+  onClick,
+  disabled = false,
+  isGrave,
+}: ActionRowProps): ReactNode {
   return (
     <button
       type="button"
       className={isGrave === true ? 'act-row danger' : 'act-row'}
       disabled={disabled}
-      onClick={act}
+      onClick={onClick}
     >
       <Icon name={icon} />
       {label}

@@ -2,13 +2,13 @@
 import type { Conversation } from '@parley/sdk';
 import { useInfo } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
-import { AskHere } from '../chat/ask-here.tsx';
-import { useOffers } from '../chat/use-feature.ts';
+import { InlineConfirm } from '../chat/ask-here.tsx';
+import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
-import { useTell } from '../status/notices.tsx';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
-import { ActRow } from './act-row.tsx';
+import { useToast } from '../status/notices.tsx';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
+import { ActionRow } from './act-row.tsx';
 import { GroupSettings } from './group-settings.tsx';
 import { InviteSheet } from './invite-sheet.tsx';
 import { WebhookSheet } from './webhook-sheet.tsx';
@@ -17,9 +17,9 @@ interface GroupProps {
   readonly conversation: Conversation;
 }
 
-export function GroupActs({ conversation }: GroupProps): ReactNode {
+export function GroupActions({ conversation }: GroupProps): ReactNode {
   const { role, canAdd, onServer, closed, encrypted } = useInfo(conversation);
-  const offers = useOffers();
+  const offers = useHasFeature();
   const [open, setOpen] = useState<'invite' | 'settings' | 'webhooks' | undefined>(undefined);
   const canInvite = canAdd && offers('invites');
   const canManage = role === 'owner' || role === 'admin';
@@ -27,45 +27,51 @@ export function GroupActs({ conversation }: GroupProps): ReactNode {
   const close = (): void => setOpen(undefined);
   return (
     <div className="card-list">
-      {canInvite && <ActRow icon="link" label={words.inviteByLink} act={() => setOpen('invite')} />}
+      {canInvite && (
+        <ActionRow icon="link" label={strings.inviteByLink} onClick={() => setOpen('invite')} />
+      )}
       {canManage && (
-        <ActRow icon="settings" label={words.groupSettings} act={() => setOpen('settings')} />
+        <ActionRow
+          icon="settings"
+          label={strings.groupSettings}
+          onClick={() => setOpen('settings')}
+        />
       )}
       {canManage && offers('bots') && !encrypted && (
-        <ActRow icon="bot" label={words.webhooks} act={() => setOpen('webhooks')} />
+        <ActionRow icon="bot" label={strings.webhooks} onClick={() => setOpen('webhooks')} />
       )}
-      {open === 'webhooks' && <WebhookSheet conversation={conversation} close={close} />}
-      {open === 'invite' && <InviteSheet conversation={conversation} close={close} />}
-      {open === 'settings' && <GroupSettings conversation={conversation} close={close} />}
+      {open === 'webhooks' && <WebhookSheet conversation={conversation} onClose={close} />}
+      {open === 'invite' && <InviteSheet conversation={conversation} onClose={close} />}
+      {open === 'settings' && <GroupSettings conversation={conversation} onClose={close} />}
     </div>
   );
 }
 
 export function ClearHistory({ conversation }: GroupProps): ReactNode {
   const { head, first } = useInfo(conversation);
-  const isOffered = useOffers()('hide');
+  const isOffered = useHasFeature()('hide');
   const isReadOnly = useIsReadOnly();
-  const [isAsking, setAsking] = useState(false);
+  const [isConfirming, setConfirming] = useState(false);
   if (!isOffered || head < first) return null;
-  if (!isAsking) {
+  if (!isConfirming) {
     return (
-      <ActRow
+      <ActionRow
         icon="trash"
-        label={words.clearHistory}
+        label={strings.clearHistory}
         disabled={isReadOnly}
         isGrave
-        act={() => setAsking(true)}
+        onClick={() => setConfirming(true)}
       />
     );
   }
   return (
-    <AskHere
-      question={words.askClearHistory}
-      follows={words.askClearHistoryMore}
-      yes={words.delete}
-      stay={() => setAsking(false)}
-      act={() => {
-        setAsking(false);
+    <InlineConfirm
+      question={strings.askClearHistory}
+      follows={strings.askClearHistoryMore}
+      yes={strings.delete}
+      onCancel={() => setConfirming(false)}
+      onConfirm={() => {
+        setConfirming(false);
         conversation.clear();
       }}
     />
@@ -73,27 +79,29 @@ export function ClearHistory({ conversation }: GroupProps): ReactNode {
 }
 
 export function LeaveGroup({ conversation }: GroupProps): ReactNode {
-  const tell = useTell();
-  const [isAsking, setAsking] = useState(false);
-  if (!isAsking) {
+  const notify = useToast();
+  const [isConfirming, setConfirming] = useState(false);
+  if (!isConfirming) {
     return (
-      <button type="button" className="button danger" onClick={() => setAsking(true)}>
-        {words.leaveGroup}
+      <button type="button" className="button danger" onClick={() => setConfirming(true)}>
+        {strings.leaveGroup}
       </button>
     );
   }
   const leave = (): void => {
-    setAsking(false);
-    conversation.members.leave().catch((error: unknown) => tell(sentenceOf(reasonOf(error))));
+    setConfirming(false);
+    conversation.members
+      .leave()
+      .catch((error: unknown) => notify(describeReason(getReason(error))));
   };
   return (
-    <AskHere
-      question={words.askLeave}
-      follows={words.askLeaveMore}
-      yes={words.leave}
-      no={words.stay}
-      stay={() => setAsking(false)}
-      act={leave}
+    <InlineConfirm
+      question={strings.askLeave}
+      follows={strings.askLeaveMore}
+      yes={strings.leave}
+      no={strings.stay}
+      onCancel={() => setConfirming(false)}
+      onConfirm={leave}
     />
   );
 }

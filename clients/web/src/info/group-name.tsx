@@ -2,32 +2,32 @@
 import type { Conversation } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { type SubmitEvent, type ReactNode, useState } from 'react';
-import { fieldText } from '../text/form-text.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { readField } from '../text/form-text.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
 const NAME_MAX = 100;
 
 export function GroupName({ conversation }: { conversation: Conversation }): ReactNode {
   const info = useStore(conversation.info);
   const [isEditing, setEditing] = useState(false);
-  const [trouble, setTrouble] = useState<string | undefined>(undefined);
+  const [problem, setProblem] = useState<string | undefined>(undefined);
   if ((info.role !== 'owner' && info.role !== 'admin') || !info.onServer) return null;
   if (!isEditing) {
     return (
       <button type="button" className="link-button" onClick={() => setEditing(true)}>
-        {words.rename}
+        {strings.rename}
       </button>
     );
   }
   const save = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
     e.preventDefault();
-    const name = fieldText(e.currentTarget, 'name').trim();
+    const name = readField(e.currentTarget, 'name').trim();
     try {
       if (name !== '' && name !== info.name) await conversation.update({ name });
       setEditing(false);
     } catch (error) {
-      setTrouble(sentenceOf(reasonOf(error)));
+      setProblem(describeReason(getReason(error)));
     }
   };
   return (
@@ -37,7 +37,7 @@ export function GroupName({ conversation }: { conversation: Conversation }): Rea
         name="name"
         dir="auto"
         autoFocus
-        aria-label={words.groupName}
+        aria-label={strings.groupName}
         maxLength={NAME_MAX}
         defaultValue={info.name}
         onKeyDown={(e) => {
@@ -46,13 +46,13 @@ export function GroupName({ conversation }: { conversation: Conversation }): Rea
           setEditing(false);
         }}
       />
-      {trouble !== undefined && (
+      {problem !== undefined && (
         <p className="error" role="alert">
-          {trouble}
+          {problem}
         </p>
       )}
       <button type="submit" className="button primary">
-        {words.save}
+        {strings.save}
       </button>
     </form>
   );

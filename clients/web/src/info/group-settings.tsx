@@ -2,28 +2,28 @@
 import type { Conversation, ConversationSettings } from '@parley/sdk';
 import { useInfo } from '@parley/sdk/react';
 import { type SubmitEvent, type ReactNode, useState } from 'react';
-import { AskHere } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/ask-here.tsx';
 import { Sheet } from '../chat/sheet.tsx';
-import { fieldText } from '../text/form-text.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { readField } from '../text/form-text.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
 interface GroupSettingsProps {
   readonly conversation: Conversation;
-  readonly close: () => void;
+  readonly onClose: () => void;
 }
 
 const DESCRIPTION_MAX = 500;
 
-export function GroupSettings({ conversation, close }: GroupSettingsProps): ReactNode {
+export function GroupSettings({ conversation, onClose }: GroupSettingsProps): ReactNode {
   const { description, settings, role, encrypted } = useInfo(conversation);
   const [note, setNote] = useState<{ text: string; isTrouble: boolean } | undefined>(undefined);
-  const act = async (run: () => Promise<void>, said = ''): Promise<void> => {
+  const act = async (run: () => Promise<void>, successText = ''): Promise<void> => {
     try {
       await run();
-      setNote({ text: said, isTrouble: false });
+      setNote({ text: successText, isTrouble: false });
     } catch (error) {
-      setNote({ text: sentenceOf(reasonOf(error)), isTrouble: true });
+      setNote({ text: describeReason(getReason(error)), isTrouble: true });
     }
   };
   // A choice is shown optimistically and reverted if the server rejects it.
@@ -42,14 +42,14 @@ export function GroupSettings({ conversation, close }: GroupSettingsProps): Reac
   };
   const save = (e: SubmitEvent<HTMLFormElement>): void => {
     e.preventDefault();
-    const text = fieldText(e.currentTarget, 'description').trim();
-    void act(() => conversation.update({ description: text }), words.saved);
+    const text = readField(e.currentTarget, 'description').trim();
+    void act(() => conversation.update({ description: text }), strings.saved);
   };
   return (
-    <Sheet title={words.groupSettings} close={close}>
+    <Sheet title={strings.groupSettings} close={onClose}>
       <div className="sheet-body">
         <form className="field" onSubmit={save}>
-          <label htmlFor="group-description">{words.description}</label>
+          <label htmlFor="group-description">{strings.description}</label>
           <textarea
             id="group-description"
             className="input"
@@ -62,7 +62,7 @@ export function GroupSettings({ conversation, close }: GroupSettingsProps): Reac
             defaultValue={description}
           />
           <button type="submit" className="button">
-            {words.save}
+            {strings.save}
           </button>
         </form>
         <p
@@ -71,53 +71,53 @@ export function GroupSettings({ conversation, close }: GroupSettingsProps): Reac
         >
           {note?.text}
         </p>
-        <Rules settings={shown} choose={choose} isEncrypted={encrypted} />
-        {role === 'owner' && <CloseGroup close={() => void act(() => conversation.close())} />}
+        <GroupPermissions settings={shown} onChange={choose} isEncrypted={encrypted} />
+        {role === 'owner' && <CloseGroup onClose={() => void act(() => conversation.close())} />}
       </div>
     </Sheet>
   );
 }
 
-interface RulesProps {
+interface PermissionsProps {
   readonly settings: ConversationSettings;
-  readonly choose: (change: ConversationSettings) => void;
+  readonly onChange: (change: ConversationSettings) => void;
   readonly isEncrypted: boolean;
 }
 
-function Rules({ settings, choose, isEncrypted }: RulesProps): ReactNode {
+function GroupPermissions({ settings, onChange, isEncrypted }: PermissionsProps): ReactNode {
   return (
     <>
-      <Choice
-        title={words.whoWrites}
-        choices={words.everybodyOrAdmins}
+      <RadioGroup
+        title={strings.whoWrites}
+        choices={strings.everybodyOrAdmins}
         chosen={settings.send ?? 'all'}
-        choose={(send) => choose({ send })}
+        onChange={(send) => onChange({ send })}
       />
-      <Choice
-        title={words.whoAdds}
-        choices={words.everybodyOrAdmins}
+      <RadioGroup
+        title={strings.whoAdds}
+        choices={strings.everybodyOrAdmins}
         chosen={settings.add ?? 'admins'}
-        choose={(add) => choose({ add })}
+        onChange={(add) => onChange({ add })}
       />
       {isEncrypted ? (
-        <p className="note">{words.newMembersRead}</p>
+        <p className="note">{strings.newMembersRead}</p>
       ) : (
-        <Choice
-          title={words.newMembersSee}
-          choices={words.histories}
+        <RadioGroup
+          title={strings.newMembersSee}
+          choices={strings.histories}
           chosen={settings.history ?? 'from_join'}
-          choose={(history) => choose({ history })}
+          onChange={(history) => onChange({ history })}
         />
       )}
       <div className="field">
-        <label htmlFor="slow-mode">{words.slowMode}</label>
+        <label htmlFor="slow-mode">{strings.slowMode}</label>
         <select
           id="slow-mode"
           className="input"
           value={String(settings.slowModeMs ?? 0)}
-          onChange={(e) => choose({ slowModeMs: Number(e.target.value) })}
+          onChange={(e) => onChange({ slowModeMs: Number(e.target.value) })}
         >
-          {waitsWith(settings.slowModeMs ?? 0).map(([ms, text]) => (
+          {getSlowModeOptions(settings.slowModeMs ?? 0).map(([ms, text]) => (
             <option key={ms} value={ms}>
               {text}
             </option>
@@ -129,20 +129,25 @@ function Rules({ settings, choose, isEncrypted }: RulesProps): ReactNode {
 }
 
 /** Another client may have set an interval that is not offered here. */
-function waitsWith(chosenMs: number): readonly (readonly [string, string])[] {
-  const offered = Object.entries(words.slowModes);
+function getSlowModeOptions(chosenMs: number): readonly (readonly [string, string])[] {
+  const offered = Object.entries(strings.slowModes);
   if (offered.some(([ms]) => Number(ms) === chosenMs)) return offered;
   return [...offered, [String(chosenMs), `${chosenMs / 1_000} s`]];
 }
 
-interface ChoiceProps<T extends string> {
+interface RadioGroupProps<T extends string> {
   readonly title: string;
   readonly choices: Readonly<Record<T, string>>;
   readonly chosen: T;
-  readonly choose: (choice: T) => void;
+  readonly onChange: (choice: T) => void;
 }
 
-function Choice<T extends string>({ title, choices, chosen, choose }: ChoiceProps<T>): ReactNode {
+function RadioGroup<T extends string>({
+  title,
+  choices,
+  chosen,
+  onChange,
+}: RadioGroupProps<T>): ReactNode {
   return (
     <fieldset className="section plain">
       <legend>{title}</legend>
@@ -153,7 +158,7 @@ function Choice<T extends string>({ title, choices, chosen, choose }: ChoiceProp
               type="radio"
               name={title}
               checked={chosen === value}
-              onChange={() => choose(value)}
+              onChange={() => onChange(value)}
             />
             <span>{text}</span>
           </label>
@@ -163,24 +168,24 @@ function Choice<T extends string>({ title, choices, chosen, choose }: ChoiceProp
   );
 }
 
-function CloseGroup({ close }: { close: () => void }): ReactNode {
-  const [isAsking, setAsking] = useState(false);
-  if (!isAsking) {
+function CloseGroup({ onClose }: { onClose: () => void }): ReactNode {
+  const [isConfirming, setConfirming] = useState(false);
+  if (!isConfirming) {
     return (
-      <button type="button" className="button danger" onClick={() => setAsking(true)}>
-        {words.closeGroup}
+      <button type="button" className="button danger" onClick={() => setConfirming(true)}>
+        {strings.closeGroup}
       </button>
     );
   }
   return (
-    <AskHere
-      question={words.askCloseGroup}
-      follows={words.askCloseGroupMore}
-      yes={words.closeGroup}
-      stay={() => setAsking(false)}
-      act={() => {
-        setAsking(false);
-        close();
+    <InlineConfirm
+      question={strings.askCloseGroup}
+      follows={strings.askCloseGroupMore}
+      yes={strings.closeGroup}
+      onCancel={() => setConfirming(false)}
+      onConfirm={() => {
+        setConfirming(false);
+        onClose();
       }}
     />
   );

@@ -2,42 +2,42 @@
 import type { Conversation, Member, Role } from '@parley/sdk';
 import { useClient, useMembers, useStore } from '@parley/sdk/react';
 import { type ReactNode, useRef, useState } from 'react';
-import { BotMark } from '../art/bot-mark.tsx';
+import { BotBadge } from '../art/bot-mark.tsx';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
-import { LockMark } from '../art/lock-mark.tsx';
-import { useKeptFocus } from '../chat/use-kept-focus.ts';
+import { LockBadge } from '../art/lock-mark.tsx';
+import { useRetainFocus } from '../chat/use-kept-focus.ts';
 import { useIsReadOnly, useTitle } from '../chat/use-title.ts';
-import { EncryptionFacts } from '../encryption/encryption-facts.tsx';
+import { EncryptionStatus } from '../encryption/encryption-facts.tsx';
 import { ReaderNames } from '../encryption/reader-names.tsx';
 import { useEncryption } from '../encryption/use-encryption.ts';
 import { useEncryptionSheet } from '../encryption/use-encryption-sheet.ts';
-import { PictureButton } from '../media/picture-button.tsx';
-import { handleOf, nameOfUser } from '../text/names.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { PhotoButton } from '../media/picture-button.tsx';
+import { getHandle, getDisplayName } from '../text/names.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 import { AddMembers } from './add-members.tsx';
-import { ClearHistory, GroupActs, LeaveGroup } from './group-acts.tsx';
+import { ClearHistory, GroupActions, LeaveGroup } from './group-acts.tsx';
 import { GroupName } from './group-name.tsx';
-import { KeepingField } from './keeping-field.tsx';
-import { type Act, MemberMenu } from './member-menu.tsx';
-import { PersonActs } from './person-acts.tsx';
-import { VanishingField } from './vanishing-field.tsx';
+import { RetentionField } from './keeping-field.tsx';
+import { type ActionRunner, MemberMenu } from './member-menu.tsx';
+import { UserActions } from './person-acts.tsx';
+import { MessageTimerField } from './vanishing-field.tsx';
 
 export interface InfoProps {
   readonly conversation: Conversation;
   /** Opens the direct conversation with a user. */
-  readonly message: (userId: string) => void;
+  readonly onMessage: (userId: string) => void;
 }
 
-export function InfoBody({ conversation, message }: InfoProps): ReactNode {
+export function InfoBody({ conversation, onMessage }: InfoProps): ReactNode {
   const info = useStore(conversation.info);
   const title = useTitle(conversation);
   const client = useClient();
   const peer = useStore(info.peer === undefined ? undefined : client.people.get(info.peer));
   const isGroup = info.kind === 'group';
   const body = useRef<HTMLDivElement>(null);
-  useKeptFocus(body);
+  useRetainFocus(body);
   return (
     <div className="pane-body" ref={body} tabIndex={-1}>
       <div className="pane-who">
@@ -50,34 +50,34 @@ export function InfoBody({ conversation, message }: InfoProps): ReactNode {
         />
         <h3>
           <bdi>{title}</bdi>
-          <BotMark user={peer} />
-          {info.encrypted && <LockMark />}
+          <BotBadge user={peer} />
+          {info.encrypted && <LockBadge />}
         </h3>
         {!isGroup && peer?.username !== undefined && <p className="muted">@{peer.username}</p>}
         {!isGroup && peer?.statusText !== undefined && peer.statusText !== '' && (
           <p dir="auto">{peer.statusText}</p>
         )}
-        {isGroup && <p className="muted">{words.people(info.memberCount)}</p>}
+        {isGroup && <p className="muted">{strings.people(info.memberCount)}</p>}
         {info.description !== '' && <p dir="auto">{info.description}</p>}
         {isGroup && <GroupName conversation={conversation} />}
         {isGroup &&
           (info.role === 'owner' || info.role === 'admin') &&
           client.features.get()?.has('media') === true && (
-            <PictureButton
+            <PhotoButton
               hasPicture={info.picture !== undefined}
-              choose={(pictureMediaId) => conversation.update({ pictureMediaId })}
-              note={info.encrypted ? words.pictureIsSeen : undefined}
+              onChange={(pictureMediaId) => conversation.update({ pictureMediaId })}
+              note={info.encrypted ? strings.pictureIsSeen : undefined}
             />
           )}
-        <Acts conversation={conversation} />
+        <QuickActions conversation={conversation} />
       </div>
-      {isGroup && <GroupActs conversation={conversation} />}
-      <VanishingField conversation={conversation} />
-      <KeepingField conversation={conversation} />
-      <EncryptionFacts conversation={conversation} />
-      {isGroup && <MemberList conversation={conversation} message={message} />}
+      {isGroup && <GroupActions conversation={conversation} />}
+      <MessageTimerField conversation={conversation} />
+      <RetentionField conversation={conversation} />
+      <EncryptionStatus conversation={conversation} />
+      {isGroup && <MemberList conversation={conversation} onMessage={onMessage} />}
       {info.peer !== undefined && info.peer !== client.me.get().userId && (
-        <PersonActs userId={info.peer} name={title} />
+        <UserActions userId={info.peer} name={title} />
       )}
       <ClearHistory conversation={conversation} />
       {isGroup && info.role !== undefined && info.onServer && (
@@ -88,24 +88,24 @@ export function InfoBody({ conversation, message }: InfoProps): ReactNode {
 }
 
 /** The most common conversation actions. The rest are in the conversation's menu. */
-function Acts({ conversation }: { conversation: Conversation }): ReactNode {
+function QuickActions({ conversation }: { conversation: Conversation }): ReactNode {
   const { notify, muteUntilMs, pinned, archived } = useStore(conversation.info);
   const isReadOnly = useIsReadOnly();
   const isMuted = muteUntilMs === 0 ? notify === 'none' : muteUntilMs > Date.now();
   const acts = [
     {
       icon: isMuted ? 'sound' : 'muted',
-      label: isMuted ? words.unmute : words.mute,
+      label: isMuted ? strings.unmute : strings.mute,
       run: () => conversation.notify(isMuted ? 'all' : 'none'),
     },
     {
       icon: 'pin',
-      label: pinned ? words.unpin : words.pin,
+      label: pinned ? strings.unpin : strings.pin,
       run: () => conversation.arrange({ pinned: !pinned }),
     },
     {
       icon: 'archive',
-      label: archived ? words.unarchive : words.archive,
+      label: archived ? strings.unarchive : strings.archive,
       run: () => conversation.arrange({ archived: !archived }),
     },
   ] as const;
@@ -121,61 +121,61 @@ function Acts({ conversation }: { conversation: Conversation }): ReactNode {
   );
 }
 
-function MemberList({ conversation, message }: InfoProps): ReactNode {
+function MemberList({ conversation, onMessage }: InfoProps): ReactNode {
   const info = useStore(conversation.info);
   const members = useMembers(conversation);
   const { phase } = useEncryption();
-  const [trouble, setTrouble] = useState<string | undefined>(undefined);
+  const [problem, setProblem] = useState<string | undefined>(undefined);
   const [isAdding, setAdding] = useState(false);
-  const act: Act = async (run) => {
-    setTrouble(undefined);
+  const act: ActionRunner = async (run) => {
+    setProblem(undefined);
     try {
       await run();
     } catch (error) {
-      setTrouble(sentenceOf(reasonOf(error)));
+      setProblem(describeReason(getReason(error)));
     }
   };
   return (
     <>
       <section className="section" aria-labelledby="members-title">
         <div className="section-head">
-          <h3 id="members-title">{words.peopleTitle}</h3>
+          <h3 id="members-title">{strings.peopleTitle}</h3>
           {info.canAdd && info.onServer && (
             <button type="button" className="button small" onClick={() => setAdding(true)}>
               <Icon name="plus" size={16} />
-              {words.add}
+              {strings.add}
             </button>
           )}
         </div>
-        {trouble !== undefined && (
+        {problem !== undefined && (
           <p className="error" role="alert">
-            {trouble}
+            {problem}
           </p>
         )}
         <ul className="card-list">
-          {sorted(members.items).map((member) => (
+          {sortMembers(members.items).map((member) => (
             <MemberItem
               key={member.userId}
               conversation={conversation}
               member={member}
               myRole={info.role}
               isEncrypted={info.encrypted && phase !== 'off'}
-              message={message}
-              act={act}
+              onMessage={onMessage}
+              runAction={act}
             />
           ))}
         </ul>
         {members.former !== undefined && (
-          <ReaderNames summary={words.formerReaders} userIds={members.former} />
+          <ReaderNames summary={strings.formerReaders} userIds={members.former} />
         )}
-        {!members.complete && <p className="note">{words.restNotLoaded}</p>}
+        {!members.complete && <p className="note">{strings.restNotLoaded}</p>}
       </section>
       {isAdding && (
         <AddMembers
           conversation={conversation}
           without={new Set(members.items.map((member) => member.userId))}
-          act={act}
-          close={() => setAdding(false)}
+          runAction={act}
+          onClose={() => setAdding(false)}
         />
       )}
     </>
@@ -187,14 +187,14 @@ interface MemberItemProps {
   readonly member: Member;
   readonly myRole: Role | undefined;
   readonly isEncrypted: boolean;
-  readonly message: (userId: string) => void;
-  readonly act: Act;
+  readonly onMessage: (userId: string) => void;
+  readonly runAction: ActionRunner;
 }
 
 function MemberItem({ conversation, member, ...props }: MemberItemProps): ReactNode {
   const client = useClient();
   const user = useStore(client.people.get(member.userId));
-  const name = nameOfUser(user);
+  const name = getDisplayName(user);
   const me = client.me.get().userId;
   const role = member.role ?? 'member';
   const isMe = member.userId === me;
@@ -203,12 +203,12 @@ function MemberItem({ conversation, member, ...props }: MemberItemProps): ReactN
       <FlagAvatar id={member.userId} name={name} size="large" />
       <span className="stack">
         <span className="name clip">
-          <bdi>{name || words.someone}</bdi>
-          <BotMark user={user} />
-          {isMe && <span className="muted"> {words.you}</span>}
+          <bdi>{name || strings.someone}</bdi>
+          <BotBadge user={user} />
+          {isMe && <span className="muted"> {strings.you}</span>}
         </span>
-        {handleOf(user) !== '' && <span className="under clip">{handleOf(user)}</span>}
-        {member.unlisted === true && <span className="under">{words.unlistedReader}</span>}
+        {getHandle(user) !== '' && <span className="under clip">{getHandle(user)}</span>}
+        {member.unlisted === true && <span className="under">{strings.unlistedReader}</span>}
       </span>
     </>
   );
@@ -220,22 +220,22 @@ function MemberItem({ conversation, member, ...props }: MemberItemProps): ReactN
         <button
           type="button"
           className="who"
-          title={words.writeTo(name)}
-          onClick={() => props.message(member.userId)}
+          title={strings.writeTo(name)}
+          onClick={() => props.onMessage(member.userId)}
         >
           {who}
         </button>
       )}
-      {role !== 'member' && <span className="role">{words.roles[role]}</span>}
+      {role !== 'member' && <span className="role">{strings.roles[role]}</span>}
       {props.isEncrypted && !isMe && <SafetyButton userId={member.userId} name={name} />}
       {isMe ? null : (
         <MemberMenu
           conversation={conversation}
           userId={member.userId}
-          name={[name, handleOf(user)].join(' ').trim()}
+          name={[name, getHandle(user)].join(' ').trim()}
           role={role}
           myRole={props.myRole}
-          act={props.act}
+          runAction={props.runAction}
         />
       )}
     </li>
@@ -248,7 +248,7 @@ function SafetyButton({ userId, name }: { userId: string; name: string }): React
     <button
       type="button"
       className="icon-button"
-      aria-label={words.safetyNumberOf(name || words.someone)}
+      aria-label={strings.safetyNumberOf(name || strings.someone)}
       onClick={() => show({ safetyOf: userId })}
     >
       <Icon name="lock" size={18} />
@@ -258,7 +258,7 @@ function SafetyButton({ userId, name }: { userId: string; name: string }): React
 
 const RANK: Readonly<Record<Role, number>> = { owner: 0, admin: 1, member: 2, guest: 3 };
 
-function sorted(members: readonly Member[]): Member[] {
+function sortMembers(members: readonly Member[]): Member[] {
   const rank = (member: Member): number => RANK[member.role ?? 'member'];
   const joined = (member: Member): number => member.joinSequence ?? 0;
   return members.toSorted((a, b) => rank(a) - rank(b) || joined(a) - joined(b));

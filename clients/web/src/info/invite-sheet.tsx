@@ -2,36 +2,36 @@
 import type { Conversation, Invitation } from '@parley/sdk';
 import { type SubmitEvent, type ReactNode, useCallback, useEffect, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { AskHere } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/ask-here.tsx';
 import { Sheet } from '../chat/sheet.tsx';
 import { useTimes } from '../chat/use-times.tsx';
 import { useCopy } from '../status/notices.tsx';
-import { fieldText } from '../text/form-text.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { readField } from '../text/form-text.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
 interface InviteSheetProps {
   readonly conversation: Conversation;
-  readonly close: () => void;
+  readonly onClose: () => void;
 }
 
 const DAY_MS = 86_400_000;
 const TIMES_MS = { never: 0, day: DAY_MS, week: 7 * DAY_MS, month: 30 * DAY_MS } as const;
-type Time = keyof typeof TIMES_MS;
+type ExpiryOption = keyof typeof TIMES_MS;
 /** 0 means unlimited. */
 const USES = { any: 0, one: 1, ten: 10, hundred: 100 } as const;
-type Uses = keyof typeof USES;
+type UsesOption = keyof typeof USES;
 
-export function InviteSheet({ conversation, close }: InviteSheetProps): ReactNode {
+export function InviteSheet({ conversation, onClose }: InviteSheetProps): ReactNode {
   const copy = useCopy();
   const [links, setLinks] = useState<readonly Invitation[] | undefined>(undefined);
-  const [trouble, setTrouble] = useState<string | undefined>(undefined);
+  const [problem, setProblem] = useState<string | undefined>(undefined);
   const act = useCallback(async (run: () => Promise<void>): Promise<void> => {
-    setTrouble(undefined);
+    setProblem(undefined);
     try {
       await run();
     } catch (error) {
-      setTrouble(sentenceOf(reasonOf(error)));
+      setProblem(describeReason(getReason(error)));
     }
   }, []);
   useEffect(() => {
@@ -39,8 +39,8 @@ export function InviteSheet({ conversation, close }: InviteSheetProps): ReactNod
   }, [conversation, act]);
   const make = (e: SubmitEvent<HTMLFormElement>): void => {
     e.preventDefault();
-    const usesMax = USES[fieldText(e.currentTarget, 'uses') as Uses];
-    const lastsMs = TIMES_MS[fieldText(e.currentTarget, 'time') as Time];
+    const usesMax = USES[readField(e.currentTarget, 'uses') as UsesOption];
+    const lastsMs = TIMES_MS[readField(e.currentTarget, 'time') as ExpiryOption];
     void act(async () => {
       const made = await conversation.invites.create({
         ...(usesMax === 0 ? {} : { usesMax }),
@@ -56,26 +56,31 @@ export function InviteSheet({ conversation, close }: InviteSheetProps): ReactNod
       setLinks((now = []) => now.filter((each) => each.inviteId !== inviteId));
     });
   return (
-    <Sheet title={words.inviteByLink} close={close}>
-      <div className="sheet-body" aria-busy={links === undefined && trouble === undefined}>
+    <Sheet title={strings.inviteByLink} close={onClose}>
+      <div className="sheet-body" aria-busy={links === undefined && problem === undefined}>
         <form className="section" onSubmit={make}>
-          <Choice name="uses" label={words.linkFor} choices={words.linkUses} />
-          <Choice name="time" label={words.linkUntil} choices={words.linkTimes} chosen="week" />
+          <SelectField name="uses" label={strings.linkFor} choices={strings.linkUses} />
+          <SelectField
+            name="time"
+            label={strings.linkUntil}
+            choices={strings.linkTimes}
+            chosen="week"
+          />
           <button type="submit" className="button primary" data-focus>
-            {words.makeLink}
+            {strings.makeLink}
           </button>
         </form>
-        {trouble !== undefined && (
+        {problem !== undefined && (
           <p className="error" role="alert">
-            {trouble}
+            {problem}
           </p>
         )}
         {links !== undefined && links.length > 0 && (
-          <section className="section" aria-label={words.links}>
-            <h3>{words.links}</h3>
+          <section className="section" aria-label={strings.links}>
+            <h3>{strings.links}</h3>
             <ul className="card-list">
               {links.map((link) => (
-                <Link key={link.inviteId} link={link} end={() => end(link)} />
+                <InviteItem key={link.inviteId} link={link} onRevoke={() => end(link)} />
               ))}
             </ul>
           </section>
@@ -85,14 +90,14 @@ export function InviteSheet({ conversation, close }: InviteSheetProps): ReactNod
   );
 }
 
-interface ChoiceProps {
+interface SelectFieldProps {
   readonly name: string;
   readonly label: string;
   readonly choices: Readonly<Record<string, string>>;
   readonly chosen?: string;
 }
 
-function Choice({ name, label, choices, chosen }: ChoiceProps): ReactNode {
+function SelectField({ name, label, choices, chosen }: SelectFieldProps): ReactNode {
   return (
     <div className="field">
       <label htmlFor={`link-${name}`}>{label}</label>
@@ -107,22 +112,22 @@ function Choice({ name, label, choices, chosen }: ChoiceProps): ReactNode {
   );
 }
 
-function Link({ link, end }: { link: Invitation; end: () => void }): ReactNode {
+function InviteItem({ link, onRevoke }: { link: Invitation; onRevoke: () => void }): ReactNode {
   const copy = useCopy();
   const times = useTimes();
-  const [isAsking, setAsking] = useState(false);
+  const [isConfirming, setConfirming] = useState(false);
   const { uses = 0, usesMax = 0, expireTimeMs = 0, guestCount = 0 } = link;
-  const facts = [words.linkFacts(uses, usesMax)];
-  if (expireTimeMs > 0) facts.push(words.linkEnds(times.shortOf(expireTimeMs)));
-  if (isAsking) {
+  const facts = [strings.linkFacts(uses, usesMax)];
+  if (expireTimeMs > 0) facts.push(strings.linkEnds(times.formatShort(expireTimeMs)));
+  if (isConfirming) {
     return (
       <li>
-        <AskHere
-          question={words.askEndLink}
-          follows={words.askEndLinkMore(guestCount)}
-          yes={words.endLink}
-          stay={() => setAsking(false)}
-          act={end}
+        <InlineConfirm
+          question={strings.askEndLink}
+          follows={strings.askEndLinkMore(guestCount)}
+          yes={strings.endLink}
+          onCancel={() => setConfirming(false)}
+          onConfirm={onRevoke}
         />
       </li>
     );
@@ -134,13 +139,13 @@ function Link({ link, end }: { link: Invitation; end: () => void }): ReactNode {
         <span className="under">{facts.join(' · ')}</span>
       </span>
       <button type="button" className="button small" onClick={() => copy(link.link)}>
-        {words.copy}
+        {strings.copy}
       </button>
       <button
         type="button"
         className="icon-button"
-        aria-label={words.endLink}
-        onClick={() => setAsking(true)}
+        aria-label={strings.endLink}
+        onClick={() => setConfirming(true)}
       >
         <Icon name="trash" />
       </button>

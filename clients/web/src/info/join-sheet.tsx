@@ -2,44 +2,44 @@
 import type { Auth } from '@parley/sdk/auth';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useId, useMemo, useState } from 'react';
-import { InvitedTo } from '../account/invited.tsx';
+import { GroupPreview } from '../account/invited.tsx';
 import { useInvitation } from '../account/use-invitation.ts';
-import { groupOf } from '../art/flag-pattern.ts';
+import { getInvitedGroupId } from '../art/flag-pattern.ts';
 import { Sheet } from '../chat/sheet.tsx';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
 export interface JoinSheetProps {
   readonly auth: Auth;
   /** Empty if the user has not pasted a code yet. */
   readonly code: string;
-  readonly open: (id: string) => void;
+  readonly onOpen: (id: string) => void;
   readonly close: () => void;
 }
 
-export function JoinSheet({ auth, code, open, close }: JoinSheetProps): ReactNode {
+export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactNode {
   const id = useId();
   const client = useClient();
   const [invitation, setInvitation] = useState(code);
-  const [refusal, setRefusal] = useState<string | undefined>(undefined);
+  const [rejection, setRejection] = useState<string | undefined>(undefined);
   const { preview, ...found } = useInvitation(auth, invitation, code === '');
-  const trouble = refusal ?? found.trouble;
-  useOwnGroup(code, (group) => {
+  const problem = rejection ?? found.trouble;
+  useOpenIfMember(code, (group) => {
     close();
-    open(group);
+    onOpen(group);
   });
   const join = async (): Promise<void> => {
     try {
       const conversation = await client.join(invitation);
       close();
-      open(conversation.id);
+      onOpen(conversation.id);
     } catch (error) {
-      setRefusal(sentenceOf(reasonOf(error)));
+      setRejection(describeReason(getReason(error)));
     }
   };
   return (
     <Sheet
-      title={words.joinTitle}
+      title={strings.joinTitle}
       close={close}
       foot={
         <button
@@ -51,14 +51,14 @@ export function JoinSheet({ auth, code, open, close }: JoinSheetProps): ReactNod
           disabled={preview === undefined}
           onClick={() => void join()}
         >
-          {words.join}
+          {strings.join}
         </button>
       }
     >
       <div className="sheet-body">
         {code === '' && (
           <div className="field">
-            <label htmlFor={id}>{words.linkOrCode}</label>
+            <label htmlFor={id}>{strings.linkOrCode}</label>
             <input
               id={id}
               className="input"
@@ -68,19 +68,19 @@ export function JoinSheet({ auth, code, open, close }: JoinSheetProps): ReactNod
               value={invitation}
               aria-describedby={`${id}-note`}
               onChange={(e) => {
-                setRefusal(undefined);
+                setRejection(undefined);
                 setInvitation(e.target.value.trim());
               }}
             />
             <p className="note" id={`${id}-note`}>
-              {words.pasteLink}
+              {strings.pasteLink}
             </p>
           </div>
         )}
-        {preview !== undefined && <InvitedTo code={invitation} preview={preview} />}
-        {trouble !== undefined && (
+        {preview !== undefined && <GroupPreview code={invitation} preview={preview} />}
+        {problem !== undefined && (
           <p className="error" role="alert">
-            {trouble}
+            {problem}
           </p>
         )}
       </div>
@@ -89,10 +89,10 @@ export function JoinSheet({ auth, code, open, close }: JoinSheetProps): ReactNod
 }
 
 /** For an existing member, the link simply opens the group. */
-function useOwnGroup(code: string, enter: (id: string) => void): void {
+function useOpenIfMember(code: string, enter: (id: string) => void): void {
   const client = useClient();
   const group = useMemo(
-    () => (code === '' ? undefined : client.conversation(groupOf(code))),
+    () => (code === '' ? undefined : client.conversation(getInvitedGroupId(code))),
     [client, code],
   );
   const info = useStore(group?.info);

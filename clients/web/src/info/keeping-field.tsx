@@ -2,41 +2,41 @@
 import type { Conversation } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useId, useState } from 'react';
-import { useOffers } from '../chat/use-feature.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { useHasFeature } from '../chat/use-feature.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
 const DAY_MS = 24 * 3_600_000;
 
-export function KeepingField({ conversation }: { conversation: Conversation }): ReactNode {
+export function RetentionField({ conversation }: { conversation: Conversation }): ReactNode {
   const id = useId();
   const info = useStore(conversation.info);
-  const isOffered = useOffers()('keeping');
+  const isOffered = useHasFeature()('keeping');
   // A choice is shown optimistically and reverted if the server rejects it.
   const [chosen, setChosen] = useState<number | undefined>(undefined);
-  const [trouble, setTrouble] = useState('');
+  const [problem, setProblem] = useState('');
   const keepMs = chosen ?? info.keepMs;
   const isOwners = info.kind === 'group' && info.role === 'owner' && !info.keptByOperator;
   if (!(isOwners && isOffered && info.onServer && !info.closed))
     return info.keepMs === 0 ? null : (
       <p className="note">
-        {words.keeping}: {timeOf(info.keepMs)}. {words.keepingNote}
+        {strings.keeping}: {formatRetention(info.keepMs)}. {strings.keepingNote}
       </p>
     );
   const choose = (ms: number): void => {
-    setTrouble('');
+    setProblem('');
     setChosen(ms);
     conversation.update({ keepMs: ms }).then(
       () => setChosen(undefined),
       (error: unknown) => {
         setChosen(undefined);
-        setTrouble(sentenceOf(reasonOf(error)));
+        setProblem(describeReason(getReason(error)));
       },
     );
   };
   return (
     <div className="field">
-      <label htmlFor={id}>{words.keeping}</label>
+      <label htmlFor={id}>{strings.keeping}</label>
       <select
         id={id}
         className="input"
@@ -44,26 +44,26 @@ export function KeepingField({ conversation }: { conversation: Conversation }): 
         aria-describedby={`${id}-note`}
         onChange={(e) => choose(Number(e.target.value))}
       >
-        {timesWith(keepMs).map(([ms, text]) => (
+        {getRetentionOptions(keepMs).map(([ms, text]) => (
           <option key={ms} value={ms}>
             {text}
           </option>
         ))}
       </select>
-      <p className={trouble === '' ? 'note' : 'error'} id={`${id}-note`} role="status">
-        {trouble || (keepMs > 0 && words.keepingNote)}
+      <p className={problem === '' ? 'note' : 'error'} id={`${id}-note`} role="status">
+        {problem || (keepMs > 0 && strings.keepingNote)}
       </p>
     </div>
   );
 }
 
 /** Another client may have set a period that is not offered here. */
-function timesWith(keepMs: number): readonly (readonly [string, string])[] {
-  const offered = Object.entries(words.keepingTimes).sort(([a], [b]) => Number(a) - Number(b));
+function getRetentionOptions(keepMs: number): readonly (readonly [string, string])[] {
+  const offered = Object.entries(strings.keepingTimes).sort(([a], [b]) => Number(a) - Number(b));
   const isOffered = offered.some(([ms]) => Number(ms) === keepMs);
-  return isOffered ? offered : [...offered, [String(keepMs), timeOf(keepMs)]];
+  return isOffered ? offered : [...offered, [String(keepMs), formatRetention(keepMs)]];
 }
 
-function timeOf(keepMs: number): string {
-  return words.keepingTimes[String(keepMs)] ?? words.keepingOther(Math.round(keepMs / DAY_MS));
+function formatRetention(keepMs: number): string {
+  return strings.keepingTimes[String(keepMs)] ?? strings.keepingOther(Math.round(keepMs / DAY_MS));
 }

@@ -2,13 +2,13 @@
 import type { Conversation, Role } from '@parley/sdk';
 import { type ReactNode, useRef, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { moveInMenu, openBeside } from '../chat/menu.ts';
+import { handleMenuKey, openMenuAt } from '../chat/menu.ts';
 import { Sheet } from '../chat/sheet.tsx';
-import { words } from '../words/words.ts';
-import { type RoleChoices, roleChoices } from './roles.ts';
+import { strings } from '../words/words.ts';
+import { type RoleChoices, getRoleChoices } from './roles.ts';
 
 /** Runs a member action and shows the reason if it fails. */
-export type Act = (run: () => Promise<void>) => Promise<void>;
+export type ActionRunner = (run: () => Promise<void>) => Promise<void>;
 
 interface MemberMenuProps {
   readonly conversation: Conversation;
@@ -16,7 +16,7 @@ interface MemberMenuProps {
   readonly name: string;
   readonly role: Role;
   readonly myRole: Role | undefined;
-  readonly act: Act;
+  readonly runAction: ActionRunner;
 }
 
 export function MemberMenu(props: MemberMenuProps): ReactNode {
@@ -24,23 +24,23 @@ export function MemberMenu(props: MemberMenuProps): ReactNode {
   const button = useRef<HTMLButtonElement>(null);
   const menu = useRef<HTMLDivElement>(null);
   const [isOpen, setOpen] = useState(false);
-  const [asking, setAsking] = useState<'remove' | 'hand-over' | undefined>(undefined);
-  const choices = roleChoices(props.myRole, props.role);
+  const [confirming, setConfirming] = useState<'remove' | 'hand-over' | undefined>(undefined);
+  const choices = getRoleChoices(props.myRole, props.role);
   if (choices === undefined) return null;
   const open = (): void => {
-    if (menu.current !== null && button.current !== null) openBeside(menu.current, button.current);
+    if (menu.current !== null && button.current !== null) openMenuAt(menu.current, button.current);
   };
   const close = (): void => {
     menu.current?.hidePopover();
     button.current?.focus();
   };
   const run = (act: () => Promise<void>): void => {
-    setAsking(undefined);
-    void props.act(act);
+    setConfirming(undefined);
+    void props.runAction(act);
   };
-  const ask = (what: typeof asking) => (): void => {
+  const requestConfirmation = (what: typeof confirming) => (): void => {
     close();
-    setAsking(what);
+    setConfirming(what);
   };
   return (
     <>
@@ -50,7 +50,7 @@ export function MemberMenu(props: MemberMenuProps): ReactNode {
         className="icon-button"
         aria-haspopup="menu"
         aria-expanded={isOpen}
-        aria-label={words.memberActions(props.name || words.thisMember)}
+        aria-label={strings.memberActions(props.name || strings.thisMember)}
         onClick={open}
       >
         <Icon name="more" />
@@ -60,109 +60,114 @@ export function MemberMenu(props: MemberMenuProps): ReactNode {
         className="menu"
         popover="manual"
         role="menu"
-        aria-label={words.memberActions(props.name || words.thisMember)}
+        aria-label={strings.memberActions(props.name || strings.thisMember)}
         onToggle={(e) => setOpen(e.newState === 'open')}
-        onKeyDown={(e) => moveInMenu(e, close)}
+        onKeyDown={(e) => handleMenuKey(e, close)}
       >
-        <Choices
+        <MenuItems
           choices={choices}
-          setRole={(role) => {
+          onSetRole={(role) => {
             close();
-            void props.act(() => members.setRole(props.userId, role));
+            void props.runAction(() => members.setRole(props.userId, role));
           }}
-          askRemoval={ask('remove')}
-          askHandOver={props.myRole === 'owner' ? ask('hand-over') : undefined}
+          onRemove={requestConfirmation('remove')}
+          onTransfer={props.myRole === 'owner' ? requestConfirmation('hand-over') : undefined}
         />
       </div>
-      {asking !== undefined && (
-        <Asking {...props} what={asking} run={run} close={() => setAsking(undefined)} />
+      {confirming !== undefined && (
+        <ConfirmAction
+          {...props}
+          what={confirming}
+          run={run}
+          onClose={() => setConfirming(undefined)}
+        />
       )}
     </>
   );
 }
 
-interface AskingProps extends MemberMenuProps {
+interface ConfirmActionProps extends MemberMenuProps {
   readonly what: 'remove' | 'hand-over';
   readonly run: (act: () => Promise<void>) => void;
-  readonly close: () => void;
+  readonly onClose: () => void;
 }
 
 /** Asks for confirmation, because the user cannot undo either action. */
-function Asking({ what, run, close, ...props }: AskingProps): ReactNode {
+function ConfirmAction({ what, run, onClose, ...props }: ConfirmActionProps): ReactNode {
   const { members } = props.conversation;
-  const name = props.name || words.thisMember;
+  const name = props.name || strings.thisMember;
   if (what === 'remove') {
     return (
-      <Ask
-        title={words.askRemove}
-        yes={words.remove}
-        act={() => run(() => members.remove(props.userId))}
-        close={close}
+      <ConfirmSheet
+        title={strings.askRemove}
+        yes={strings.remove}
+        runAction={() => run(() => members.remove(props.userId))}
+        onClose={onClose}
       >
-        <bdi>{name}</bdi> {words.askRemoveMore}
-      </Ask>
+        <bdi>{name}</bdi> {strings.askRemoveMore}
+      </ConfirmSheet>
     );
   }
   return (
-    <Ask
-      title={words.askHandOver(name)}
-      yes={words.handOver}
-      act={() => run(() => members.handOver(props.userId))}
-      close={close}
+    <ConfirmSheet
+      title={strings.askHandOver(name)}
+      yes={strings.handOver}
+      runAction={() => run(() => members.handOver(props.userId))}
+      onClose={onClose}
     >
-      {words.askHandOverMore}
-    </Ask>
+      {strings.askHandOverMore}
+    </ConfirmSheet>
   );
 }
 
-interface ChoicesProps {
+interface MenuItemsProps {
   readonly choices: RoleChoices;
-  readonly setRole: (role: Role) => void;
-  readonly askRemoval: () => void;
-  readonly askHandOver: (() => void) | undefined;
+  readonly onSetRole: (role: Role) => void;
+  readonly onRemove: () => void;
+  readonly onTransfer: (() => void) | undefined;
 }
 
-function Choices({ choices, setRole, askRemoval, askHandOver }: ChoicesProps): ReactNode {
+function MenuItems({ choices, onSetRole, onRemove, onTransfer }: MenuItemsProps): ReactNode {
   return (
     <>
       {choices.roles.map((role) => (
-        <button key={role} type="button" role="menuitem" onClick={() => setRole(role)}>
-          {words.makeRole[role]}
+        <button key={role} type="button" role="menuitem" onClick={() => onSetRole(role)}>
+          {strings.makeRole[role]}
         </button>
       ))}
-      {askHandOver !== undefined && (
-        <button type="button" role="menuitem" onClick={askHandOver}>
-          {words.handOver}
+      {onTransfer !== undefined && (
+        <button type="button" role="menuitem" onClick={onTransfer}>
+          {strings.handOver}
         </button>
       )}
       {choices.canRemove && (
-        <button type="button" role="menuitem" className="danger" onClick={askRemoval}>
-          {words.removeMember}
+        <button type="button" role="menuitem" className="danger" onClick={onRemove}>
+          {strings.removeMember}
         </button>
       )}
     </>
   );
 }
 
-interface AskProps {
+interface ConfirmSheetProps {
   readonly title: string;
   readonly yes: string;
-  readonly act: () => void;
-  readonly close: () => void;
+  readonly runAction: () => void;
+  readonly onClose: () => void;
   readonly children: ReactNode;
 }
 
-function Ask({ title, yes, act, close, children }: AskProps): ReactNode {
+function ConfirmSheet({ title, yes, runAction, onClose, children }: ConfirmSheetProps): ReactNode {
   return (
     <Sheet
       title={title}
-      close={close}
+      close={onClose}
       foot={
         <>
-          <button type="button" className="button" onClick={close}>
-            {words.keep}
+          <button type="button" className="button" onClick={onClose}>
+            {strings.keep}
           </button>
-          <button type="button" className="button danger" data-focus onClick={act}>
+          <button type="button" className="button danger" data-focus onClick={runAction}>
             {yes}
           </button>
         </>

@@ -5,22 +5,22 @@
 import type { User } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useId, useRef, useState } from 'react';
-import { FootButton, Sheet } from '../chat/sheet.tsx';
-import { useOffers } from '../chat/use-feature.ts';
+import { FooterButton, Sheet } from '../chat/sheet.tsx';
+import { useHasFeature } from '../chat/use-feature.ts';
 import { useEncryptChoice } from '../encryption/encrypt-switch.tsx';
-import { sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
-import { PeoplePicker } from './people-picker.tsx';
+import { describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
+import { UserPicker } from './people-picker.tsx';
 
 export interface NewConversationProps {
   readonly close: () => void;
-  readonly open: (id: string) => void;
+  readonly onOpen: (id: string) => void;
   /** Opens the field for a group invite link. */
   readonly join: () => void;
 }
 
 const NAME_MAX = 100;
-const NOBODY: ReadonlySet<string> = new Set();
+const NO_USERS: ReadonlySet<string> = new Set();
 
 export function NewConversation(props: NewConversationProps): ReactNode {
   const client = useClient();
@@ -29,13 +29,13 @@ export function NewConversation(props: NewConversationProps): ReactNode {
   const [name, setName] = useState('');
   const [only] = picked;
   const isGroup = picked.length > 1 || name.trim() !== '';
-  const offers = useOffers();
+  const offers = useHasFeature();
   const { encrypted, inTheWay, field } = useEncryptChoice(picked, isGroup && offers('groups'));
   const nameField = useRef<HTMLInputElement>(null);
   const missing =
     picked.length > 1 && !offers('groups')
-      ? sentenceOf('FEATURE_DISABLED')
-      : (missingOf(picked.length, name) ?? inTheWay);
+      ? describeReason('FEATURE_DISABLED')
+      : (describeMissingInput(picked.length, name) ?? inTheWay);
   const start = (): void => {
     if (missing !== undefined) return nameField.current?.focus();
     const maker = (encrypted ? client.encrypted : undefined) ?? client;
@@ -44,24 +44,24 @@ export function NewConversation(props: NewConversationProps): ReactNode {
         ? maker.createGroup({ name: name.trim(), members: picked.map((user) => user.userId) })
         : client.direct(only.userId);
     props.close();
-    props.open(made.id);
+    props.onOpen(made.id);
   };
   return (
     <Sheet
-      title={words.newConversation}
+      title={strings.newConversation}
       close={props.close}
       foot={
-        <FootButton missing={missing} act={start}>
-          {isGroup ? words.makeTheGroup(picked.length + 1) : words.writeToThem}
-        </FootButton>
+        <FooterButton missing={missing} onClick={start}>
+          {isGroup ? strings.makeTheGroup(picked.length + 1) : strings.writeToThem}
+        </FooterButton>
       }
     >
       <div className="sheet-body">
-        <PeoplePicker picked={picked} pick={setPicked} without={NOBODY} done={start} />
+        <UserPicker picked={picked} onChange={setPicked} without={NO_USERS} onDone={start} />
         {offers('groups') && (
           <div className="field">
             <label htmlFor={id}>
-              {picked.length > 1 ? words.groupName : words.groupNameOptional}
+              {picked.length > 1 ? strings.groupName : strings.groupNameOptional}
             </label>
             <input
               ref={nameField}
@@ -83,7 +83,7 @@ export function NewConversation(props: NewConversationProps): ReactNode {
         {field}
         {picked.length === 0 && offers('invites') && (
           <button type="button" className="link-button" onClick={props.join}>
-            {words.haveInvitation}
+            {strings.haveInvitation}
           </button>
         )}
       </div>
@@ -91,7 +91,7 @@ export function NewConversation(props: NewConversationProps): ReactNode {
   );
 }
 
-function missingOf(count: number, name: string): string | undefined {
+function describeMissingInput(count: number, name: string): string | undefined {
   if (name.trim() !== '' || count === 1) return undefined;
-  return count === 0 ? words.chooseSomebody : words.needsName;
+  return count === 0 ? strings.chooseSomebody : strings.needsName;
 }

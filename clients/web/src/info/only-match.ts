@@ -1,7 +1,7 @@
 /** The user that Enter selects: the only match, or the user whose username was typed in full. */
 import type { User } from '@parley/sdk';
 
-export function onlyMatch(users: readonly User[], text: string): User | undefined {
+export function findUniqueMatch(users: readonly User[], text: string): User | undefined {
   const typed = text.trim().replace(/^@/, '').toLowerCase();
   if (users.length === 1) return users[0];
   return users.find((user) => user.username === typed);

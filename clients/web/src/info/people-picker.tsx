@@ -7,31 +7,36 @@ import { useClient } from '@parley/sdk/react';
 import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
-import { PersonLines } from '../list/person-lines.tsx';
-import { fits, type PeopleFound, usePeopleAtHand, usePeopleSearch } from '../list/people-search.ts';
-import { handleOf, nameOfUser, namesakesOf } from '../text/names.ts';
-import { words } from '../words/words.ts';
-import { onlyMatch } from './only-match.ts';
+import { UserLabel } from '../list/person-lines.tsx';
+import {
+  matchesQuery,
+  type UserSearchResult,
+  useSuggestedUsers,
+  useUserSearch,
+} from '../list/people-search.ts';
+import { getHandle, getDisplayName, findNamesakes } from '../text/names.ts';
+import { strings } from '../words/words.ts';
+import { findUniqueMatch } from './only-match.ts';
 
-interface PeoplePickerProps {
+interface UserPickerProps {
   readonly picked: readonly User[];
-  readonly pick: (users: readonly User[]) => void;
+  readonly onChange: (users: readonly User[]) => void;
   /** Users who are already in the group and cannot be selected. */
   readonly without: ReadonlySet<string>;
   /** Called when Enter is pressed in an empty field, which completes the selection. */
-  readonly done: () => void;
+  readonly onDone: () => void;
 }
 
-export function PeoplePicker(props: PeoplePickerProps): ReactNode {
+export function UserPicker(props: UserPickerProps): ReactNode {
   const id = useId();
   const me = useClient().me.get().userId;
   const field = useRef<HTMLInputElement>(null);
   const [text, setText] = useState('');
-  const found = useFound(text);
+  const found = useCandidates(text);
   const users = found.users.filter((user) => user.userId !== me && !props.without.has(user.userId));
   const isPicked = (user: User): boolean => props.picked.some((p) => p.userId === user.userId);
   const toggle = (user: User): void => {
-    props.pick(
+    props.onChange(
       isPicked(user)
         ? props.picked.filter((p) => p.userId !== user.userId)
         : [...props.picked, user],
@@ -40,8 +45,8 @@ export function PeoplePicker(props: PeoplePickerProps): ReactNode {
     if (text !== '' || !matchMedia('(pointer: coarse)').matches) field.current?.focus();
     setText('');
   };
-  const take = useOnceFound(text, found.state, () => {
-    const only = onlyMatch(
+  const take = useDeferredEnter(text, found.state, () => {
+    const only = findUniqueMatch(
       users.filter((user) => !isPicked(user)),
       text,
     );
@@ -51,19 +56,19 @@ export function PeoplePicker(props: PeoplePickerProps): ReactNode {
     if (e.key !== 'Enter' || e.nativeEvent.isComposing) return;
     // The next focused control must not also receive this key press.
     e.preventDefault();
-    if (text.trim() === '') props.done();
+    if (text.trim() === '') props.onDone();
     else take();
   };
   return (
     <>
       <div className="field">
-        <label htmlFor={id}>{words.peopleTitle}</label>
+        <label htmlFor={id}>{strings.peopleTitle}</label>
         <input
           ref={field}
           id={id}
           className="input"
           type="search"
-          placeholder={words.nameOrUsername}
+          placeholder={strings.nameOrUsername}
           dir="auto"
           data-focus
           value={text}
@@ -71,44 +76,48 @@ export function PeoplePicker(props: PeoplePickerProps): ReactNode {
           onKeyDown={onKeyDown}
         />
       </div>
-      {props.picked.length > 0 && <Picked users={props.picked} drop={toggle} />}
-      <Choices users={users} isPicked={isPicked} toggle={toggle} />
+      {props.picked.length > 0 && <SelectedUsers users={props.picked} onRemove={toggle} />}
+      <CandidateList users={users} isSelected={isPicked} onToggle={toggle} />
       {users.length === 0 && (
         <p className="note" role="status">
-          {emptyText(found)}
+          {getEmptyText(found)}
         </p>
       )}
     </>
   );
 }
 
-function emptyText({ users, state }: PeopleFound): string {
+function getEmptyText({ users, state }: UserSearchResult): string {
   switch (state) {
     case 'failed':
-      return words.cannotLookUp;
+      return strings.cannotLookUp;
     case 'asking':
-      return words.looking;
+      return strings.looking;
     case 'found':
-      return words.nobodyElseFound;
+      return strings.nobodyElseFound;
     case 'idle':
       // There are no users left to select. Note that the list includes the current user.
-      if (users.length > 1) return words.everybodyIn;
-      return users.length === 1 ? words.nobodyElse : '';
+      if (users.length > 1) return strings.everybodyIn;
+      return users.length === 1 ? strings.nobodyElse : '';
   }
 }
 
 /** Suggests locally cached users until the user starts typing. */
-function useFound(text: string): PeopleFound {
-  const found = usePeopleSearch(text);
-  const atHand = usePeopleAtHand();
+function useCandidates(text: string): UserSearchResult {
+  const found = useUserSearch(text);
+  const atHand = useSuggestedUsers();
   if (text.trim() === '') return { users: atHand, state: 'idle' };
   // Show matching users from the local cache until the server responds.
   const isWaiting = found.state === 'asking' && found.users.length === 0;
-  return isWaiting ? { ...found, users: atHand.filter((user) => fits(user, text)) } : found;
+  return isWaiting ? { ...found, users: atHand.filter((user) => matchesQuery(user, text)) } : found;
 }
 
 /** If Enter is pressed before the search results arrive, it takes effect when they do. */
-function useOnceFound(text: string, state: PeopleFound['state'], run: () => void): () => void {
+function useDeferredEnter(
+  text: string,
+  state: UserSearchResult['state'],
+  run: () => void,
+): () => void {
   const waitsFor = useRef<string | undefined>(undefined);
   useEffect(() => {
     if (waitsFor.current === text && state === 'asking') return;
@@ -122,13 +131,13 @@ function useOnceFound(text: string, state: PeopleFound['state'], run: () => void
   };
 }
 
-interface ChoicesProps {
+interface CandidateListProps {
   readonly users: readonly User[];
-  readonly isPicked: (user: User) => boolean;
-  readonly toggle: (user: User) => void;
+  readonly isSelected: (user: User) => boolean;
+  readonly onToggle: (user: User) => void;
 }
 
-function Choices({ users, isPicked, toggle }: ChoicesProps): ReactNode {
+function CandidateList({ users, isSelected, onToggle }: CandidateListProps): ReactNode {
   if (users.length === 0) return null;
   return (
     <ul className="card-list people-scroll">
@@ -138,11 +147,11 @@ function Choices({ users, isPicked, toggle }: ChoicesProps): ReactNode {
             type="button"
             className="person pick"
             data-user={user.userId}
-            aria-pressed={isPicked(user)}
-            onClick={() => toggle(user)}
+            aria-pressed={isSelected(user)}
+            onClick={() => onToggle(user)}
           >
-            <FlagAvatar id={user.userId} name={nameOfUser(user)} size="small" />
-            <PersonLines user={user} />
+            <FlagAvatar id={user.userId} name={getDisplayName(user)} size="small" />
+            <UserLabel user={user} />
             <span className="check">
               <Icon name="check" size={16} />
             </span>
@@ -153,23 +162,25 @@ function Choices({ users, isPicked, toggle }: ChoicesProps): ReactNode {
   );
 }
 
-interface PickedProps {
+interface SelectedUsersProps {
   readonly users: readonly User[];
-  readonly drop: (user: User) => void;
+  readonly onRemove: (user: User) => void;
 }
 
-function Picked({ users, drop }: PickedProps): ReactNode {
-  const namesakes = namesakesOf(users);
+function SelectedUsers({ users, onRemove }: SelectedUsersProps): ReactNode {
+  const namesakes = findNamesakes(users);
   const labelOf = (user: User): string =>
-    namesakes.has(user.userId) ? `${nameOfUser(user)} ${handleOf(user)}` : nameOfUser(user);
+    namesakes.has(user.userId)
+      ? `${getDisplayName(user)} ${getHandle(user)}`
+      : getDisplayName(user);
   return (
-    <div className="picked" role="group" aria-label={words.picked}>
+    <div className="picked" role="group" aria-label={strings.picked}>
       {users.map((user) => (
         <button
           type="button"
           key={user.userId}
-          aria-label={words.leaveOut(labelOf(user))}
-          onClick={() => drop(user)}
+          aria-label={strings.leaveOut(labelOf(user))}
+          onClick={() => onRemove(user)}
         >
           <bdi className="clip">{labelOf(user)}</bdi>
           <Icon name="close" size={14} />

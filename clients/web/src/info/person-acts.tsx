@@ -1,32 +1,34 @@
 /** Actions on a user: add or remove as a contact, block or unblock, and report. Only blocking asks for confirmation. */
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
-import { AskHere } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/ask-here.tsx';
 import { useIsReadOnly } from '../chat/use-title.ts';
-import { useTell } from '../status/notices.tsx';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
-import { ActRow } from './act-row.tsx';
+import { useToast } from '../status/notices.tsx';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
+import { ActionRow } from './act-row.tsx';
 import { ReportSheet } from './report-sheet.tsx';
 
-export function PersonActs({ userId, name }: { userId: string; name: string }): ReactNode {
+export function UserActions({ userId, name }: { userId: string; name: string }): ReactNode {
   const { people } = useClient();
   const state = useStore(people.contacts).get(userId) ?? 'none';
-  const tell = useTell();
+  const notify = useToast();
   const isReadOnly = useIsReadOnly();
-  const [asking, setAsking] = useState<'block' | 'report' | undefined>(undefined);
+  const [dialog, setDialog] = useState<'block' | 'report' | undefined>(undefined);
   const set = (next: 'friend' | 'blocked' | 'none'): void => {
-    setAsking(undefined);
-    people.setContact(userId, next).catch((error: unknown) => tell(sentenceOf(reasonOf(error))));
+    setDialog(undefined);
+    people
+      .setContact(userId, next)
+      .catch((error: unknown) => notify(describeReason(getReason(error))));
   };
-  if (asking === 'block') {
+  if (dialog === 'block') {
     return (
-      <AskHere
-        question={words.askBlock(name)}
-        follows={words.askBlockMore}
-        yes={words.block}
-        stay={() => setAsking(undefined)}
-        act={() => set('blocked')}
+      <InlineConfirm
+        question={strings.askBlock(name)}
+        follows={strings.askBlockMore}
+        yes={strings.block}
+        onCancel={() => setDialog(undefined)}
+        onConfirm={() => set('blocked')}
       />
     );
   }
@@ -35,25 +37,25 @@ export function PersonActs({ userId, name }: { userId: string; name: string }): 
   return (
     <div className="card-list">
       {!isBlocked && (
-        <ActRow
+        <ActionRow
           icon={isFriend ? 'check' : 'person'}
-          label={isFriend ? words.dropContact : words.addContact}
+          label={isFriend ? strings.dropContact : strings.addContact}
           disabled={isReadOnly}
-          act={() => set(isFriend ? 'none' : 'friend')}
+          onClick={() => set(isFriend ? 'none' : 'friend')}
         />
       )}
-      <ActRow icon="report" label={words.report} act={() => setAsking('report')} />
-      <ActRow
+      <ActionRow icon="report" label={strings.report} onClick={() => setDialog('report')} />
+      <ActionRow
         icon="block"
-        label={isBlocked ? words.unblock : words.block}
+        label={isBlocked ? strings.unblock : strings.block}
         disabled={isReadOnly}
         isGrave={!isBlocked}
-        act={() => (isBlocked ? set('none') : setAsking('block'))}
+        onClick={() => (isBlocked ? set('none') : setDialog('block'))}
       />
-      {asking === 'report' && (
+      {dialog === 'report' && (
         <ReportSheet
           report={(text) => people.report(userId, text)}
-          close={() => setAsking(undefined)}
+          onClose={() => setDialog(undefined)}
         />
       )}
     </div>

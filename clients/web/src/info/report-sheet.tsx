@@ -1,39 +1,39 @@
 /** Reports a user or message to the server's operators. */
 import { type SubmitEvent, type ReactNode, useId, useState } from 'react';
 import { Sheet } from '../chat/sheet.tsx';
-import { useTell } from '../status/notices.tsx';
-import { fieldText } from '../text/form-text.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { useToast } from '../status/notices.tsx';
+import { readField } from '../text/form-text.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
 export interface ReportSheetProps {
   readonly report: (text: string) => Promise<void>;
   /** True if the reported message is end-to-end encrypted. */
   readonly isSealed?: boolean;
-  readonly close: () => void;
+  readonly onClose: () => void;
 }
 
 const TEXT_MAX = 1_000;
 
-export function ReportSheet({ report, isSealed, close }: ReportSheetProps): ReactNode {
+export function ReportSheet({ report, isSealed, onClose }: ReportSheetProps): ReactNode {
   const id = useId();
-  const tell = useTell();
-  const [trouble, setTrouble] = useState<string | undefined>(undefined);
+  const notify = useToast();
+  const [problem, setProblem] = useState<string | undefined>(undefined);
   const send = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
     e.preventDefault();
     try {
-      await report(fieldText(e.currentTarget, 'text').trim());
-      close();
-      tell(words.reported);
+      await report(readField(e.currentTarget, 'text').trim());
+      onClose();
+      notify(strings.reported);
     } catch (error) {
-      setTrouble(sentenceOf(reasonOf(error)));
+      setProblem(describeReason(getReason(error)));
     }
   };
   return (
-    <Sheet title={words.report} close={close}>
+    <Sheet title={strings.report} close={onClose}>
       <form className="sheet-body" onSubmit={(e) => void send(e)}>
         <div className="field">
-          <label htmlFor={id}>{words.whatIsWrong}</label>
+          <label htmlFor={id}>{strings.whatIsWrong}</label>
           <textarea
             id={id}
             className="input"
@@ -46,16 +46,16 @@ export function ReportSheet({ report, isSealed, close }: ReportSheetProps): Reac
             aria-describedby={`${id}-note`}
           />
           <p className="note" id={`${id}-note`}>
-            {isSealed === true ? words.reportSealedNote : words.reportNote}
+            {isSealed === true ? strings.reportSealedNote : strings.reportNote}
           </p>
         </div>
-        {trouble !== undefined && (
+        {problem !== undefined && (
           <p className="error" role="alert">
-            {trouble}
+            {problem}
           </p>
         )}
         <button type="submit" className="button primary">
-          {words.report}
+          {strings.report}
         </button>
       </form>
     </Sheet>

@@ -12,7 +12,7 @@ export interface RoleChoices {
 const ALL: readonly Role[] = ['owner', 'admin', 'member'];
 
 /** Returns undefined if no action is allowed. Owners can do everything, and admins manage members and guests. */
-export function roleChoices(mine: Role | undefined, theirs: Role): RoleChoices | undefined {
+export function getRoleChoices(mine: Role | undefined, theirs: Role): RoleChoices | undefined {
   if (mine === 'owner') return { roles: ALL.filter((role) => role !== theirs), canRemove: true };
   if (mine === 'admin' && (theirs === 'member' || theirs === 'guest'))
     return { roles: [], canRemove: true };

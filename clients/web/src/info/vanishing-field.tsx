@@ -2,27 +2,27 @@
 import type { Conversation } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useId } from 'react';
-import { useOffers } from '../chat/use-feature.ts';
-import { chooseVanishing, useVanishing } from '../composer/vanishing.ts';
-import { words } from '../words/words.ts';
+import { useHasFeature } from '../chat/use-feature.ts';
+import { setMessageTimer, useMessageTimer } from '../composer/vanishing.ts';
+import { strings } from '../words/words.ts';
 
-export function VanishingField({ conversation }: { conversation: Conversation }): ReactNode {
+export function MessageTimerField({ conversation }: { conversation: Conversation }): ReactNode {
   const id = useId();
-  const afterMs = useVanishing(conversation.id);
+  const afterMs = useMessageTimer(conversation.id);
   const { canSend } = useStore(conversation.info);
-  const isOffered = useOffers()('expiry');
+  const isOffered = useHasFeature()('expiry');
   if (!canSend || !isOffered) return null;
   return (
     <div className="field">
-      <label htmlFor={id}>{words.vanishing}</label>
+      <label htmlFor={id}>{strings.vanishing}</label>
       <select
         id={id}
         className="input"
         value={String(afterMs)}
         aria-describedby={afterMs > 0 ? `${id}-note` : undefined}
-        onChange={(e) => chooseVanishing(conversation.id, Number(e.target.value))}
+        onChange={(e) => setMessageTimer(conversation.id, Number(e.target.value))}
       >
-        {Object.entries(words.vanishingTimes).map(([ms, text]) => (
+        {Object.entries(strings.vanishingTimes).map(([ms, text]) => (
           <option key={ms} value={ms}>
             {text}
           </option>
@@ -30,7 +30,7 @@ export function VanishingField({ conversation }: { conversation: Conversation })
       </select>
       {afterMs > 0 && (
         <p className="note" id={`${id}-note`}>
-          {words.vanishingNote}
+          {strings.vanishingNote}
         </p>
       )}
     </div>

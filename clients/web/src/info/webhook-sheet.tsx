@@ -2,30 +2,30 @@
 import type { Conversation, Webhook } from '@parley/sdk';
 import { type SubmitEvent, type ReactNode, useCallback, useEffect, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { AskHere } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/ask-here.tsx';
 import { Sheet } from '../chat/sheet.tsx';
 import { useCopy } from '../status/notices.tsx';
-import { fieldText } from '../text/form-text.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { readField } from '../text/form-text.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
 interface WebhookSheetProps {
   readonly conversation: Conversation;
-  readonly close: () => void;
+  readonly onClose: () => void;
 }
 
 const NAME_MAX = 100;
 
-export function WebhookSheet({ conversation, close }: WebhookSheetProps): ReactNode {
+export function WebhookSheet({ conversation, onClose }: WebhookSheetProps): ReactNode {
   const copy = useCopy();
   const [hooks, setHooks] = useState<readonly Webhook[] | undefined>(undefined);
-  const [trouble, setTrouble] = useState<string | undefined>(undefined);
+  const [problem, setProblem] = useState<string | undefined>(undefined);
   const act = useCallback(async (run: () => Promise<void>): Promise<void> => {
-    setTrouble(undefined);
+    setProblem(undefined);
     try {
       await run();
     } catch (error) {
-      setTrouble(sentenceOf(reasonOf(error)));
+      setProblem(describeReason(getReason(error)));
     }
   }, []);
   useEffect(() => {
@@ -35,7 +35,7 @@ export function WebhookSheet({ conversation, close }: WebhookSheetProps): ReactN
     e.preventDefault();
     const form = e.currentTarget;
     void act(async () => {
-      const made = await conversation.bots.createWebhook(fieldText(form, 'name').trim());
+      const made = await conversation.bots.createWebhook(readField(form, 'name').trim());
       setHooks((now = []) => [made, ...now]);
       copy(made.url ?? '');
       form.reset();
@@ -47,12 +47,12 @@ export function WebhookSheet({ conversation, close }: WebhookSheetProps): ReactN
       setHooks((now = []) => now.filter((each) => each.hookId !== hookId));
     });
   return (
-    <Sheet title={words.webhooks} close={close}>
-      <div className="sheet-body" aria-busy={hooks === undefined && trouble === undefined}>
-        <p className="note">{words.webhookNote}</p>
+    <Sheet title={strings.webhooks} close={onClose}>
+      <div className="sheet-body" aria-busy={hooks === undefined && problem === undefined}>
+        <p className="note">{strings.webhookNote}</p>
         <form className="section" onSubmit={make}>
           <div className="field">
-            <label htmlFor="webhook-name">{words.webhookName}</label>
+            <label htmlFor="webhook-name">{strings.webhookName}</label>
             <input
               id="webhook-name"
               name="name"
@@ -64,18 +64,18 @@ export function WebhookSheet({ conversation, close }: WebhookSheetProps): ReactN
             />
           </div>
           <button type="submit" className="button primary">
-            {words.makeWebhook}
+            {strings.makeWebhook}
           </button>
         </form>
-        {trouble !== undefined && (
+        {problem !== undefined && (
           <p className="error" role="alert">
-            {trouble}
+            {problem}
           </p>
         )}
         {hooks !== undefined && hooks.length > 0 && (
-          <ul className="card-list" aria-label={words.webhooks}>
+          <ul className="card-list" aria-label={strings.webhooks}>
             {hooks.map((hook) => (
-              <HookItem key={hook.hookId} hook={hook} end={() => end(hook)} />
+              <WebhookItem key={hook.hookId} hook={hook} onRevoke={() => end(hook)} />
             ))}
           </ul>
         )}
@@ -84,19 +84,19 @@ export function WebhookSheet({ conversation, close }: WebhookSheetProps): ReactN
   );
 }
 
-function HookItem({ hook, end }: { hook: Webhook; end: () => void }): ReactNode {
+function WebhookItem({ hook, onRevoke }: { hook: Webhook; onRevoke: () => void }): ReactNode {
   const copy = useCopy();
-  const [isAsking, setAsking] = useState(false);
+  const [isConfirming, setConfirming] = useState(false);
   const { hookId, name, url, stopReason } = hook;
-  if (isAsking) {
+  if (isConfirming) {
     return (
       <li>
-        <AskHere
-          question={words.askEndWebhook(name)}
-          follows={words.askEndWebhookMore}
-          yes={words.endWebhook}
-          stay={() => setAsking(false)}
-          act={end}
+        <InlineConfirm
+          question={strings.askEndWebhook(name)}
+          follows={strings.askEndWebhookMore}
+          yes={strings.endWebhook}
+          onCancel={() => setConfirming(false)}
+          onConfirm={onRevoke}
         />
       </li>
     );
@@ -107,23 +107,25 @@ function HookItem({ hook, end }: { hook: Webhook; end: () => void }): ReactNode 
         <span className="name clip">
           <bdi>{name}</bdi>
         </span>
-        {url !== undefined && <span className="under">{words.webhookOnce}</span>}
+        {url !== undefined && <span className="under">{strings.webhookOnce}</span>}
         {stopReason !== undefined && (
           <span className="error">
-            {stopReason === 'creator_not_admin' ? words.webhookCreatorGone : words.webhookRemoved}
+            {stopReason === 'creator_not_admin'
+              ? strings.webhookCreatorGone
+              : strings.webhookRemoved}
           </span>
         )}
       </span>
       {url !== undefined && (
         <button type="button" className="button small" onClick={() => copy(url)}>
-          {words.copy}
+          {strings.copy}
         </button>
       )}
       <button
         type="button"
         className="icon-button"
-        aria-label={`${words.endWebhook}: ${name}`}
-        onClick={() => setAsking(true)}
+        aria-label={`${strings.endWebhook}: ${name}`}
+        onClick={() => setConfirming(true)}
       >
         <Icon name="trash" />
       </button>

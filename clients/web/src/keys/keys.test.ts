@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { enRare } from '../words/en-rare.ts';
-import { type KeyPress, nameOf } from './keys.ts';
+import { type KeyPress, getKeyName } from './keys.ts';
 
 function press(key: string, more: Partial<KeyPress> = {}): KeyPress {
   return { key, ctrlKey: false, metaKey: false, altKey: false, shiftKey: false, ...more };
@@ -9,17 +9,20 @@ function press(key: string, more: Partial<KeyPress> = {}): KeyPress {
 
 describe('key names', () => {
   it('treat Cmd as Ctrl and ignore letter case', () => {
-    assert.equal(nameOf(press('k', { metaKey: true })), 'Ctrl+K');
-    assert.equal(nameOf(press('K', { ctrlKey: true })), 'Ctrl+K');
+    assert.equal(getKeyName(press('k', { metaKey: true })), 'Ctrl+K');
+    assert.equal(getKeyName(press('K', { ctrlKey: true })), 'Ctrl+K');
   });
 
   it('include Shift for named keys and letters', () => {
-    assert.equal(nameOf(press('ArrowUp', { altKey: true, shiftKey: true })), 'Alt+Shift+ArrowUp');
-    assert.equal(nameOf(press('F6', { ctrlKey: true })), 'Ctrl+F6');
+    assert.equal(
+      getKeyName(press('ArrowUp', { altKey: true, shiftKey: true })),
+      'Alt+Shift+ArrowUp',
+    );
+    assert.equal(getKeyName(press('F6', { ctrlKey: true })), 'Ctrl+F6');
   });
 
   it('omit Shift for a symbol that requires it', () => {
-    assert.equal(nameOf(press('/', { ctrlKey: true, shiftKey: true })), 'Ctrl+/');
+    assert.equal(getKeyName(press('/', { ctrlKey: true, shiftKey: true })), 'Ctrl+/');
   });
 
   it('appear once each in the help sheet', () => {

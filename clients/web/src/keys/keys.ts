@@ -9,7 +9,7 @@ export interface KeyPress {
   readonly isComposing?: boolean;
 }
 
-export function nameOf(e: KeyPress): string {
+export function getKeyName(e: KeyPress): string {
   const key = e.key.length === 1 ? e.key.toUpperCase() : e.key;
   // A symbol already implies whether Shift was pressed, but a named key or a letter does not.
   const isShifted = e.shiftKey && (e.key.length > 1 || key !== e.key.toLowerCase());

@@ -19,9 +19,9 @@ import {
 import { Icon } from '../art/icons.tsx';
 import { ConversationMenu, type ConversationMenuHandle } from '../chat/conversation-menu.tsx';
 import { useLongPress } from '../chat/use-long-press.ts';
-import { nameOf } from '../keys/keys.ts';
-import { words } from '../words/words.ts';
-import { ListRow, sameTitled } from './list-row.tsx';
+import { getKeyName } from '../keys/keys.ts';
+import { strings } from '../words/words.ts';
+import { ListRow, findDuplicateTitles } from './list-row.tsx';
 import { useSnapshot } from './use-snapshot.ts';
 import { Welcome } from './welcome.tsx';
 
@@ -32,10 +32,10 @@ const SCREEN_ROWS = 20;
 interface ConversationListProps {
   readonly filter: Filter;
   readonly selected: string | undefined;
-  readonly open: (id: string) => void;
-  readonly start: () => void;
-  readonly message: (userId: string) => void;
-  readonly choose: (filter: Filter) => void;
+  readonly onOpen: (id: string) => void;
+  readonly onNewChat: () => void;
+  readonly onMessage: (userId: string) => void;
+  readonly onFilter: (filter: Filter) => void;
 }
 
 export function ConversationList(props: ConversationListProps): ReactNode {
@@ -43,13 +43,13 @@ export function ConversationList(props: ConversationListProps): ReactNode {
   const box = useRef<HTMLDivElement>(null);
   const showVisible = useVisibleRows(list, box);
   const selectedAt = rows.findIndex((row) => row.id === props.selected);
-  const { active, onKeyDown, setActive } = useRoving(box, total, {
+  const { active, onKeyDown, setActive } = useRovingFocus(box, total, {
     first: selectedAt === -1 ? 0 : start + selectedAt,
     showVisible,
   });
   useFirstRowMark(rows.length > 0);
   useSnapshot(box, props.filter === 'all');
-  const doubtful = useMemo(() => sameTitled(rows), [rows]);
+  const doubtful = useMemo(() => findDuplicateTitles(rows), [rows]);
   const menu = useRef<ConversationMenuHandle>(null);
   const press = useCallback(
     (row: HTMLElement) => menu.current?.open(row.dataset['conversation'] ?? '', row),
@@ -60,8 +60,8 @@ export function ConversationList(props: ConversationListProps): ReactNode {
   if (total === 0) {
     return (
       <div className="list-box" ref={box}>
-        {freshness === 'live' ? <Empty {...props} /> : <Skeleton />}
-        {props.filter === 'all' && <ToArchive choose={props.choose} />}
+        {freshness === 'live' ? <EmptyState {...props} /> : <Skeleton />}
+        {props.filter === 'all' && <ArchiveLink onFilter={props.onFilter} />}
       </div>
     );
   }
@@ -70,7 +70,7 @@ export function ConversationList(props: ConversationListProps): ReactNode {
       <ul
         className="list-rows"
         style={{ blockSize: total * ROW_PX }}
-        aria-label={words.conversations}
+        aria-label={strings.conversations}
         onKeyDown={onKeyDown}
         onContextMenu={(e) => {
           const row = (e.target as Element).closest<HTMLElement>('.list-row');
@@ -95,31 +95,31 @@ export function ConversationList(props: ConversationListProps): ReactNode {
               isSelected={row.id === props.selected}
               isActive={start + i === active}
               isDoubtful={doubtful.has(row.id)}
-              open={props.open}
+              onOpen={props.onOpen}
             />
           </li>
         ))}
       </ul>
-      {props.filter === 'all' && <ToArchive choose={props.choose} />}
+      {props.filter === 'all' && <ArchiveLink onFilter={props.onFilter} />}
       <ConversationMenu ref={menu} />
     </div>
   );
 }
 
 /** Shown below the list if the archive is not empty. New messages in unmuted archived conversations are indicated only here. */
-function ToArchive({ choose }: Pick<ConversationListProps, 'choose'>): ReactNode {
+function ArchiveLink({ onFilter }: Pick<ConversationListProps, 'onFilter'>): ReactNode {
   const [{ total, rows }] = useConversations({ filter: 'archived' });
   if (total === 0) return null;
   const unread = rows.reduce((sum, row) => sum + (row.muted ? 0 : row.unread), 0);
   return (
-    <button type="button" className="to-archive" onClick={() => choose('archived')}>
+    <button type="button" className="to-archive" onClick={() => onFilter('archived')}>
       <Icon name="archive" />
-      {words.filters.archived}
+      {strings.filters.archived}
       <span className="muted">{total}</span>
       {unread > 0 && (
         <span className="badge">
           {unread > 999 ? '999+' : unread}
-          <span className="sr-only"> {words.unread}</span>
+          <span className="sr-only"> {strings.unread}</span>
         </span>
       )}
     </button>
@@ -145,17 +145,17 @@ function useVisibleRows(list: ListWindow, box: RefObject<HTMLElement | null>): (
   return showVisible;
 }
 
-interface Roving {
+interface RovingFocus {
   readonly active: number;
   readonly setActive: (index: number) => void;
   readonly onKeyDown: (e: KeyboardEvent) => void;
 }
 
-function useRoving(
+function useRovingFocus(
   box: RefObject<HTMLElement | null>,
   total: number,
   o: { first: number; showVisible: () => void },
-): Roving {
+): RovingFocus {
   const [chosen, setActive] = useState<number | undefined>(undefined);
   const wanted = useRef<number | undefined>(undefined);
   const active = Math.min(chosen ?? o.first, Math.max(0, total - 1));
@@ -170,7 +170,7 @@ function useRoving(
     const next = Math.min(Math.max(0, index), total - 1);
     wanted.current = next;
     setActive(next);
-    if (box.current !== null) scrollTo(box.current, next);
+    if (box.current !== null) scrollToRow(box.current, next);
     o.showVisible();
   };
   const onKeyDown = (e: KeyboardEvent): void => {
@@ -182,7 +182,7 @@ function useRoving(
       End: total - 1,
       PageDown: active + page,
       PageUp: active - page,
-    }[nameOf(e)];
+    }[getKeyName(e)];
     if (next === undefined) return;
     e.preventDefault();
     move(next);
@@ -190,7 +190,7 @@ function useRoving(
   return { active, setActive, onKeyDown };
 }
 
-function scrollTo(box: HTMLElement, index: number): void {
+function scrollToRow(box: HTMLElement, index: number): void {
   const top = index * ROW_PX;
   if (top < box.scrollTop) box.scrollTop = top;
   else if (top + ROW_PX > box.scrollTop + box.clientHeight)
@@ -203,13 +203,13 @@ function useFirstRowMark(hasRows: boolean): void {
   }, [hasRows]);
 }
 
-function Empty({ filter, start, message }: ConversationListProps): ReactNode {
-  if (filter !== 'all') return <p className="list-note">{words.emptyLists[filter]}</p>;
+function EmptyState({ filter, onNewChat, onMessage }: ConversationListProps): ReactNode {
+  if (filter !== 'all') return <p className="list-note">{strings.emptyLists[filter]}</p>;
   return (
     <>
-      <p className="list-note not-phone">{words.emptyLists.all}</p>
+      <p className="list-note not-phone">{strings.emptyLists.all}</p>
       <div className="only-phone">
-        <Welcome start={start} message={message} />
+        <Welcome onNewChat={onNewChat} onMessage={onMessage} />
       </div>
     </>
   );
@@ -225,7 +225,7 @@ function Skeleton(): ReactNode {
   }, []);
   if (!isLate) return null;
   return (
-    <div role="status" aria-label={words.loading}>
+    <div role="status" aria-label={strings.loading}>
       {['a', 'b', 'c', 'd', 'e'].map((key) => (
         <div className="skeleton" key={key} aria-hidden="true">
           <i />

@@ -1,14 +1,17 @@
 /** Serializes page elements so that they can be stored and rendered again. */
 import { truncate } from '../text/texts.ts';
-import type { Drawn } from './snapshot.ts';
+import type { SerializedNode } from './snapshot.ts';
 
 /** How much of an element is kept: all of it, the element without its children, or nothing. */
-export type Share = 'whole' | 'empty' | 'none';
+export type CaptureMode = 'whole' | 'empty' | 'none';
 
 /** The maximum amount of text that a line can display. */
 const TEXT_MAX = 200;
 
-export function drawnOf(element: Element, shareOf: (element: Element) => Share): readonly Drawn[] {
+export function serializeElement(
+  element: Element,
+  shareOf: (element: Element) => CaptureMode,
+): readonly SerializedNode[] {
   const share = shareOf(element);
   if (share === 'none') return [];
   const attributes = Object.fromEntries([...element.attributes].map((a) => [a.name, a.value]));
@@ -18,7 +21,9 @@ export function drawnOf(element: Element, shareOf: (element: Element) => Share):
       element.localName,
       attributes,
       ...inside.flatMap((node) =>
-        isElement(node) ? drawnOf(node, shareOf) : truncate(node.textContent ?? '', TEXT_MAX),
+        isElement(node)
+          ? serializeElement(node, shareOf)
+          : truncate(node.textContent ?? '', TEXT_MAX),
       ),
     ],
   ];

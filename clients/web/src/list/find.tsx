@@ -1,33 +1,33 @@
 /** The search box results: conversations from this device, and users and messages from the server. */
 import type { KeyboardEvent, ReactNode } from 'react';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 import { FlagAvatar } from '../art/flag.tsx';
 import { useHasEncryptedChats } from '../encryption/use-encryption.ts';
-import { nameOf } from '../keys/keys.ts';
-import { nameOfUser } from '../text/names.ts';
-import { FoundMessages, useMessageSearch } from './found-messages.tsx';
-import { ListRow, sameTitled } from './list-row.tsx';
-import { type PeopleFound, useFoundConversations, usePeopleSearch } from './people-search.ts';
-import { PersonLines } from './person-lines.tsx';
+import { getKeyName } from '../keys/keys.ts';
+import { getDisplayName } from '../text/names.ts';
+import { MessageResults, useMessageSearch } from './found-messages.tsx';
+import { ListRow, findDuplicateTitles } from './list-row.tsx';
+import { type UserSearchResult, useConversationSearch, useUserSearch } from './people-search.ts';
+import { UserLabel } from './person-lines.tsx';
 
-export interface FindResultsProps {
+export interface SearchResultsProps {
   readonly text: string;
-  readonly open: (id: string, sequence?: number) => void;
-  readonly message: (userId: string) => void;
+  readonly onOpen: (id: string, sequence?: number) => void;
+  readonly onMessage: (userId: string) => void;
 }
 
-export function FindResults(props: FindResultsProps): ReactNode {
-  const rows = useFoundConversations(props.text);
-  const people = usePeopleSearch(props.text);
+export function SearchResults(props: SearchResultsProps): ReactNode {
+  const rows = useConversationSearch(props.text);
+  const people = useUserSearch(props.text);
   const messages = useMessageSearch(props.text);
   const messageCount = messages?.found.hits.length ?? 0;
   const hasEncryptedChats = useHasEncryptedChats();
-  const doubtful = sameTitled(rows);
+  const doubtful = findDuplicateTitles(rows);
   const known = new Set(rows.map((row) => row.peer));
   const strangers = people.users.filter((user) => !known.has(user.userId));
   return (
-    <div className="list-box" onKeyDown={moveAmong}>
-      {rows.length > 0 && <h2 className="list-title">{words.conversations}</h2>}
+    <div className="list-box" onKeyDown={moveFocus}>
+      {rows.length > 0 && <h2 className="list-title">{strings.conversations}</h2>}
       <ul>
         {rows.map((row) => (
           <li key={row.id}>
@@ -36,12 +36,12 @@ export function FindResults(props: FindResultsProps): ReactNode {
               isSelected={false}
               isActive
               isDoubtful={doubtful.has(row.id)}
-              open={props.open}
+              onOpen={props.onOpen}
             />
           </li>
         ))}
       </ul>
-      {strangers.length > 0 && <h2 className="list-title">{words.peopleTitle}</h2>}
+      {strangers.length > 0 && <h2 className="list-title">{strings.peopleTitle}</h2>}
       <ul>
         {strangers.map((user) => (
           <li key={user.userId}>
@@ -49,34 +49,34 @@ export function FindResults(props: FindResultsProps): ReactNode {
               type="button"
               className="list-row"
               data-user={user.userId}
-              onClick={() => props.message(user.userId)}
+              onClick={() => props.onMessage(user.userId)}
             >
-              <FlagAvatar id={user.userId} name={nameOfUser(user)} />
-              <PersonLines user={user} />
+              <FlagAvatar id={user.userId} name={getDisplayName(user)} />
+              <UserLabel user={user} />
             </button>
           </li>
         ))}
       </ul>
       {messages !== undefined && messageCount > 0 && (
-        <FoundMessages {...messages} open={props.open} />
+        <MessageResults {...messages} onOpen={props.onOpen} />
       )}
       <p className="list-note" role="status">
-        {noteOf(rows.length + strangers.length + messageCount, people.state)}
+        {getStatusText(rows.length + strangers.length + messageCount, people.state)}
       </p>
-      {hasEncryptedChats && <p className="list-note">{words.searchReachesServer}</p>}
+      {hasEncryptedChats && <p className="list-note">{strings.searchReachesServer}</p>}
     </div>
   );
 }
 
-function noteOf(count: number, state: PeopleFound['state']): string {
-  if (state === 'failed') return words.cannotLookUp;
+function getStatusText(count: number, state: UserSearchResult['state']): string {
+  if (state === 'failed') return strings.cannotLookUp;
   if (count > 0) return '';
-  if (state === 'asking') return words.looking;
-  return words.nobodyFound;
+  if (state === 'asking') return strings.looking;
+  return strings.nobodyFound;
 }
 
-function moveAmong(e: KeyboardEvent<HTMLElement>): void {
-  const step = { ArrowDown: 1, ArrowUp: -1 }[nameOf(e)];
+function moveFocus(e: KeyboardEvent<HTMLElement>): void {
+  const step = { ArrowDown: 1, ArrowUp: -1 }[getKeyName(e)];
   if (step === undefined) return;
   const rows = [...e.currentTarget.querySelectorAll<HTMLElement>('.list-row')];
   const at = rows.findIndex((row) => row === document.activeElement);

@@ -9,19 +9,19 @@ import { FlagAvatar } from '../art/flag.tsx';
 import { useName, useTitle } from '../chat/use-title.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { useEncryption } from '../encryption/use-encryption.ts';
-import { firstNameOf } from '../text/names.ts';
-import { words } from '../words/words.ts';
+import { getFirstName } from '../text/names.ts';
+import { strings } from '../words/words.ts';
 
 interface MessageSearch {
   readonly search: FoundStore;
   readonly found: Found;
 }
 
-interface FoundMessagesProps extends MessageSearch {
-  readonly open: (id: string, sequence: number) => void;
+interface MessageResultsProps extends MessageSearch {
+  readonly onOpen: (id: string, sequence: number) => void;
 }
 
-const ASK_AFTER_MS = 300;
+const DEBOUNCE_MS = 300;
 const SHOWN_AT_ONCE = 50;
 
 /** Returns undefined if the query is empty, or if neither the server nor this device supports search. */
@@ -29,7 +29,7 @@ export function useMessageSearch(text: string): MessageSearch | undefined {
   const client = useClient();
   const features = useStore(client.features);
   const isOffered = useEncryption().phase === 'ready' || features?.has('search') === true;
-  const wanted = useSettled(text.trim());
+  const wanted = useDebounced(text.trim());
   useEffect(() => client.encrypted?.prepareSearch(), [client]);
   const search = useMemo(
     () => (isOffered && wanted !== '' ? client.search({ text: wanted }) : undefined),
@@ -39,7 +39,7 @@ export function useMessageSearch(text: string): MessageSearch | undefined {
   return search === undefined || found === undefined ? undefined : { search, found };
 }
 
-export function FoundMessages({ search, found, open }: FoundMessagesProps): ReactNode {
+export function MessageResults({ search, found, onOpen }: MessageResultsProps): ReactNode {
   const { hits } = found;
   // Local results arrive all at once, regardless of how many there are.
   const [count, setCount] = useState(SHOWN_AT_ONCE);
@@ -49,17 +49,17 @@ export function FoundMessages({ search, found, open }: FoundMessagesProps): Reac
   };
   return (
     <>
-      <h2 className="list-title">{words.messagesTitle}</h2>
+      <h2 className="list-title">{strings.messagesTitle}</h2>
       <ul>
         {hits.slice(0, count).map((hit) => (
           <li key={`${hit.conversationId}/${hit.sequence}`}>
-            <FoundRow hit={hit} open={open} />
+            <ResultRow hit={hit} onOpen={onOpen} />
           </li>
         ))}
       </ul>
       {(found.hasMore || count < hits.length) && (
         <button type="button" className="link-button" onClick={more}>
-          {words.moreMessages}
+          {strings.moreMessages}
         </button>
       )}
     </>
@@ -67,19 +67,19 @@ export function FoundMessages({ search, found, open }: FoundMessagesProps): Reac
 }
 
 /** Returns the text after a short pause in typing. */
-function useSettled(text: string): string {
+function useDebounced(text: string): string {
   const [settled, setSettled] = useState('');
   useEffect(() => {
-    const timer = setTimeout(() => setSettled(text), ASK_AFTER_MS);
+    const timer = setTimeout(() => setSettled(text), DEBOUNCE_MS);
     return () => clearTimeout(timer);
   }, [text]);
   return text === '' ? '' : settled;
 }
 
-function FoundRow({
+function ResultRow({
   hit,
-  open,
-}: { hit: FoundMessage } & Pick<FoundMessagesProps, 'open'>): ReactNode {
+  onOpen,
+}: { hit: FoundMessage } & Pick<MessageResultsProps, 'onOpen'>): ReactNode {
   const client = useClient();
   const conversation = useMemo(
     () => client.conversation(hit.conversationId),
@@ -90,13 +90,13 @@ function FoundRow({
   const sender = useName(hit.senderUserId);
   const isMine = hit.senderUserId === client.me.get().userId;
   const isGroup = info.kind === 'group';
-  const speaker = isMine ? words.youName : firstNameOf(sender);
+  const speaker = isMine ? strings.youName : getFirstName(sender);
   return (
     <button
       type="button"
       className="list-row"
       data-found={`${hit.conversationId}/${hit.sequence}`}
-      onClick={() => open(hit.conversationId, hit.sequence)}
+      onClick={() => onOpen(hit.conversationId, hit.sequence)}
     >
       <FlagAvatar id={isGroup ? info.id : (info.peer ?? info.id)} name={title} group={isGroup} />
       <span className="name">
@@ -104,16 +104,16 @@ function FoundRow({
           {title}
         </span>
       </span>
-      <span className="when">{useTimes().shortOf(hit.timeMs)}</span>
+      <span className="when">{useTimes().formatShort(hit.timeMs)}</span>
       <span className="preview clip" dir="auto">
         {(isGroup || isMine) && `${speaker}: `}
-        <Marked hit={hit} />
+        <HighlightedSnippet hit={hit} />
       </span>
     </button>
   );
 }
 
-function Marked({ hit: { snippet, highlights } }: { hit: FoundMessage }): ReactNode {
+function HighlightedSnippet({ hit: { snippet, highlights } }: { hit: FoundMessage }): ReactNode {
   const parts: ReactNode[] = [];
   let end = 0;
   for (const { offset = 0, length } of highlights) {

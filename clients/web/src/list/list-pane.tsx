@@ -6,20 +6,20 @@ import { flushSync } from 'react-dom';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
 import { FindResults } from '../chat/rare-screens.tsx';
-import { AskLink } from '../encryption/ask-link.tsx';
-import { AskRecovery } from '../encryption/ask-recovery.tsx';
-import { AskNotifications } from '../status/ask-notifications.tsx';
-import { nameOfUser } from '../text/names.ts';
-import { words } from '../words/words.ts';
+import { LinkPrompt } from '../encryption/ask-link.tsx';
+import { RecoveryPrompt } from '../encryption/ask-recovery.tsx';
+import { NotificationPrompt } from '../status/ask-notifications.tsx';
+import { getDisplayName } from '../text/names.ts';
+import { strings } from '../words/words.ts';
 import { ConversationList } from './conversation-list.tsx';
 
 interface ListPaneProps {
   readonly selected: string | undefined;
   readonly isFinding: boolean;
   readonly find: (isFinding: boolean) => void;
-  readonly open: (id: string, sequence?: number) => void;
-  readonly message: (userId: string) => void;
-  readonly start: () => void;
+  readonly onOpen: (id: string, sequence?: number) => void;
+  readonly onMessage: (userId: string) => void;
+  readonly onNewChat: () => void;
   readonly settings: () => void;
 }
 
@@ -39,72 +39,72 @@ export function ListPane(props: ListPaneProps): ReactNode {
   };
   const open = (id: string, sequence?: number): void => {
     end();
-    props.open(id, sequence);
+    props.onOpen(id, sequence);
   };
   const message = (userId: string): void => {
     end();
-    props.message(userId);
+    props.onMessage(userId);
   };
   return (
     <>
       <header className="head">
         {props.isFinding ? (
-          <FindField
+          <SearchField
             text={text}
-            change={setText}
-            end={() => {
+            onChange={setText}
+            onClose={() => {
               end();
               requestAnimationFrame(() => finder.current?.focus());
             }}
           />
         ) : (
-          <ListHead {...props} finder={finder} />
+          <ListHeader {...props} finder={finder} />
         )}
       </header>
       {text.trim() === '' ? (
         <>
-          <Filters filter={filter} choose={choose} />
+          <Filters filter={filter} onFilter={choose} />
           <ConversationList
             key={filter}
             filter={filter}
             selected={props.selected}
-            open={open}
-            start={props.start}
-            message={message}
-            choose={choose}
+            onOpen={open}
+            onNewChat={props.onNewChat}
+            onMessage={message}
+            onFilter={choose}
           />
-          <AskLink>
-            <AskRecovery>
-              <AskNotifications />
-            </AskRecovery>
-          </AskLink>
+          <LinkPrompt>
+            <RecoveryPrompt>
+              <NotificationPrompt />
+            </RecoveryPrompt>
+          </LinkPrompt>
         </>
       ) : (
-        <FindResults text={text} open={open} message={message} />
+        <FindResults text={text} onOpen={open} onMessage={message} />
       )}
     </>
   );
 }
 
-interface HeadProps extends ListPaneProps {
+interface ListHeaderProps extends ListPaneProps {
   readonly finder: React.RefObject<HTMLButtonElement | null>;
 }
 
-function ListHead(props: HeadProps): ReactNode {
+function ListHeader(props: ListHeaderProps): ReactNode {
   const me = useStore(useClient().me);
-  const name = nameOfUser(me);
+  const name = getDisplayName(me);
   return (
     <>
       <button type="button" className="me" title={name} onClick={props.settings}>
-        <span className="sr-only">{words.settings}</span>
+        <span className="sr-only">{strings.settings}</span>
         <FlagAvatar id={me.userId} name={name} size="large" />
       </button>
-      <h1 className="head-title">{words.chats}</h1>
+      <h1 className="head-title">{strings.chats}</h1>
       <button
         ref={props.finder}
         type="button"
         className="icon-button"
-        aria-label={words.find}
+        aria-label={strings.find}
         aria-keyshortcuts="Control+K"
         onClick={() => props.find(true)}
       >
@@ -114,8 +114,8 @@ function ListHead(props: HeadProps): ReactNode {
         <button
           type="button"
           className="icon-button sea"
-          aria-label={words.newConversation}
-          onClick={props.start}
+          aria-label={strings.newConversation}
+          onClick={props.onNewChat}
         >
           <Icon name="write" />
         </button>
@@ -124,21 +124,21 @@ function ListHead(props: HeadProps): ReactNode {
   );
 }
 
-interface FindFieldProps {
+interface SearchFieldProps {
   readonly text: string;
-  readonly change: (text: string) => void;
-  readonly end: () => void;
+  readonly onChange: (text: string) => void;
+  readonly onClose: () => void;
 }
 
-function FindField({ text, change, end }: FindFieldProps): ReactNode {
+function SearchField({ text, onChange, onClose }: SearchFieldProps): ReactNode {
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => field.current?.focus(), []);
   const onKeyDown = (e: KeyboardEvent<HTMLInputElement>): void => {
     const pane = e.currentTarget.closest('.region');
     if (e.nativeEvent.isComposing) return;
-    if (e.key === 'Escape') end();
-    else if (e.key === 'ArrowDown') firstRow(pane)?.focus();
-    else if (e.key === 'Enter' && text !== '') firstRow(pane)?.click();
+    if (e.key === 'Escape') onClose();
+    else if (e.key === 'ArrowDown') findFirstRow(pane)?.focus();
+    else if (e.key === 'Enter' && text !== '') findFirstRow(pane)?.click();
     else return;
     e.preventDefault();
   };
@@ -149,14 +149,19 @@ function FindField({ text, change, end }: FindFieldProps): ReactNode {
         ref={field}
         className="input"
         type="search"
-        placeholder={words.findHint}
-        aria-label={words.findPeople}
+        placeholder={strings.findHint}
+        aria-label={strings.findPeople}
         dir="auto"
         value={text}
-        onChange={(e) => change(e.target.value)}
+        onChange={(e) => onChange(e.target.value)}
         onKeyDown={onKeyDown}
       />
-      <button type="button" className="icon-button" aria-label={words.endFinding} onClick={end}>
+      <button
+        type="button"
+        className="icon-button"
+        aria-label={strings.endFinding}
+        onClick={onClose}
+      >
         <Icon name="close" />
       </button>
     </div>
@@ -165,33 +170,33 @@ function FindField({ text, change, end }: FindFieldProps): ReactNode {
 
 interface FiltersProps {
   readonly filter: Filter;
-  readonly choose: (filter: Filter) => void;
+  readonly onFilter: (filter: Filter) => void;
 }
 
 const FILTERS = ['all', 'unread', 'groups', 'mentions'] as const;
 
-function Filters({ filter, choose }: FiltersProps): ReactNode {
+function Filters({ filter, onFilter }: FiltersProps): ReactNode {
   const { messages } = useStore(useClient().unread);
   if (filter === 'archived') {
     return (
       <div className="filters">
-        <button type="button" onClick={() => choose('all')}>
+        <button type="button" onClick={() => onFilter('all')}>
           <Icon name="back" size={16} />
-          {words.filters.archived}
+          {strings.filters.archived}
         </button>
       </div>
     );
   }
   return (
-    <div className="filters" role="group" aria-label={words.show}>
+    <div className="filters" role="group" aria-label={strings.show}>
       {FILTERS.map((choice) => (
         <button
           type="button"
           key={choice}
           aria-pressed={filter === choice}
-          onClick={() => choose(choice)}
+          onClick={() => onFilter(choice)}
         >
-          {words.filters[choice]}
+          {strings.filters[choice]}
           {choice === 'unread' && messages > 0 && <em> {messages > 999 ? '999+' : messages}</em>}
         </button>
       ))}
@@ -199,7 +204,7 @@ function Filters({ filter, choose }: FiltersProps): ReactNode {
   );
 }
 
-function firstRow(pane: Element | null): HTMLElement | null | undefined {
+function findFirstRow(pane: Element | null): HTMLElement | null | undefined {
   return (
     pane?.querySelector<HTMLElement>('.list-row[tabindex="0"]') ??
     pane?.querySelector<HTMLElement>('.list-row')

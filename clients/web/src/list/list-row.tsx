@@ -4,14 +4,14 @@ import { useClient, useStore } from '@parley/sdk/react';
 import { memo, type ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon, Tick } from '../art/icons.tsx';
-import { titleOf, useName } from '../chat/use-title.ts';
-import { thereOf, usePresenceOf } from '../chat/use-presence.ts';
+import { getTitle, useName } from '../chat/use-title.ts';
+import { getAvailability, useUserPresence } from '../chat/use-presence.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { ErrorBoundary } from '../status/error-boundary.tsx';
-import { firstNameOf, handleOf, nameOfUser, sameNamed } from '../text/names.ts';
+import { getFirstName, getHandle, getDisplayName, findDuplicateNames } from '../text/names.ts';
 import { InlineText } from '../timeline/in-line-text.tsx';
-import { lineOfFile } from '../media/file-kind.ts';
-import { words } from '../words/words.ts';
+import { describeFile } from '../media/file-kind.ts';
+import { strings } from '../words/words.ts';
 
 interface ListRowProps {
   readonly row: ConversationRow;
@@ -19,7 +19,7 @@ interface ListRowProps {
   readonly isActive: boolean;
   /** True if another row in the list has the same title. */
   readonly isDoubtful: boolean;
-  readonly open: (id: string) => void;
+  readonly onOpen: (id: string) => void;
 }
 
 export const ListRow = memo(function ListRow(props: ListRowProps): ReactNode {
@@ -28,8 +28,11 @@ export const ListRow = memo(function ListRow(props: ListRowProps): ReactNode {
   const peer = useStore(
     row.kind === 'direct' && row.peer !== undefined ? client.people.get(row.peer) : undefined,
   );
-  const title = titleOf({ ...row, name: nameOfUser(peer) || row.name }, client.me.get().userId);
-  const there = thereOf(usePresenceOf(row.kind === 'direct' ? row.peer : undefined));
+  const title = getTitle(
+    { ...row, name: getDisplayName(peer) || row.name },
+    client.me.get().userId,
+  );
+  const there = getAvailability(useUserPresence(row.kind === 'direct' ? row.peer : undefined));
   const hasUnread = row.unread > 0 || row.markedUnread;
   return (
     <button
@@ -39,7 +42,7 @@ export const ListRow = memo(function ListRow(props: ListRowProps): ReactNode {
       data-unread={hasUnread}
       aria-current={props.isSelected ? 'true' : undefined}
       tabIndex={props.isActive ? 0 : -1}
-      onClick={() => props.open(row.id)}
+      onClick={() => props.onOpen(row.id)}
     >
       <FlagAvatar
         picture={row.picture}
@@ -51,27 +54,27 @@ export const ListRow = memo(function ListRow(props: ListRowProps): ReactNode {
       <span className="name">
         <span className="clip" dir="auto">
           {title}
-          {there !== undefined && <span className="sr-only"> ({words.there[there]})</span>}
-          {props.isDoubtful && <span className="handle"> {handleOf(peer)}</span>}
+          {there !== undefined && <span className="sr-only"> ({strings.there[there]})</span>}
+          {props.isDoubtful && <span className="handle"> {getHandle(peer)}</span>}
         </span>
         {row.muted && (
-          <span className="muted-sign" title={words.muted}>
+          <span className="muted-sign" title={strings.muted}>
             <Icon name="muted" size={15} />
-            <span className="sr-only">{words.muted}</span>
+            <span className="sr-only">{strings.muted}</span>
           </span>
         )}
       </span>
-      <When row={row} hasUnread={hasUnread} />
+      <RowTime row={row} hasUnread={hasUnread} />
       <ErrorBoundary resetKey={row} fallback={<span className="preview clip" />}>
         <Preview row={row} isSelected={props.isSelected} />
       </ErrorBoundary>
       {hasUnread ? (
-        <Unread row={row} />
+        <UnreadBadge row={row} />
       ) : (
         row.pinned && (
-          <span className="pinned" title={words.pinned}>
+          <span className="pinned" title={strings.pinned}>
             <Icon name="pin" size={15} />
-            <span className="sr-only">{words.pinned}</span>
+            <span className="sr-only">{strings.pinned}</span>
           </span>
         )
       )}
@@ -80,43 +83,45 @@ export const ListRow = memo(function ListRow(props: ListRowProps): ReactNode {
 });
 
 /** Yellow signals that attention is needed. Mentions are yellow even in muted conversations. */
-function Unread({ row }: Pick<ListRowProps, 'row'>): ReactNode {
+function UnreadBadge({ row }: Pick<ListRowProps, 'row'>): ReactNode {
   return (
     <span className="badges">
       {row.mentions > 0 && (
-        <span className="called" title={words.calledYou}>
-          @<span className="sr-only"> {words.calledYou},</span>
+        <span className="called" title={strings.calledYou}>
+          @<span className="sr-only"> {strings.calledYou},</span>
         </span>
       )}
       <span className="badge" data-muted={row.muted}>
         {row.unread > 999 ? '999+' : row.unread || ''}
-        <span className="sr-only">{row.unread > 0 ? ` ${words.unread}` : words.markedUnread}</span>
+        <span className="sr-only">
+          {row.unread > 0 ? ` ${strings.unread}` : strings.markedUnread}
+        </span>
       </span>
     </span>
   );
 }
 
-interface WhenProps {
+interface RowTimeProps {
   readonly row: ConversationRow;
   readonly hasUnread: boolean;
 }
 
 /** The time of the latest message, and its delivery status if the current user sent it. */
-function When({ row, hasUnread }: WhenProps): ReactNode {
+function RowTime({ row, hasUnread }: RowTimeProps): ReactNode {
   const times = useTimes();
   const state = useStore(row.last?.state);
   if (row.last === undefined) return null;
   return (
     <span className="when" data-new={hasUnread && !row.muted}>
       {state !== undefined && <Tick is={state.is} />}
-      {times.shortOf(row.timeMs)}
+      {times.formatShort(row.timeMs)}
     </span>
   );
 }
 
 /** Returns the IDs of rows whose titles look the same. */
-export function sameTitled(rows: readonly ConversationRow[]): ReadonlySet<string> {
-  return sameNamed(rows);
+export function findDuplicateTitles(rows: readonly ConversationRow[]): ReadonlySet<string> {
+  return findDuplicateNames(rows);
 }
 
 function Preview({ row, isSelected }: Pick<ListRowProps, 'row' | 'isSelected'>): ReactNode {
@@ -132,30 +137,30 @@ function Preview({ row, isSelected }: Pick<ListRowProps, 'row' | 'isSelected'>):
 
   function previewOf(): ReactNode {
     if (row.typing.length > 0) {
-      const text = isGroup ? words.isTyping(firstNameOf(typist)) : words.typing(1);
+      const text = isGroup ? strings.isTyping(getFirstName(typist)) : strings.typing(1);
       return <span className="live">{text}</span>;
     }
     // The open conversation already shows its draft or pending edit in the composer.
     if (!isSelected && row.draft !== undefined && row.draft !== '') {
       return (
         <>
-          <span className="draft">{words.draft} </span>
+          <span className="draft">{strings.draft} </span>
           {row.draft}
         </>
       );
     }
-    if (last === undefined) return words.noMessages;
+    if (last === undefined) return strings.noMessages;
     return (
       <>
-        {sender !== '' && <b>{firstNameOf(sender)}:</b>}
-        <Said last={last} />
+        {sender !== '' && <b>{getFirstName(sender)}:</b>}
+        <PreviewText last={last} />
       </>
     );
   }
 }
 
-function Said({ last }: { last: NonNullable<ConversationRow['last']> }): ReactNode {
-  if (last.deleted) return words.messageDeleted;
-  if (last.file !== undefined) return lineOfFile(last.file);
+function PreviewText({ last }: { last: NonNullable<ConversationRow['last']> }): ReactNode {
+  if (last.deleted) return strings.messageDeleted;
+  if (last.file !== undefined) return describeFile(last.file);
   return <InlineText text={last.text} entities={last.entities} />;
 }

@@ -5,14 +5,14 @@
 import { type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 import { Splash } from '../art/splash.tsx';
 import { openConversation, useRoute } from '../chat/route.ts';
-import { drawSnapshot } from './snapshot.ts';
+import { renderSnapshot } from './snapshot.ts';
 
-export function Opening({ userId }: { userId: string }): ReactNode {
-  const [list] = useState(() => drawSnapshot(userId));
-  return list === undefined ? <Splash /> : <LastList list={list} />;
+export function StartupPlaceholder({ userId }: { userId: string }): ReactNode {
+  const [list] = useState(() => renderSnapshot(userId));
+  return list === undefined ? <Splash /> : <SnapshotList list={list} />;
 }
 
-function LastList({ list }: { list: DocumentFragment }): ReactNode {
+function SnapshotList({ list }: { list: DocumentFragment }): ReactNode {
   const selected = useRoute();
   const region = useRef<HTMLElement>(null);
   useLayoutEffect(() => {
@@ -22,10 +22,10 @@ function LastList({ list }: { list: DocumentFragment }): ReactNode {
     // On a phone, the logo area that would normally have focus is hidden.
     if (document.activeElement === document.body) node.focus();
     requestAnimationFrame(() => performance.mark('first-row'));
-    return () => goOnFrom(node);
+    return () => transferViewState(node);
   }, [list]);
   useLayoutEffect(() => {
-    for (const row of rowsIn(region.current))
+    for (const row of getRows(region.current))
       row.ariaCurrent = row.dataset['conversation'] === selected ? 'true' : null;
   }, [selected]);
   return (
@@ -35,7 +35,7 @@ function LastList({ list }: { list: DocumentFragment }): ReactNode {
         ref={region}
         tabIndex={-1}
         onClick={(e) => {
-          const id = idOf((e.target as Element).closest('.list-row'));
+          const id = getConversationId((e.target as Element).closest('.list-row'));
           if (id !== undefined) openConversation(id);
         }}
       />
@@ -47,26 +47,26 @@ function LastList({ list }: { list: DocumentFragment }): ReactNode {
 }
 
 /** Transfers the focus and scroll position to the live list, which replaces this list in the same event loop iteration. */
-function goOnFrom(region: HTMLElement): void {
+function transferViewState(region: HTMLElement): void {
   const top = region.querySelector('.list-box')?.scrollTop ?? 0;
   const focused = region.contains(document.activeElement)
-    ? idOf(document.activeElement)
+    ? getConversationId(document.activeElement)
     : undefined;
   queueMicrotask(() => {
     const box = document.querySelector('.list-box');
     if (box !== null) box.scrollTop = top;
     // An open conversation manages its own focus.
     if (document.querySelector('.shell[data-pane="list"]') === null) return;
-    rowsIn(box)
-      .find((row) => idOf(row) === focused)
+    getRows(box)
+      .find((row) => getConversationId(row) === focused)
       ?.focus({ preventScroll: true });
   });
 }
 
-function rowsIn(within: Element | null): HTMLElement[] {
+function getRows(within: Element | null): HTMLElement[] {
   return [...(within?.querySelectorAll<HTMLElement>('.list-row') ?? [])];
 }
 
-function idOf(row: Element | null): string | undefined {
+function getConversationId(row: Element | null): string | undefined {
   return (row as HTMLElement | null)?.dataset['conversation'];
 }

@@ -4,19 +4,19 @@ import { useClient, useConversations, useStore } from '@parley/sdk/react';
 import { useEffect, useMemo, useState } from 'react';
 
 const FOUND_MAX = 20;
-const ASK_AFTER_MS = 200;
+const DEBOUNCE_MS = 200;
 
-export interface PeopleFound {
+export interface UserSearchResult {
   readonly users: readonly User[];
   readonly state: 'idle' | 'asking' | 'found' | 'failed';
 }
 
-const NONE: PeopleFound = { users: [], state: 'idle' };
+const NONE: UserSearchResult = { users: [], state: 'idle' };
 
 /** Sends the query 200 ms after the last keystroke. An older response never replaces a newer one. */
-export function usePeopleSearch(text: string): PeopleFound {
+export function useUserSearch(text: string): UserSearchResult {
   const client = useClient();
-  const [found, setFound] = useState<PeopleFound>(NONE);
+  const [found, setFound] = useState<UserSearchResult>(NONE);
   const wanted = text.trim().replace(/^@/, '');
   useEffect(() => {
     if (wanted === '') return setFound(NONE);
@@ -24,7 +24,7 @@ export function usePeopleSearch(text: string): PeopleFound {
     // Keep only the previous results that still match, so that the user cannot select someone they are no longer
     // searching for.
     setFound((before) => ({
-      users: before.users.filter((user) => fits(user, wanted)),
+      users: before.users.filter((user) => matchesQuery(user, wanted)),
       state: 'asking',
     }));
     const timer = setTimeout(() => {
@@ -36,7 +36,7 @@ export function usePeopleSearch(text: string): PeopleFound {
           if (!isStale) setFound({ users: [], state: 'failed' });
         },
       );
-    }, ASK_AFTER_MS);
+    }, DEBOUNCE_MS);
     return () => {
       isStale = true;
       clearTimeout(timer);
@@ -45,12 +45,12 @@ export function usePeopleSearch(text: string): PeopleFound {
   return found;
 }
 
-export function fits(user: User, text: string): boolean {
+export function matchesQuery(user: User, text: string): boolean {
   const names = `${user.username ?? ''}\n${user.displayName ?? ''}`;
   return names.toLowerCase().includes(text.trim().replace(/^@/, '').toLowerCase());
 }
 
-export function useFoundConversations(text: string): readonly ConversationRow[] {
+export function useConversationSearch(text: string): readonly ConversationRow[] {
   return useConversations({ filter: 'all', text }, FOUND_MAX)[0].rows;
 }
 
@@ -59,25 +59,25 @@ export function useFoundConversations(text: string): readonly ConversationRow[] 
  * small server, no one on a large server). If `everyMs` is set, it polls the server, which is useful when the user is
  * waiting for someone to sign up.
  */
-export function usePeopleAtHand(everyMs?: number): readonly User[] {
+export function useSuggestedUsers(everyMs?: number): readonly User[] {
   const client = useClient();
-  const rows = useFoundConversations('');
+  const rows = useConversationSearch('');
   const contacts = useStore(client.people.contacts);
   const [everybody, setEverybody] = useState<readonly User[]>([]);
   useEffect(() => {
     let isGone = false;
-    const ask = (): void => {
+    const fetchUsers = (): void => {
       client.people.search('').then(
         (users) => !isGone && setEverybody(users),
         // While offline, only users from existing conversations are suggested.
         () => undefined,
       );
     };
-    ask();
-    const askSeen = (): void => {
-      if (!document.hidden) ask();
+    fetchUsers();
+    const fetchIfVisible = (): void => {
+      if (!document.hidden) fetchUsers();
     };
-    const timer = everyMs === undefined ? undefined : setInterval(askSeen, everyMs);
+    const timer = everyMs === undefined ? undefined : setInterval(fetchIfVisible, everyMs);
     return () => {
       isGone = true;
       clearInterval(timer);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { drawnOf, type Share } from './draw.ts';
-import { withoutTexts } from './keep-snapshot.ts';
-import { snapshotFor } from './snapshot.ts';
+import { serializeElement, type CaptureMode } from './draw.ts';
+import { stripText } from './keep-snapshot.ts';
+import { parseMatchingSnapshot } from './snapshot.ts';
 
 const ANA = { userId: 'usr_ana', form: 'index-1.js en' };
 const KEPT = JSON.stringify({ ...ANA, day: 'today', parts: [['p', {}, 'hi']] });
@@ -18,11 +18,11 @@ function element(name: string, attributes: Record<string, string>, ...inside: un
 
 describe('the chat list snapshot', () => {
   it('is shown only to its user, and only for the same build and language', () => {
-    assert.deepEqual(snapshotFor(KEPT, ANA)?.parts, [['p', {}, 'hi']]);
-    assert.equal(snapshotFor(KEPT, { ...ANA, userId: 'usr_bo' }), undefined);
-    assert.equal(snapshotFor(KEPT, { ...ANA, form: 'index-2.js en' }), undefined);
-    assert.equal(snapshotFor(null, ANA), undefined);
-    assert.equal(snapshotFor(KEPT.slice(1), ANA), undefined);
+    assert.deepEqual(parseMatchingSnapshot(KEPT, ANA)?.parts, [['p', {}, 'hi']]);
+    assert.equal(parseMatchingSnapshot(KEPT, { ...ANA, userId: 'usr_bo' }), undefined);
+    assert.equal(parseMatchingSnapshot(KEPT, { ...ANA, form: 'index-2.js en' }), undefined);
+    assert.equal(parseMatchingSnapshot(null, ANA), undefined);
+    assert.equal(parseMatchingSnapshot(KEPT.slice(1), ANA), undefined);
   });
 
   it('truncates text to what one line shows and omits excluded elements', () => {
@@ -36,12 +36,12 @@ describe('the chat list snapshot', () => {
       there,
       name,
     );
-    const shares = new Map<Element, Share>([
+    const shares = new Map<Element, CaptureMode>([
       [there, 'none'],
       [name, 'empty'],
     ]);
     assert.deepEqual(
-      drawnOf(row, (each) => shares.get(each) ?? 'whole'),
+      serializeElement(row, (each) => shares.get(each) ?? 'whole'),
       [['p', { dir: 'auto' }, 'x'.repeat(200), ['i', {}, 'y'], ['b', { class: 'name' }]]],
     );
   });
@@ -49,12 +49,7 @@ describe('the chat list snapshot', () => {
   it('contains no message text while its rows are out of view', () => {
     const preview = { class: 'preview clip' };
     assert.deepEqual(
-      withoutTexts([
-        'li',
-        {},
-        ['b', { class: 'name' }, 'Bo'],
-        ['p', preview, 'hi', ['i', {}, 'x']],
-      ]),
+      stripText(['li', {}, ['b', { class: 'name' }, 'Bo'], ['p', preview, 'hi', ['i', {}, 'x']]]),
       ['li', {}, ['b', { class: 'name' }, 'Bo'], ['p', preview]],
     );
   });

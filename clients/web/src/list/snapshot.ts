@@ -5,9 +5,13 @@
  */
 
 /** A text node, or an element with its attributes and children. */
-export type Drawn =
+export type SerializedNode =
   | string
-  | readonly [name: string, attributes: Readonly<Record<string, string>>, ...inside: Drawn[]];
+  | readonly [
+      name: string,
+      attributes: Readonly<Record<string, string>>,
+      ...inside: SerializedNode[],
+    ];
 
 export interface Snapshot {
   readonly userId: string;
@@ -15,36 +19,36 @@ export interface Snapshot {
   readonly form: string;
   /** The day that the displayed times are relative to. */
   readonly day: string;
-  readonly parts: readonly Drawn[];
+  readonly parts: readonly SerializedNode[];
 }
 
 export const KEY = 'parley.list';
 const HTML = 'http://www.w3.org/1999/xhtml';
 const SVG = 'http://www.w3.org/2000/svg';
 
-export function forgetSnapshot(): void {
+export function clearSnapshot(): void {
   localStorage.removeItem(KEY);
 }
 
 /** Returns the list pane to insert into the page, or undefined if there is no snapshot that this user may see. */
-export function drawSnapshot(userId: string): DocumentFragment | undefined {
-  const kept = snapshotFor(localStorage.getItem(KEY), { userId, form: formNow() });
+export function renderSnapshot(userId: string): DocumentFragment | undefined {
+  const kept = parseMatchingSnapshot(localStorage.getItem(KEY), { userId, form: getBuildKey() });
   if (kept === undefined) return undefined;
   const list = document.createDocumentFragment();
-  list.append(...kept.parts.map((part) => nodeOf(part, HTML)));
-  if (kept.day !== dayNow()) for (const time of list.querySelectorAll('.when')) time.remove();
+  list.append(...kept.parts.map((part) => createNode(part, HTML)));
+  if (kept.day !== getDayKey()) for (const time of list.querySelectorAll('.when')) time.remove();
   return list;
 }
 
-export function snapshotFor(
+export function parseMatchingSnapshot(
   text: string | null,
   reader: Pick<Snapshot, 'userId' | 'form'>,
 ): Snapshot | undefined {
-  const kept = snapshotIn(text);
+  const kept = parseSnapshot(text);
   return kept?.userId === reader.userId && kept.form === reader.form ? kept : undefined;
 }
 
-export function snapshotIn(text: string | null): Snapshot | undefined {
+export function parseSnapshot(text: string | null): Snapshot | undefined {
   try {
     return (JSON.parse(text ?? 'null') as Snapshot | null) ?? undefined;
   } catch {
@@ -53,17 +57,17 @@ export function snapshotIn(text: string | null): Snapshot | undefined {
 }
 
 /** The script's file name is derived from the entire contents of the build. */
-export function formNow(): string {
+export function getBuildKey(): string {
   const script = document.querySelector<HTMLScriptElement>('script[type="module"]');
   return `${script?.src} ${document.documentElement.lang}`;
 }
 
-export function dayNow(): string {
+export function getDayKey(): string {
   const now = new Date();
   return `${now.toDateString()} ${now.getTimezoneOffset()}`;
 }
 
-function nodeOf(drawn: Drawn, outer: string): Node {
+function createNode(drawn: SerializedNode, outer: string): Node {
   if (typeof drawn === 'string') return document.createTextNode(drawn);
   const [name, attributes, ...inside] = drawn;
   const space = name === 'svg' ? SVG : outer;
@@ -72,6 +76,6 @@ function nodeOf(drawn: Drawn, outer: string): Node {
   for (const [attribute, value] of Object.entries(attributes))
     if (attribute === 'style') element.style.cssText = value;
     else element.setAttribute(attribute, value);
-  element.append(...inside.map((each) => nodeOf(each, space)));
+  element.append(...inside.map((each) => createNode(each, space)));
   return element;
 }

@@ -3,9 +3,9 @@ import type { Client } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type RefObject, useEffect } from 'react';
 import { useIsReadOnly } from '../chat/use-title.ts';
-import { drawnOf, type Share } from './draw.ts';
-import { forgetTexts, keepSnapshot } from './keep-snapshot.ts';
-import type { Drawn } from './snapshot.ts';
+import { serializeElement, type CaptureMode } from './draw.ts';
+import { clearSnapshotText, saveSnapshot } from './keep-snapshot.ts';
+import type { SerializedNode } from './snapshot.ts';
 
 /** This is also the maximum time that deleted or expired text can remain in the snapshot. */
 const KEEP_EVERY_MS = 10_000;
@@ -14,7 +14,7 @@ const KEEP_EVERY_MS = 10_000;
 const FLEETING = '.there, .sr-only, .live, .status, .menu';
 
 /** The text in a row. For an encrypted conversation, this text is never stored outside the client's own storage. */
-const SAID = '.name, .preview, .flag b';
+const TEXT_SELECTOR = '.name, .preview, .flag b';
 
 /** `isWanted` is true if the list shows all conversations, as it does at startup. */
 export function useSnapshot(box: RefObject<HTMLElement | null>, isWanted: boolean): void {
@@ -24,9 +24,9 @@ export function useSnapshot(box: RefObject<HTMLElement | null>, isWanted: boolea
   useEffect(() => {
     if (!isWanted || isReadOnly) return;
     const keep = (): void => {
-      const parts = box.current === null ? undefined : topOf(box.current, client);
-      if (parts === undefined) forgetTexts();
-      else keepSnapshot(client.me.get().userId, parts);
+      const parts = box.current === null ? undefined : captureTopRows(box.current, client);
+      if (parts === undefined) clearSnapshotText();
+      else saveSnapshot(client.me.get().userId, parts);
     };
     const timer = setInterval(keep, KEEP_EVERY_MS);
     // A hidden page may be closed without further events.
@@ -34,23 +34,23 @@ export function useSnapshot(box: RefObject<HTMLElement | null>, isWanted: boolea
     return () => {
       clearInterval(timer);
       document.removeEventListener('visibilitychange', keep);
-      forgetTexts();
+      clearSnapshotText();
     };
   }, [box, client, isReadOnly, isWanted]);
 }
 
 /** Returns the list pane with one screen of rows, or undefined if the first rows are not currently shown. */
-function topOf(box: HTMLElement, client: Client): readonly Drawn[] | undefined {
+function captureTopRows(box: HTMLElement, client: Client): readonly SerializedNode[] | undefined {
   const region = box.parentElement;
   const isAtTop = box.querySelector<HTMLElement>('.list-rows > li')?.dataset['index'] === '0';
   if (region === null || !isAtTop || region.querySelector('.find') !== null) return undefined;
-  const shareOf = (element: Element): Share => {
-    if (element.matches(FLEETING) || isBelow(element)) return 'none';
-    return element.matches(SAID) && isEncrypted(element, client) ? 'empty' : 'whole';
+  const shareOf = (element: Element): CaptureMode => {
+    if (element.matches(FLEETING) || isBelowFold(element)) return 'none';
+    return element.matches(TEXT_SELECTOR) && isEncrypted(element, client) ? 'empty' : 'whole';
   };
   return [...region.children].flatMap((part) => {
-    const drawn = drawnOf(part, shareOf);
-    return part === box ? drawn : drawn.map(unusable);
+    const drawn = serializeElement(part, shareOf);
+    return part === box ? drawn : drawn.map(makeInert);
   });
 }
 
@@ -60,12 +60,12 @@ function isEncrypted(element: Element, client: Client): boolean {
 }
 
 /** Whether a row is below the fold at this screen size. */
-function isBelow(element: Element): boolean {
+function isBelowFold(element: Element): boolean {
   return element.matches('.list-rows > li') && (element as HTMLElement).offsetTop > innerHeight;
 }
 
 /** Only the rows are interactive before the client is ready. */
-function unusable(drawn: Drawn): Drawn {
+function makeInert(drawn: SerializedNode): SerializedNode {
   if (typeof drawn === 'string') return drawn;
   const [name, attributes, ...inside] = drawn;
   return [name, { ...attributes, inert: '', 'aria-hidden': 'true' }, ...inside];

@@ -5,58 +5,58 @@
 import type { User } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
-import { askSignupTerms, type SignupTerms } from '../account/signup-terms.ts';
+import { fetchSignupPolicy, type SignupPolicy } from '../account/signup-terms.ts';
 import { FlagAvatar } from '../art/flag.tsx';
 import { useCopy } from '../status/notices.tsx';
-import { nameOfUser } from '../text/names.ts';
-import { words } from '../words/words.ts';
-import { PersonLines } from './person-lines.tsx';
-import { useFoundConversations, usePeopleAtHand } from './people-search.ts';
+import { getDisplayName } from '../text/names.ts';
+import { strings } from '../words/words.ts';
+import { UserLabel } from './person-lines.tsx';
+import { useConversationSearch, useSuggestedUsers } from './people-search.ts';
 
 interface WelcomeProps {
-  readonly start: () => void;
-  readonly message: (userId: string) => void;
+  readonly onNewChat: () => void;
+  readonly onMessage: (userId: string) => void;
 }
 
 const PEOPLE_MAX = 5;
 /** How often to poll for newly registered users while the current user is new. */
-const LOOK_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 /** IDs that produce flags with different patterns and colors. */
 const HOIST = ['0602', '0503', '0706'];
 
-export function Welcome({ start, message }: WelcomeProps): ReactNode {
+export function Welcome({ onNewChat, onMessage }: WelcomeProps): ReactNode {
   const me = useStore(useClient().me);
-  const rows = useFoundConversations('');
+  const rows = useConversationSearch('');
   const isNew = rows.length === 0;
   // Users with an existing conversation already appear in the list.
   const known = new Set([me.userId, ...rows.map((row) => row.peer)]);
-  const people = usePeopleAtHand(isNew ? LOOK_MS : undefined).filter(
+  const people = useSuggestedUsers(isNew ? POLL_INTERVAL_MS : undefined).filter(
     (user) => !known.has(user.userId),
   );
   return (
     <div className="welcome">
       <div className="hoist" aria-hidden="true">
-        <FlagAvatar id={me.userId} name={nameOfUser(me)} />
+        <FlagAvatar id={me.userId} name={getDisplayName(me)} />
         {HOIST.map((id) => (
           <FlagAvatar key={id} id={id} name="" />
         ))}
       </div>
-      <h2>{isNew ? words.quietHarbour : words.nothingOpen}</h2>
-      <p>{isNew ? words.quietHarbourMore(people.length > 0) : words.nothingOpenMore}</p>
+      <h2>{isNew ? strings.quietHarbour : strings.nothingOpen}</h2>
+      <p>{isNew ? strings.quietHarbourMore(people.length > 0) : strings.nothingOpenMore}</p>
       {isNew && (
         <div className="welcome-acts">
           <Invite />
-          <button type="button" className="button outline" onClick={start}>
-            {words.makeGroup}
+          <button type="button" className="button outline" onClick={onNewChat}>
+            {strings.makeGroup}
           </button>
         </div>
       )}
       {people.length > 0 && (
-        <section aria-label={words.hereAlready}>
-          <h3>{words.hereAlready}</h3>
+        <section aria-label={strings.hereAlready}>
+          <h3>{strings.hereAlready}</h3>
           <ul>
             {people.slice(0, PEOPLE_MAX).map((user) => (
-              <Person key={user.userId} user={user} message={message} />
+              <SuggestedUser key={user.userId} user={user} onMessage={onMessage} />
             ))}
           </ul>
         </section>
@@ -65,19 +65,25 @@ export function Welcome({ start, message }: WelcomeProps): ReactNode {
   );
 }
 
-function Person({ user, message }: { user: User; message: (userId: string) => void }): ReactNode {
-  const name = nameOfUser(user);
+function SuggestedUser({
+  user,
+  onMessage,
+}: {
+  user: User;
+  onMessage: (userId: string) => void;
+}): ReactNode {
+  const name = getDisplayName(user);
   return (
     <li className="person" data-user={user.userId}>
       <FlagAvatar id={user.userId} name={name} size="large" />
-      <PersonLines user={user} />
+      <UserLabel user={user} />
       <button
         type="button"
         className="button pill"
-        aria-label={words.writeTo(name)}
-        onClick={() => message(user.userId)}
+        aria-label={strings.writeTo(name)}
+        onClick={() => onMessage(user.userId)}
       >
-        {words.write}
+        {strings.write}
       </button>
     </li>
   );
@@ -86,24 +92,24 @@ function Person({ user, message }: { user: User; message: (userId: string) => vo
 /** If sign-up is open, the server's URL serves as the invitation. */
 function Invite(): ReactNode {
   const copy = useCopy();
-  const terms = useTerms();
+  const terms = useSignupTerms();
   if (terms === undefined) return <span className="button primary" aria-hidden="true" />;
-  if (terms.mode !== 'open') return <p className="note">{words.invitedOnly}</p>;
+  if (terms.mode !== 'open') return <p className="note">{strings.invitedOnly}</p>;
   return (
     <>
       <button type="button" className="button primary" onClick={() => copy(location.origin)}>
-        {words.copyInvite}
+        {strings.copyInvite}
       </button>
-      {isThisMachine(location.hostname) && <p className="note">{words.thisComputerOnly}</p>}
+      {isLocalhost(location.hostname) && <p className="note">{strings.thisComputerOnly}</p>}
     </>
   );
 }
 
-function useTerms(): SignupTerms | undefined {
-  const [terms, setTerms] = useState<SignupTerms | undefined>(undefined);
+function useSignupTerms(): SignupPolicy | undefined {
+  const [terms, setTerms] = useState<SignupPolicy | undefined>(undefined);
   useEffect(() => {
     let isGone = false;
-    void askSignupTerms().then((told) => !isGone && setTerms(told));
+    void fetchSignupPolicy().then((result) => !isGone && setTerms(result));
     return () => {
       isGone = true;
     };
@@ -111,6 +117,6 @@ function useTerms(): SignupTerms | undefined {
   return terms;
 }
 
-function isThisMachine(hostname: string): boolean {
+function isLocalhost(hostname: string): boolean {
   return /^(localhost|.+\.localhost|127(\.\d+){3}|\[::1\])$/.test(hostname);
 }

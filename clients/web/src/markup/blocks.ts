@@ -1,9 +1,9 @@
 /** Splits formatted text into display blocks. Each block contains whole lines and is made up of uniformly styled pieces. */
 import type { Entity } from '@parley/sdk';
-import { linksIn } from './links.ts';
-import { LINE_MARKS } from './parser.ts';
+import { findLinks } from './links.ts';
+import { LINE_MARKERS } from './parser.ts';
 
-export interface Piece {
+export interface Segment {
   readonly text: string;
   /** The entity types that cover the piece: bold, italic, strike, code. */
   readonly looks: readonly string[];
@@ -14,7 +14,7 @@ export interface Piece {
 
 export interface Block {
   readonly is: 'text' | 'pre' | 'quote' | 'bullet' | 'number';
-  readonly pieces: readonly Piece[];
+  readonly pieces: readonly Segment[];
   /** For an item in a numbered list, its number as written. */
   readonly mark?: string;
 }
@@ -24,43 +24,44 @@ interface Span {
   readonly to: number;
 }
 
-export interface Formatted {
+export interface FormattedText {
   readonly body: string;
   readonly entities?: readonly Entity[];
 }
 
 const BLOCKS: ReadonlySet<string> = new Set(['pre', 'quote', 'bullet', 'number']);
 
-export function blocksOf(text: Formatted): Block[] {
+export function toBlocks(text: FormattedText): Block[] {
   const { body } = text;
   const blocks: Block[] = [];
   const plain = (from: number, to: number): void => {
     // The line breaks next to a block belong to that block.
     const start = from > 0 && body.charAt(from) === '\n' ? from + 1 : from;
     const end = to < body.length && body.charAt(to - 1) === '\n' ? to - 1 : to;
-    if (start < end) blocks.push({ is: 'text', pieces: piecesIn(text, { from: start, to: end }) });
+    if (start < end)
+      blocks.push({ is: 'text', pieces: splitSegments(text, { from: start, to: end }) });
   };
   let at = 0;
   for (const entity of (text.entities ?? []).filter(({ type }) => BLOCKS.has(type))) {
-    const { from, to } = spanOf(entity);
+    const { from, to } = toSpan(entity);
     // Other clients may send overlapping blocks. The first one wins.
     if (from < at) continue;
     plain(at, from);
-    blocks.push(...blockOf(text, entity));
+    blocks.push(...entityToBlocks(text, entity));
     at = to;
   }
   plain(at, body.length);
   return blocks;
 }
 
-function blockOf(text: Formatted, entity: Entity): Block[] {
-  const span = spanOf(entity);
+function entityToBlocks(text: FormattedText, entity: Entity): Block[] {
+  const span = toSpan(entity);
   const is = entity.type as 'pre' | 'quote' | 'bullet' | 'number';
   if (is === 'pre')
     return [{ is, pieces: [{ text: text.body.slice(span.from, span.to), looks: [] }] }];
-  const lines = linesOf(text.body, span).map((line) => {
-    const [mark = ''] = LINE_MARKS[is].exec(text.body.slice(line.from, line.to)) ?? [];
-    const pieces = piecesIn(text, { from: line.from + mark.length, to: line.to });
+  const lines = splitLines(text.body, span).map((line) => {
+    const [mark = ''] = LINE_MARKERS[is].exec(text.body.slice(line.from, line.to)) ?? [];
+    const pieces = splitSegments(text, { from: line.from + mark.length, to: line.to });
     return { is, pieces, mark: mark.trim() };
   });
   if (is !== 'quote') return lines;
@@ -70,7 +71,7 @@ function blockOf(text: Formatted, entity: Entity): Block[] {
   return [{ is, pieces }];
 }
 
-function linesOf(body: string, { from, to }: Span): Span[] {
+function splitLines(body: string, { from, to }: Span): Span[] {
   const lines: Span[] = [];
   for (let at = from; at <= to; ) {
     const end = body.indexOf('\n', at);
@@ -82,46 +83,46 @@ function linesOf(body: string, { from, to }: Span): Span[] {
 }
 
 /** Splits at the start and end of every entity, so that entities can overlap arbitrarily. */
-function piecesIn({ body, entities = [] }: Formatted, { from, to }: Span): Piece[] {
+function splitSegments({ body, entities = [] }: FormattedText, { from, to }: Span): Segment[] {
   const inside = entities.filter((entity) => {
-    const span = spanOf(entity);
+    const span = toSpan(entity);
     return !BLOCKS.has(entity.type) && span.from < to && span.to > from;
   });
   const isTaken = (link: Span): boolean =>
     inside.some((entity) => {
-      const span = spanOf(entity);
+      const span = toSpan(entity);
       return ['code', 'link'].includes(entity.type) && span.from < link.to && span.to > link.from;
     });
-  const links = linksIn(body.slice(from, to))
+  const links = findLinks(body.slice(from, to))
     .map((link) => ({ ...link, from: link.from + from, to: link.to + from }))
     .filter((link) => !isTaken(link));
   const cuts = new Set([from, to]);
-  for (const span of [...inside.map(spanOf), ...links])
+  for (const span of [...inside.map(toSpan), ...links])
     for (const cut of [span.from, span.to]) if (cut > from && cut < to) cuts.add(cut);
   const places = [...cuts].toSorted((a, b) => a - b);
   return places.slice(1).map((end, i) => {
     const start = places[i] ?? 0;
     const covers = (span: Span): boolean => span.from <= start && span.to >= end;
-    const over = inside.filter((entity) => covers(spanOf(entity)));
+    const over = inside.filter((entity) => covers(toSpan(entity)));
     const link = over.find(({ type }) => type === 'link');
     const mention = over.find(({ type }) => type === 'mention' || type === 'mention_all');
-    const href = safe(link?.url) ?? links.find(covers)?.href;
+    const href = sanitizeUrl(link?.url) ?? links.find(covers)?.href;
     return {
       text: body.slice(start, end),
-      looks: over.map(({ type }) => type).filter((type) => LOOKS.has(type)),
+      looks: over.map(({ type }) => type).filter((type) => STYLES.has(type)),
       ...(href === undefined ? {} : { href }),
       ...(mention === undefined ? {} : { mentions: mention.userId ?? 'all' }),
     };
   });
 }
 
-const LOOKS: ReadonlySet<string> = new Set(['bold', 'italic', 'strike', 'code']);
+const STYLES: ReadonlySet<string> = new Set(['bold', 'italic', 'strike', 'code']);
 
 /** Links can also come from other clients. The server already rejects URLs that a browser would execute. */
-function safe(url: string | undefined): string | undefined {
+function sanitizeUrl(url: string | undefined): string | undefined {
   return url !== undefined && /^(https?|mailto):/i.test(url) && URL.canParse(url) ? url : undefined;
 }
 
-function spanOf({ offset = 0, length = 0 }: Entity): Span {
+function toSpan({ offset = 0, length = 0 }: Entity): Span {
   return { from: offset, to: offset + length };
 }

@@ -6,7 +6,7 @@
  */
 import { LinkifyIt } from 'linkify-it';
 
-export interface FoundLink {
+export interface LinkMatch {
   readonly from: number;
   readonly to: number;
   readonly href: string;
@@ -23,11 +23,11 @@ const CLOSING: Readonly<Record<string, string>> = { ')': '(', ']': '[', '}': '{'
 /** Top-level domains never mix scripts, so anything after the Latin letters is part of the surrounding sentence. */
 const HOST_AND_WORDS = /^(https?:\/\/[^/?#]*\.[a-z]{2,})[^\p{ASCII}][^./?#]*(?:[/?#]|$)/iu;
 
-export function linksIn(text: string): FoundLink[] {
-  const links: FoundLink[] = [];
+export function findLinks(text: string): LinkMatch[] {
+  const links: LinkMatch[] = [];
   for (const match of text.matchAll(LINK)) {
-    const address = addressIn(match[0]);
-    const href = safeHref(address);
+    const address = trimAddress(match[0]);
+    const href = toSafeHref(address);
     if (href !== undefined)
       links.push({ from: match.index, to: match.index + address.length, href });
   }
@@ -41,13 +41,13 @@ export function linksIn(text: string): FoundLink[] {
   return links.toSorted((a, b) => a.from - b.from);
 }
 
-function addressIn(found: string): string {
+function trimAddress(found: string): string {
   const address = HOST_AND_WORDS.exec(found)?.[1] ?? found;
-  return address.slice(0, endOfBrackets(address)).replace(TRAILING, '');
+  return address.slice(0, findUnmatchedBracket(address)).replace(TRAILING, '');
 }
 
 /** An unmatched closing bracket pairs with a bracket before the URL, so the URL ends there. */
-function endOfBrackets(address: string): number {
+function findUnmatchedBracket(address: string): number {
   const open: string[] = [];
   for (let i = 0; i < address.length; i++) {
     const character = address.charAt(i);
@@ -60,7 +60,7 @@ function endOfBrackets(address: string): number {
 }
 
 /** Returns undefined if the URL does not point to a web page. */
-export function safeHref(address: string): string | undefined {
+export function toSafeHref(address: string): string | undefined {
   if (!URL.canParse(address)) return undefined;
   const url = new URL(address);
   return url.protocol === 'https:' || url.protocol === 'http:' ? url.href : undefined;

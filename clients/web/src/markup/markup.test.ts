@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { findAmong } from '../composer/mentions.ts';
-import { blocksOf } from './blocks.ts';
-import { linksIn } from './links.ts';
-import { type FindMentioned, marked, sourceOf } from './markup.ts';
+import { createMemberResolver } from '../composer/mentions.ts';
+import { toBlocks } from './blocks.ts';
+import { findLinks } from './links.ts';
+import { type MentionResolver, parseMarkup, toMarkup } from './markup.ts';
 
-const crew: FindMentioned = (name) =>
+const crew: MentionResolver = (name) =>
   name === 'bo.l' ? { type: 'mention', userId: 'usr_bo', name: 'Bo.L Lind' } : undefined;
 
 /** Returns the body, followed by each entity as `type:covered text`. */
 function read(source: string): string[] {
-  const { body, entities } = marked(source, crew);
+  const { body, entities } = parseMarkup(source, crew);
   return [
     body,
     ...entities.map(({ type, offset = 0, length = 0 }) => {
@@ -99,7 +99,7 @@ describe('typed formatting', () => {
       '_call f(*args) now_',
       '\\*as it is\\*',
     ])
-      assert.equal(sourceOf(marked(source)), source);
+      assert.equal(toMarkup(parseMarkup(source)), source);
   });
 
   it('keeps entities within the text and survives an edit unchanged for any input', () => {
@@ -125,12 +125,12 @@ describe('typed formatting', () => {
     );
     fc.assert(
       fc.property(fc.array(signs, { maxLength: 14 }), (parts) => {
-        const once = marked(parts.join(''));
+        const once = parseMarkup(parts.join(''));
         for (const { offset = 0, length = 0 } of once.entities) {
           assert.ok(length > 0 && offset + length <= once.body.length);
           assert.doesNotMatch(once.body.slice(offset, offset + length), /\p{Surrogate}/u);
         }
-        assert.equal(marked(sourceOf(once)).body, once.body);
+        assert.equal(parseMarkup(toMarkup(once)).body, once.body);
       }),
     );
   });
@@ -179,7 +179,7 @@ describe('typed text', () => {
         const body = parts.map(([, text]) => `a ${text} z`).join('\n');
         const entities = parts.flatMap(([[, type], text]) => (type ? [`${type}:a ${text} z`] : []));
         assert.deepEqual(read(source), [body, ...entities]);
-        assert.deepEqual(marked(sourceOf(marked(source))), marked(source));
+        assert.deepEqual(parseMarkup(toMarkup(parseMarkup(source))), parseMarkup(source));
       }),
       { seed: 31 },
     );
@@ -192,7 +192,7 @@ describe('typed text', () => {
         const text = `x ${pieces.join('')}.`;
         const fence = '`'.repeat(21);
         assert.deepEqual(read(`${fence}\n${text}\n${fence}`), [text, `pre:${text}`]);
-        assert.equal(marked(sourceOf({ body: text })).body, text);
+        assert.equal(parseMarkup(toMarkup({ body: text })).body, text);
       }),
       { seed: 31, numRuns: 200 },
     );
@@ -274,7 +274,7 @@ describe('a code block', () => {
 });
 
 describe('a mention', () => {
-  const members = findAmong([
+  const members = createMemberResolver([
     { userId: 'usr_ana', username: 'ana', displayName: 'Ana Ruiz' },
     { userId: 'usr_tanaka', username: 'tanaka', displayName: '田中' },
     { userId: 'usr_ivan', username: 'ivan', displayName: 'Иван' },
@@ -283,7 +283,7 @@ describe('a mention', () => {
     { userId: 'usr_other', username: 'other', displayName: 'ana' },
   ]);
   const mentionsIn = (source: string): string[] => {
-    const { body, entities } = marked(source, members);
+    const { body, entities } = parseMarkup(source, members);
     assert.equal(body, source);
     return entities.map(
       ({ offset = 0, length = 0, userId = 'all' }) =>
@@ -331,9 +331,9 @@ describe('a mention', () => {
 
 describe('formatted text', () => {
   it('is rendered in blocks, with each span in its own styles', () => {
-    const text = marked('see **a `b`**\n> who\n> said\n1. one\n4. four');
+    const text = parseMarkup('see **a `b`**\n> who\n> said\n1. one\n4. four');
     assert.deepEqual(
-      blocksOf(text).map(({ is, mark, pieces }) => [
+      toBlocks(text).map(({ is, mark, pieces }) => [
         is,
         mark ?? '',
         pieces.map((piece) => [piece.text, ...piece.looks].join(' ')).join('|'),
@@ -350,7 +350,7 @@ describe('formatted text', () => {
   it('links only to web pages and email addresses, regardless of the sender', () => {
     const links = ['javascript:alert(1)', 'https://a.example/'].map((url) => {
       const entities = [{ type: 'link', offset: 0, length: 1, url }];
-      return blocksOf({ body: 'x', entities })[0]?.pieces[0]?.href;
+      return toBlocks({ body: 'x', entities })[0]?.pieces[0]?.href;
     });
     assert.deepEqual(links, [undefined, 'https://a.example/']);
   });
@@ -370,7 +370,7 @@ describe('formatted text', () => {
     fc.assert(
       fc.property(fc.array(entity, { maxLength: 5 }), (entities) => {
         const body = 'abcdefghij klmnopq';
-        const pieces = blocksOf({ body, entities }).flatMap((block) => block.pieces);
+        const pieces = toBlocks({ body, entities }).flatMap((block) => block.pieces);
         assert.equal(pieces.map((piece) => piece.text).join(''), body);
       }),
     );
@@ -378,7 +378,7 @@ describe('formatted text', () => {
 });
 
 function addressesIn(text: string): string[] {
-  return linksIn(text).map(({ from, to }) => text.slice(from, to));
+  return findLinks(text).map(({ from, to }) => text.slice(from, to));
 }
 
 describe('links in text', () => {
@@ -426,7 +426,7 @@ describe('links in text', () => {
   it('need no https:// when the text is clearly an address', () => {
     const text = 'www.example.org/x, harbour.example.org or mira@example.org';
     assert.deepEqual(
-      linksIn(text).map(({ href }) => href),
+      findLinks(text).map(({ href }) => href),
       ['https://www.example.org/x', 'https://harbour.example.org', 'mailto:mira@example.org'],
     );
     assert.deepEqual(addressesIn('node.js 1.2.3 e.g. this'), []);
@@ -434,6 +434,6 @@ describe('links in text', () => {
 
   it('point only to web pages and email addresses', () => {
     for (const text of ['javascript:alert(1)', 'data:text/html,x', 'file:///etc', 'https://'])
-      assert.deepEqual(linksIn(text), []);
+      assert.deepEqual(findLinks(text), []);
   });
 });

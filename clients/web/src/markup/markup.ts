@@ -6,17 +6,24 @@
  * display them.
  */
 import type { Entity } from '@parley/sdk';
-import { matchAt, type Output, type Token, UNSPACED, writeInline, writeMarkup } from './parser.ts';
+import {
+  matchAt,
+  type Output,
+  type Token,
+  UNSPACED_SCRIPTS,
+  writeInline,
+  writeMarkup,
+} from './parser.ts';
 
-export interface Marked {
+export interface ParsedMarkup {
   readonly body: string;
   readonly entities: readonly Entity[];
 }
 
 /** Looks up a member by lowercase username or display name. Returns undefined if there is no match. */
-export type FindMentioned = (name: string) => Mentioned | undefined;
+export type MentionResolver = (name: string) => MentionTarget | undefined;
 
-interface Mentioned extends Pick<Entity, 'type' | 'userId'> {
+interface MentionTarget extends Pick<Entity, 'type' | 'userId'> {
   /** The text displayed for the mention. */
   readonly name?: string;
 }
@@ -28,15 +35,15 @@ const NAME_UNITS_MAX = 50;
 /** Matches at positions in the middle of a word, where a name cannot end. */
 const NAME_CONTINUES = /[._-]*[\p{L}\p{N}]|\p{M}/uy;
 
-export function marked(source: string, find: FindMentioned = () => undefined): Marked {
-  const writer = new Writer(find);
-  const tokenAt = (line: string, at: number): Token | undefined => writer.tokenAt(line, at);
+export function parseMarkup(source: string, find: MentionResolver = () => undefined): ParsedMarkup {
+  const writer = new EntityWriter(find);
+  const tokenAt = (line: string, at: number): Token | undefined => writer.matchToken(line, at);
   writeMarkup(source, { out: writer, isMarkdown: true, tokenAt });
   return writer.result();
 }
 
 /** Returns the markup that produces this text, for editing. */
-export function sourceOf({
+export function toMarkup({
   body,
   entities = [],
 }: {
@@ -44,17 +51,17 @@ export function sourceOf({
   entities?: readonly Entity[];
 }): string {
   const ways = [
-    written(body, entities, (text) => text),
-    written(body, entities, (text) => text, { ...SIGNS, italic: '_' }),
-    written(body, entities, escapeMarkup),
+    serializeMarkup(body, entities, (text) => text),
+    serializeMarkup(body, entities, (text) => text, { ...SIGNS, italic: '_' }),
+    serializeMarkup(body, entities, escapeMarkup),
     escapeMarkup(body),
   ];
   return (
-    ways.find((source) => isSame(marked(source), { body, entities })) ??
+    ways.find((source) => isSameMarkup(parseMarkup(source), { body, entities })) ??
     // This formatting cannot be expressed in markup, so at least preserve the text.
-    ways.find((source) => marked(source).body === body) ??
+    ways.find((source) => parseMarkup(source).body === body) ??
     // A code block can hold any text verbatim.
-    written(body, [{ type: 'pre', offset: 0, length: body.length }], (text) => text)
+    serializeMarkup(body, [{ type: 'pre', offset: 0, length: body.length }], (text) => text)
   );
 }
 
@@ -79,12 +86,12 @@ function escapeMarkup(text: string): string {
   return escaped;
 }
 
-class Writer implements Output {
-  readonly #find: FindMentioned;
+class EntityWriter implements Output {
+  readonly #find: MentionResolver;
   readonly #entities: Entity[] = [];
   #body = '';
 
-  constructor(find: FindMentioned) {
+  constructor(find: MentionResolver) {
     this.#find = find;
   }
 
@@ -100,18 +107,18 @@ class Writer implements Output {
     if (length > 0) this.#entities.splice(place, 0, { ...entity, offset, length });
   }
 
-  result(): Marked {
+  result(): ParsedMarkup {
     return { body: this.#body, entities: this.#entities };
   }
 
-  tokenAt(line: string, at: number): Token | undefined {
-    return this.#linkAt(line, at) ?? this.#mentionAt(line, at);
+  matchToken(line: string, at: number): Token | undefined {
+    return this.#matchLink(line, at) ?? this.#matchMention(line, at);
   }
 
-  #linkAt(line: string, at: number): Token | undefined {
+  #matchLink(line: string, at: number): Token | undefined {
     const [source, escape, label = '', url = ''] = matchAt(LINK, line, at) ?? [];
     if (source === undefined || label.trim() === '' || !URL.canParse(url)) return undefined;
-    const tokenAt = (text: string, i: number): Token | undefined => this.#mentionAt(text, i);
+    const tokenAt = (text: string, i: number): Token | undefined => this.#matchMention(text, i);
     const write = (): void =>
       escape === ''
         ? this.within({ type: 'link', url }, () =>
@@ -122,16 +129,16 @@ class Writer implements Output {
   }
 
   /** Takes the longest name that ends at a word boundary, so `@Ana Ruiz` is one mention. */
-  #mentionAt(line: string, at: number): Token | undefined {
+  #matchMention(line: string, at: number): Token | undefined {
     if (matchAt(MENTION_START, line, at) === undefined) return undefined;
     for (let end = Math.min(line.length, at + 1 + NAME_UNITS_MAX); end > at + 1; end--) {
-      if (!endsName(line, end)) continue;
+      if (!isNameBoundary(line, end)) continue;
       const found = this.#find(foldName(line.slice(at + 1, end)));
       if (found === undefined) continue;
       const { name = '', ...entity } = found;
       const nameEnd = at + 1 + name.length;
       const isFullName =
-        foldName(line.slice(at + 1, nameEnd)) === foldName(name) && endsName(line, nameEnd);
+        foldName(line.slice(at + 1, nameEnd)) === foldName(name) && isNameBoundary(line, nameEnd);
       const source = line.slice(at, isFullName ? Math.max(end, nameEnd) : end);
       return { length: source.length, write: () => this.within(entity, () => this.write(source)) };
     }
@@ -145,14 +152,14 @@ export function foldName(name: string): string {
 }
 
 /** A word in a script without spaces, such as a Japanese honorific or a Korean particle, may follow a name directly. */
-function endsName(line: string, end: number): boolean {
+function isNameBoundary(line: string, end: number): boolean {
   const next = matchAt(NAME_CONTINUES, line, end)?.[0];
-  return next === undefined || (UNSPACED.test(next) && !/\p{M}/u.test(next));
+  return next === undefined || (UNSPACED_SCRIPTS.test(next) && !/\p{M}/u.test(next));
 }
 
 const SIGNS: Readonly<Record<string, string>> = { bold: '**', italic: '*', strike: '~~' };
 
-function written(
+function serializeMarkup(
   body: string,
   entities: readonly Entity[],
   literal: (text: string) => string,
@@ -167,7 +174,7 @@ function written(
   // Outer entities come first, so that their closing delimiters come last.
   for (const entity of entities) {
     const { offset = 0, length = 0 } = entity;
-    const [before, after] = signsOf(entity, body, delimiters);
+    const [before, after] = getDelimiters(entity, body, delimiters);
     at(offset).starts += before;
     at(offset + length).ends = after + at(offset + length).ends;
   }
@@ -186,7 +193,7 @@ function written(
   return source + literal(body.slice(from));
 }
 
-function signsOf(
+function getDelimiters(
   { type, url, offset = 0, length = 0 }: Entity,
   body: string,
   delimiters: typeof SIGNS,
@@ -205,8 +212,8 @@ function signsOf(
   return [sign, sign];
 }
 
-function isSame(a: Marked, b: Marked): boolean {
-  const inText = ({ entities }: Marked): string =>
+function isSameMarkup(a: ParsedMarkup, b: ParsedMarkup): boolean {
+  const inText = ({ entities }: ParsedMarkup): string =>
     entities
       .filter(({ type }) => type in SIGNS || ['code', 'pre', 'link'].includes(type))
       .map(({ type, offset = 0, length = 0, url = '' }) => `${type} ${offset} ${length} ${url}`)

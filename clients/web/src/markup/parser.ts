@@ -35,13 +35,13 @@ export interface Syntax {
   readonly writeLine?: (line: string, previous: string) => boolean;
 }
 
-export const LINE_MARKS: Readonly<Record<'quote' | 'bullet' | 'number', RegExp>> = {
+export const LINE_MARKERS: Readonly<Record<'quote' | 'bullet' | 'number', RegExp>> = {
   quote: /^> ?/,
   bullet: /^[-*+•] /,
   number: /^\d{1,9}[.)] /,
 };
 /** Scripts that do not put a space between a word and the next word or particle. */
-export const UNSPACED: RegExp =
+export const UNSPACED_SCRIPTS: RegExp =
   /[\p{scx=Han}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Laoo}\p{sc=Khmr}\p{sc=Mymr}]/u;
 
 const MARKDOWN: Readonly<Record<string, string>> = {
@@ -132,7 +132,7 @@ function codeBlockAt(
   const hasOwnLine = head !== '' && (word === '' || (isMarkdown && LANGUAGE.test(word)));
   if (isTilde && !hasOwnLine) return undefined;
   const start = hasOwnLine ? inside + head.length : inside;
-  const closing = closingFence(source.slice(start), fence, hasOwnLine, scans);
+  const closing = findClosingFence(source.slice(start), fence, hasOwnLine, scans);
   // On GitHub, a block without a closing fence extends to the end of the text.
   if (closing === undefined && (isTilde || !hasOwnLine || indent === undefined)) return undefined;
   const end = closing === undefined ? source.length : start + closing.index;
@@ -151,7 +151,7 @@ function codeBlockAt(
 }
 
 /** If the opening fence is on its own line, prefers a closing fence at the start or end of a line, so that the code can contain fences. */
-function closingFence(
+function findClosingFence(
   text: string,
   fence: string,
   hasOwnLine: boolean,
@@ -189,15 +189,15 @@ function writeLines(text: string, syntax: Syntax, startsLine: boolean): void {
     const line = lines[i] ?? '';
     if (i > 0) out.write('\n');
     const type = (['quote', 'bullet', 'number'] as const).find((each) =>
-      LINE_MARKS[each].test(line),
+      LINE_MARKERS[each].test(line),
     );
     if (i === 0 && !startsLine) writeInline(line, syntax);
     else if (type !== undefined)
       out.within({ type }, () => {
-        writeItem(line, LINE_MARKS[type]);
-        while (type === 'quote' && LINE_MARKS.quote.test(lines[i + 1] ?? '')) {
+        writeItem(line, LINE_MARKERS[type]);
+        while (type === 'quote' && LINE_MARKERS.quote.test(lines[i + 1] ?? '')) {
           out.write('\n');
-          writeItem(lines[++i] ?? '', LINE_MARKS.quote);
+          writeItem(lines[++i] ?? '', LINE_MARKERS.quote);
         }
       });
     else if (syntax.writeLine?.(line, lines[i - 1] ?? '') !== true)
@@ -211,7 +211,7 @@ function writeLines(text: string, syntax: Syntax, startsLine: boolean): void {
 /** Plain text, or a function that writes formatted text. */
 type Piece = string | (() => void);
 
-interface Run {
+interface DelimiterRun {
   /** The delimiters without backslashes. They are removed as they are paired. */
   delimiters: string;
   readonly isTriple: boolean;
@@ -224,7 +224,7 @@ class InlineParser {
   readonly #line: string;
   readonly #syntax: Syntax;
   readonly #pieces: Piece[] = [];
-  readonly #openers: { readonly run: Run; readonly piece: number }[] = [];
+  readonly #openers: { readonly run: DelimiterRun; readonly piece: number }[] = [];
 
   constructor(line: string, syntax: Syntax) {
     this.#line = line;
@@ -293,7 +293,7 @@ class InlineParser {
     const isTriple = isMarkdown && /^(?:\*{3}|_{3})$/.test(delimiters);
     const run = { delimiters, isTriple, isEscaped, from, to: from + source.length };
     const isKnown = isMarkdown ? isTriple || delimiters in MARKDOWN : source in MRKDWN;
-    const { canOpen, canClose } = flanksOf(this.#line, run);
+    const { canOpen, canClose } = getFlanking(this.#line, run);
     if (isKnown && canClose) while (run.delimiters !== '' && this.#close(run));
     const isUnused = run.delimiters === delimiters;
     this.#pieces.push(isUnused ? source : run.delimiters);
@@ -303,7 +303,7 @@ class InlineParser {
   }
 
   /** Pairs the run with the nearest matching opener. Returns false if there is none. */
-  #close(closer: Run): boolean {
+  #close(closer: DelimiterRun): boolean {
     const index = this.#openers.findLastIndex(({ run }) => isPair(this.#line, run, closer));
     const opener = this.#openers[index];
     if (opener === undefined) return false;
@@ -327,12 +327,12 @@ class InlineParser {
   }
 }
 
-function flanksOf(line: string, run: Run): { canOpen: boolean; canClose: boolean } {
+function getFlanking(line: string, run: DelimiterRun): { canOpen: boolean; canClose: boolean } {
   const before = line.slice(Math.max(0, run.from - 4), run.from);
   const after = line.slice(run.to, run.to + 2);
   const [left, right] = [before.slice(-1), after.charAt(0)];
   // Single delimiters require a word boundary in every script, because 长*宽*高 is a multiplication.
-  const needsBoundary = run.delimiters.length === 1 || !UNSPACED.test(left + right);
+  const needsBoundary = run.delimiters.length === 1 || !UNSPACED_SCRIPTS.test(left + right);
   const isEmoticon = left === right && /[-^;']/.test(left);
   const isDrive = run.isEscaped && /\b[a-z]:$/i.test(before);
   return {
@@ -343,7 +343,7 @@ function flanksOf(line: string, run: Run): { canOpen: boolean; canClose: boolean
   };
 }
 
-function isPair(line: string, opener: Run, closer: Run): boolean {
+function isPair(line: string, opener: DelimiterRun, closer: DelimiterRun): boolean {
   if (opener.delimiters.charAt(0) !== closer.delimiters.charAt(0)) return false;
   if (closer.isEscaped && !opener.isEscaped) return false;
   const maySplit = !opener.isEscaped && (opener.isTriple || closer.isTriple);

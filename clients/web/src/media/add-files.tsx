@@ -11,9 +11,9 @@ import {
   useState,
 } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { useTell } from '../status/notices.tsx';
-import { words } from '../words/words.ts';
-import { type StagedFiles, stagedIn } from './staged.ts';
+import { useToast } from '../status/notices.tsx';
+import { strings } from '../words/words.ts';
+import { type StagedFiles, getStagedFiles } from './staged.ts';
 
 const CameraSheet = lazy(async () => ({ default: (await import('./camera.tsx')).CameraSheet }));
 const VoiceBar = lazy(async () => ({ default: (await import('./voice.tsx')).VoiceBar }));
@@ -24,12 +24,12 @@ interface Staging {
   /** True if all files are ready to send. */
   readonly isReady: boolean;
   readonly canAdd: boolean;
-  readonly paste: (e: ClipboardEvent) => void;
+  readonly onPaste: (e: ClipboardEvent) => void;
 }
 
 /** The files to attach to a conversation's next message. */
 export function useStaging(id: ConversationId, mayWrite: boolean): Staging {
-  const staged = stagedIn(id);
+  const staged = getStagedFiles(id);
   const files = useStore(staged);
   // The feature is unavailable on older servers or if the operator has disabled uploads.
   const isOffered = useStore(useClient().features)?.has('media') === true;
@@ -40,14 +40,14 @@ export function useStaging(id: ConversationId, mayWrite: boolean): Staging {
     hasFiles: files.length > 0,
     isReady: files.every(({ ready }) => ready !== undefined),
     canAdd,
-    paste: (e) => canAdd && pasteFiles(e, staged),
+    onPaste: (e) => canAdd && pasteFiles(e, staged),
   };
 }
 
-interface WithFilesProps {
+interface ComposerRowProps {
   readonly staging: Staging;
   readonly maySpeak: boolean;
-  readonly speak: (file: OutgoingFile) => void;
+  readonly onRecorded: (file: OutgoingFile) => void;
   /** The text field. */
   readonly children: ReactNode;
   /** The send button. */
@@ -55,14 +55,14 @@ interface WithFilesProps {
 }
 
 /** The composer row, or the voice recorder that replaces it. */
-export function WithFiles(props: WithFilesProps): ReactNode {
-  const { staging, maySpeak, speak, children, send } = props;
+export function ComposerRow(props: ComposerRowProps): ReactNode {
+  const { staging, maySpeak, onRecorded, children, send } = props;
   const [isSpeaking, setSpeaking] = useState(false);
   const { canAdd, hasFiles, staged } = staging;
   if (isSpeaking)
     return (
       <Suspense>
-        <VoiceBar send={speak} close={() => setSpeaking(false)} />
+        <VoiceBar send={onRecorded} close={() => setSpeaking(false)} />
       </Suspense>
     );
   return (
@@ -74,7 +74,7 @@ export function WithFiles(props: WithFilesProps): ReactNode {
         <button
           type="button"
           className="icon-button attach"
-          aria-label={words.speak}
+          aria-label={strings.speak}
           onClick={() => setSpeaking(true)}
         >
           <Icon name="mic" />
@@ -102,14 +102,14 @@ function CameraButton({ staged }: { staged: StagedFiles }): ReactNode {
       <button
         type="button"
         className="icon-button attach"
-        aria-label={words.takePhoto}
+        aria-label={strings.takePhoto}
         onClick={() => setOpen(true)}
       >
         <Icon name="camera" />
       </button>
       {isOpen && (
         <Suspense>
-          <CameraSheet take={(photo) => staged.add([photo])} close={() => setOpen(false)} />
+          <CameraSheet onCapture={(photo) => staged.add([photo])} onClose={() => setOpen(false)} />
         </Suspense>
       )}
     </>
@@ -134,7 +134,7 @@ function FileButton({ staged }: { staged: StagedFiles }): ReactNode {
       <button
         type="button"
         className="icon-button attach"
-        aria-label={words.addFiles}
+        aria-label={strings.addFiles}
         onClick={() => input.current?.click()}
       >
         <Icon name="plus" />
@@ -145,7 +145,7 @@ function FileButton({ staged }: { staged: StagedFiles }): ReactNode {
 
 /** While mounted, adds dropped files to this conversation. */
 function useDroppedFiles(staged: StagedFiles | undefined): void {
-  const tell = useTell();
+  const notify = useToast();
   useEffect(() => {
     if (staged === undefined) return undefined;
     const ended = new AbortController();
@@ -163,7 +163,7 @@ function useDroppedFiles(staged: StagedFiles | undefined): void {
       e.preventDefault();
       const items = [...(e.dataTransfer?.items ?? [])];
       const files = items.filter((item) => item.webkitGetAsEntry()?.isDirectory !== true);
-      if (files.length < items.length) tell(words.folderDropped);
+      if (files.length < items.length) notify(strings.folderDropped);
       staged.add(files.flatMap((item) => item.getAsFile() ?? []));
     };
     addEventListener('dragover', over, { signal });
@@ -173,7 +173,7 @@ function useDroppedFiles(staged: StagedFiles | undefined): void {
       ended.abort();
       end();
     };
-  }, [staged, tell]);
+  }, [staged, notify]);
 }
 
 function pasteFiles(e: ClipboardEvent, staged: StagedFiles): void {

@@ -11,13 +11,13 @@ import {
   useState,
 } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { useTell } from '../status/notices.tsx';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
-import { kindOf, lengthText, sizeText } from './file-kind.ts';
-import { type FileOf, useFiles, useOpenedFile, useTalk } from './files.tsx';
+import { useToast } from '../status/notices.tsx';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
+import { getFileKind, formatDuration, formatSize } from './file-kind.ts';
+import { type FileRef, useFiles, useOpenedFile, useConversationScope } from './files.tsx';
 import { saveBlob } from './save.ts';
-import { Sound } from './sound.tsx';
+import { AudioPlayer } from './sound.tsx';
 import { usePoster } from './use-poster.ts';
 
 interface AttachmentsProps {
@@ -27,7 +27,7 @@ interface AttachmentsProps {
   readonly isActive: boolean;
 }
 
-interface OneProps extends FileOf {
+interface ItemProps extends FileRef {
   readonly file: Attachment;
   readonly tabIndex: number;
   /** Whether this is the only image. Otherwise, the image is cropped to a square. */
@@ -49,39 +49,39 @@ export function Attachments({ row, state, isActive }: AttachmentsProps): ReactNo
   return (
     <div className="files" data-alone={isAlone}>
       {files.map((file, index) => (
-        <One key={String(index)} {...{ row, index, file, isAlone, tabIndex }} />
+        <AttachmentItem key={String(index)} {...{ row, index, file, isAlone, tabIndex }} />
       ))}
       {state?.is === 'SENDING' && state.step === 'uploading' && (
-        <Progress row={row} done={state.done ?? 0} tabIndex={tabIndex} />
+        <UploadProgress row={row} done={state.done ?? 0} tabIndex={tabIndex} />
       )}
     </div>
   );
 }
 
-interface ShownProps extends OneProps {
+interface MediaProps extends ItemProps {
   /** Called if this browser cannot decode the file, which is then offered for download. */
   readonly onUndecodable: () => void;
 }
 
-function One(given: OneProps): ReactNode {
+function AttachmentItem(given: ItemProps): ReactNode {
   const [isUndecodable, setUndecodable] = useState(false);
   const props = { ...given, onUndecodable: () => setUndecodable(true) };
-  switch (isUndecodable ? 'file' : kindOf(props.file)) {
+  switch (isUndecodable ? 'file' : getFileKind(props.file)) {
     case 'picture':
-      return <Picture {...props} />;
+      return <ImageAttachment {...props} />;
     case 'video':
-      return <Video {...props} />;
+      return <VideoAttachment {...props} />;
     case 'voice':
-      return <Sound {...props} />;
+      return <AudioPlayer {...props} />;
     case 'file':
-      return <Document {...props} />;
+      return <FileAttachment {...props} />;
   }
 }
 
-function Picture(props: ShownProps): ReactNode {
+function ImageAttachment(props: MediaProps): ReactNode {
   const { file, tabIndex, row, index } = props;
   const box = useRef<HTMLButtonElement>(null);
-  const { url, hasFailed } = useOpenedFile(props, useIsNear(box));
+  const { url, hasFailed } = useOpenedFile(props, useNearViewport(box));
   const [isOpen, setOpen] = useState(false);
   return (
     <>
@@ -89,16 +89,16 @@ function Picture(props: ShownProps): ReactNode {
         ref={box}
         type="button"
         className="picture"
-        style={boxOf(props)}
+        style={computeBoxStyle(props)}
         tabIndex={tabIndex}
-        aria-label={`${words.photo} ${file.name ?? ''}`}
+        aria-label={`${strings.photo} ${file.name ?? ''}`}
         onClick={() => setOpen(true)}
       >
-        <Tiny file={file} />
+        <BlurredPreview file={file} />
         {url !== undefined && (
           <img src={url} alt="" decoding="async" draggable={false} onError={props.onUndecodable} />
         )}
-        {hasFailed && <span className="not-loaded">{words.fileNotLoaded}</span>}
+        {hasFailed && <span className="not-loaded">{strings.fileNotLoaded}</span>}
       </button>
       {isOpen && (
         <Suspense>
@@ -110,36 +110,36 @@ function Picture(props: ShownProps): ReactNode {
 }
 
 /** The video is loaded on demand. Until it is played, only the poster is loaded. */
-function Video(props: ShownProps): ReactNode {
+function VideoAttachment(props: MediaProps): ReactNode {
   const { row, file, tabIndex } = props;
   const files = useFiles();
-  const { conversationId } = useTalk();
+  const { conversationId } = useConversationScope();
   const [isWanted, setWanted] = useState(false);
   const isHere = row.sequence === undefined || file.key !== undefined;
   const box = useRef<HTMLDivElement>(null);
-  const poster = usePoster(row, file, useIsNear(box) && !isHere);
+  const poster = usePoster(row, file, useNearViewport(box) && !isHere);
   const opened = useOpenedFile(props, isWanted && isHere);
   const [link, setLink] = useState<string | undefined>(undefined);
-  const tell = useTell();
+  const notify = useToast();
   const play = (): void => {
     setWanted(true);
     if (isHere) return;
     files
       .link(file, { conversationId, sequence: row.sequence ?? 0 })
-      .then(setLink, (error: unknown) => tell(sentenceOf(reasonOf(error))));
+      .then(setLink, (error: unknown) => notify(describeReason(getReason(error))));
   };
   const url = isHere ? opened.url : link;
-  const length = lengthText(file.durationMs ?? 0);
+  const length = formatDuration(file.durationMs ?? 0);
   return (
-    <div ref={box} className="picture video" style={boxOf({ ...props, isAlone: true })}>
-      <Tiny file={file} />
+    <div ref={box} className="picture video" style={computeBoxStyle({ ...props, isAlone: true })}>
+      <BlurredPreview file={file} />
       {poster !== undefined && <img src={poster} alt="" decoding="async" draggable={false} />}
       {url === undefined ? (
         <button
           type="button"
           className="play"
           tabIndex={tabIndex}
-          aria-label={`${words.play} ${file.name ?? words.video} ${length}`}
+          aria-label={`${strings.play} ${file.name ?? strings.video} ${length}`}
           aria-busy={isWanted}
           onClick={play}
         >
@@ -161,18 +161,18 @@ function Video(props: ShownProps): ReactNode {
   );
 }
 
-function Document({ row, file, tabIndex }: OneProps): ReactNode {
+function FileAttachment({ row, file, tabIndex }: ItemProps): ReactNode {
   const files = useFiles();
-  const { conversationId } = useTalk();
-  const tell = useTell();
+  const { conversationId } = useConversationScope();
+  const notify = useToast();
   const [isBusy, setBusy] = useState(false);
   const save = (): void => {
     setBusy(true);
     files
       .open(file, { conversationId, sequence: row.sequence ?? 0 })
       .then(
-        (blob) => saveBlob(blob, file.name || words.file),
-        (error: unknown) => tell(sentenceOf(reasonOf(error))),
+        (blob) => saveBlob(blob, file.name || strings.file),
+        (error: unknown) => notify(describeReason(getReason(error))),
       )
       .finally(() => setBusy(false));
   };
@@ -188,28 +188,28 @@ function Document({ row, file, tabIndex }: OneProps): ReactNode {
         <Icon name="down" />
       </span>
       <span className="stack">
-        <bdi className="clip">{file.name || words.file}</bdi>
-        <span className="muted">{sizeText(file.sizeBytes ?? 0)}</span>
+        <bdi className="clip">{file.name || strings.file}</bdi>
+        <span className="muted">{formatSize(file.sizeBytes ?? 0)}</span>
       </span>
     </button>
   );
 }
 
-interface ProgressProps {
+interface UploadProgressProps {
   readonly row: MessageRow;
   readonly done: number;
   readonly tabIndex: number;
 }
 
-function Progress({ row, done, tabIndex }: ProgressProps): ReactNode {
+function UploadProgress({ row, done, tabIndex }: UploadProgressProps): ReactNode {
   return (
     <div className="uploading">
-      <progress max={1} value={done} aria-label={words.uploading} />
+      <progress max={1} value={done} aria-label={strings.uploading} />
       <button
         type="button"
         className="icon-button"
         tabIndex={tabIndex}
-        aria-label={words.cancel}
+        aria-label={strings.cancel}
         onClick={() => row.pending?.cancel()}
       >
         <Icon name="close" size={16} />
@@ -218,13 +218,13 @@ function Progress({ row, done, tabIndex }: ProgressProps): ReactNode {
   );
 }
 
-export function Tiny({ file }: { file: Attachment }): ReactNode {
+export function BlurredPreview({ file }: { file: Attachment }): ReactNode {
   if (file.preview === undefined) return null;
   return <img className="tiny" src={`data:image/webp;base64,${file.preview}`} alt="" />;
 }
 
 /** Computes an image's box from the dimensions in the message. */
-function boxOf({ file, isAlone }: Pick<OneProps, 'file' | 'isAlone'>): CSSProperties {
+function computeBoxStyle({ file, isAlone }: Pick<ItemProps, 'file' | 'isAlone'>): CSSProperties {
   const { width = 4, height = 3 } = file;
   if (!isAlone || width === 0 || height === 0) return { aspectRatio: '1' };
   const ratio = Math.min(3, Math.max(1 / 2.5, width / height));
@@ -232,7 +232,7 @@ function boxOf({ file, isAlone }: Pick<OneProps, 'file' | 'isAlone'>): CSSProper
   return { aspectRatio: String(ratio), inlineSize: `${Math.round(inlineSize)}px` };
 }
 
-export function useIsNear(box: RefObject<Element | null>): boolean {
+export function useNearViewport(box: RefObject<Element | null>): boolean {
   const [isNear, setNear] = useState(false);
   useEffect(() => {
     const element = box.current;

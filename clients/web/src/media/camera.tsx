@@ -1,16 +1,16 @@
 /** Takes a photo with the computer's camera. Phones offer their own camera through the file picker. */
 import { type ReactNode, useEffect, useRef, useState } from 'react';
-import { FootButton, Sheet } from '../chat/sheet.tsx';
-import { words } from '../words/words.ts';
+import { FooterButton, Sheet } from '../chat/sheet.tsx';
+import { strings } from '../words/words.ts';
 
 interface CameraProps {
-  readonly take: (photo: File) => void;
-  readonly close: () => void;
+  readonly onCapture: (photo: File) => void;
+  readonly onClose: () => void;
 }
 
 const QUALITY = 0.92;
 
-export function CameraSheet({ take, close }: CameraProps): ReactNode {
+export function CameraSheet({ onCapture, onClose }: CameraProps): ReactNode {
   const video = useRef<HTMLVideoElement>(null);
   const [state, setState] = useState<'asking' | 'shown' | 'refused'>('asking');
   useEffect(() => {
@@ -33,22 +33,22 @@ export function CameraSheet({ take, close }: CameraProps): ReactNode {
   }, []);
   const shoot = (): void => {
     if (video.current === null) return;
-    void photoOf(video.current).then((photo) => {
-      take(photo);
-      close();
+    void capturePhoto(video.current).then((photo) => {
+      onCapture(photo);
+      onClose();
     });
   };
   return (
     <Sheet
-      title={words.takePhoto}
-      close={close}
+      title={strings.takePhoto}
+      close={onClose}
       foot={
-        <FootButton
-          missing={state === 'shown' ? undefined : state === 'refused' ? words.noCamera : ''}
-          act={shoot}
+        <FooterButton
+          missing={state === 'shown' ? undefined : state === 'refused' ? strings.noCamera : ''}
+          onClick={shoot}
         >
-          {words.takePhoto}
-        </FootButton>
+          {strings.takePhoto}
+        </FooterButton>
       }
     >
       <video
@@ -63,9 +63,9 @@ export function CameraSheet({ take, close }: CameraProps): ReactNode {
   );
 }
 
-async function photoOf(video: HTMLVideoElement): Promise<File> {
+async function capturePhoto(video: HTMLVideoElement): Promise<File> {
   const canvas = new OffscreenCanvas(video.videoWidth, video.videoHeight);
   canvas.getContext('2d')?.drawImage(video, 0, 0);
   const blob = await canvas.convertToBlob({ type: 'image/jpeg', quality: QUALITY });
-  return new File([blob], `${words.photo}.jpg`, { type: blob.type });
+  return new File([blob], `${strings.photo}.jpg`, { type: blob.type });
 }

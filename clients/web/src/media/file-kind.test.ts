@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
-import { kindOf, lengthText, lineOfFiles, sizeText } from './file-kind.ts';
-import { loadChatWords } from '../words/words.ts';
+import { getFileKind, formatDuration, describeFiles, formatSize } from './file-kind.ts';
+import { loadChatStrings } from '../words/words.ts';
 
 describe('file descriptions', () => {
-  before(loadChatWords);
+  before(loadChatStrings);
 
   it('treat an image that browsers cannot display as a file', () => {
     const kinds = ['image/webp', 'image/svg+xml', 'video/mp4', 'audio/ogg', 'text/html', ''];
     assert.deepEqual(
-      kinds.map((mimeType) => kindOf({ mimeType })),
+      kinds.map((mimeType) => getFileKind({ mimeType })),
       ['picture', 'file', 'video', 'voice', 'file', 'file'],
     );
   });
@@ -18,16 +18,16 @@ describe('file descriptions', () => {
       { mediaId: 'med_a', mimeType: 'image/png' },
       { mediaId: 'med_b', mimeType: 'application/pdf', name: 'tides.pdf' },
     ];
-    assert.equal(lineOfFiles({ attachments }), '📷 Photo, 📎 tides.pdf');
+    assert.equal(describeFiles({ attachments }), '📷 Photo, 📎 tides.pdf');
   });
   it('format sizes and durations compactly', () => {
-    assert.deepEqual([0, 999, 1000, 48_211, 2_140_000].map(sizeText), [
+    assert.deepEqual([0, 999, 1000, 48_211, 2_140_000].map(formatSize), [
       '0 B',
       '999 B',
       '1 kB',
       '48 kB',
       '2.1 MB',
     ]);
-    assert.deepEqual([400, 61_000, 3_600_000].map(lengthText), ['0:00', '1:01', '60:00']);
+    assert.deepEqual([400, 61_000, 3_600_000].map(formatDuration), ['0:00', '1:01', '60:00']);
   });
 });

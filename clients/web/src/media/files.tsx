@@ -14,34 +14,36 @@ export function useFiles(): MediaFiles {
   return files;
 }
 
-interface Talk {
+interface ConversationScope {
   readonly conversationId: ConversationId;
   readonly timeline: Timeline;
 }
 
-const TalkContext = createContext<Talk | undefined>(undefined);
+const ScopeContext = createContext<ConversationScope | undefined>(undefined);
 
 /** Wraps one conversation. */
-export function TalkFiles(props: Talk & { readonly children: ReactNode }): ReactNode {
+export function ConversationScopeProvider(
+  props: ConversationScope & { readonly children: ReactNode },
+): ReactNode {
   const { conversationId, timeline, children } = props;
   const talk = useMemo(() => ({ conversationId, timeline }), [conversationId, timeline]);
-  return <TalkContext value={talk}>{children}</TalkContext>;
+  return <ScopeContext value={talk}>{children}</ScopeContext>;
 }
 
-export function useTalk(): Talk {
-  const talk = useContext(TalkContext);
-  if (talk === undefined) throw new TypeError('missing TalkFiles');
+export function useConversationScope(): ConversationScope {
+  const talk = useContext(ScopeContext);
+  if (talk === undefined) throw new TypeError('missing ConversationScopeProvider');
   return talk;
 }
 
-export interface FileOf {
+export interface FileRef {
   readonly row: MessageRow;
   /** The index in the message's attachments, or CARD. */
   readonly index: number;
 }
 
 /** The index that refers to the image of a message's link preview. */
-export const CARD = -1;
+export const LINK_PREVIEW_INDEX = -1;
 
 export interface OpenedFile {
   /** A URL local to this page. Undefined until the file has been requested and loaded. */
@@ -50,14 +52,14 @@ export interface OpenedFile {
 }
 
 /** Opens the file as soon as it is needed. The user's own files are shown from this device while they upload. */
-export function useOpenedFile({ row, index }: FileOf, isWanted: boolean): OpenedFile {
+export function useOpenedFile({ row, index }: FileRef, isWanted: boolean): OpenedFile {
   const files = useFiles();
   const { connection } = useClient();
-  const { conversationId } = useTalk();
+  const { conversationId } = useConversationScope();
   const [opened, setOpened] = useState<OpenedFile>({ url: undefined, hasFailed: false });
   const { key, sequence = 0 } = row;
   const { attachments, card } = row.content ?? {};
-  const attachment = index === CARD ? card?.picture : attachments?.[index];
+  const attachment = index === LINK_PREVIEW_INDEX ? card?.picture : attachments?.[index];
   const mediaId = attachment?.mediaId;
   useEffect(() => {
     if (!isWanted || attachment === undefined) return undefined;
@@ -65,7 +67,7 @@ export function useOpenedFile({ row, index }: FileOf, isWanted: boolean): Opened
     let isOver = false;
     const place = { attachment, index, key, conversationId, sequence };
     const stop = loadWithReconnects(connection, async () => {
-      const file = await fileOf(files, place).catch(() => undefined);
+      const file = await loadFile(files, place).catch(() => undefined);
       if (isOver) return false;
       if (file !== undefined) made = URL.createObjectURL(file);
       setOpened({ url: file && made, hasFailed: file === undefined });
@@ -81,7 +83,7 @@ export function useOpenedFile({ row, index }: FileOf, isWanted: boolean): Opened
   return opened;
 }
 
-interface Place {
+interface FileLocation {
   readonly attachment: Attachment;
   readonly index: number;
   readonly key: string;
@@ -89,8 +91,8 @@ interface Place {
   readonly sequence: number;
 }
 
-async function fileOf(files: MediaFiles, place: Place): Promise<Blob> {
-  const { attachment, index, key, conversationId, sequence } = place;
+async function loadFile(files: MediaFiles, location: FileLocation): Promise<Blob> {
+  const { attachment, index, key, conversationId, sequence } = location;
   const waiting = sequence === 0 ? (await files.waiting(key))[index] : undefined;
   if (waiting !== undefined) return waiting;
   // The file cannot be referenced by message position until the message has reached the server.

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { sentSizeOf } from './image-size.ts';
+import { computeUploadSize } from './image-size.ts';
 
 describe('the size at which an image is sent', () => {
   const sent = (width: number, height: number): number[] => {
-    const size = sentSizeOf({ width, height });
+    const size = computeUploadSize({ width, height });
     return size === undefined ? [] : [size.width, size.height];
   };
 

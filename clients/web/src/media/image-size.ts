@@ -13,19 +13,19 @@ const SIDE_MAX = 16_383;
 const PIXELS_MAX = 4096 * 4096;
 
 /** Returns undefined if the image cannot be redrawn at a legible size. */
-export function sentSizeOf(size: Size): Size | undefined {
+export function computeUploadSize(size: Size): Size | undefined {
   const [long, short] = [Math.max(size.width, size.height), Math.min(size.width, size.height)];
-  const sent = scaled(size, Math.min(1, Math.max(LONG_SIDE / long, SHORT_SIDE_MIN / short)));
+  const sent = scaleSize(size, Math.min(1, Math.max(LONG_SIDE / long, SHORT_SIDE_MIN / short)));
   const { width, height } = sent;
   return Math.max(width, height) > SIDE_MAX || width * height > PIXELS_MAX ? undefined : sent;
 }
 
 /** The size of the blurred preview that is part of the message. */
-export function previewSizeOf(size: Size): Size {
-  return scaled(size, 24 / Math.max(size.width, size.height));
+export function computePreviewSize(size: Size): Size {
+  return scaleSize(size, 24 / Math.max(size.width, size.height));
 }
 
-function scaled({ width, height }: Size, factor: number): Size {
+function scaleSize({ width, height }: Size, factor: number): Size {
   return {
     width: Math.max(1, Math.round(width * factor)),
     height: Math.max(1, Math.round(height * factor)),

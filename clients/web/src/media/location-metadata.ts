@@ -60,7 +60,7 @@ const MATROSKA_TAGS_SEEK = /\x18S.g.{0,999}?S«.\x12TÃgS¬/s;
 export async function findImageLocation(source: ByteSource): Promise<readonly Patch[]> {
   const file = new Reader(source);
   const isPng = latin1(await file.read(1, 3)) === 'PNG';
-  return withoutOverlaps(await (isPng ? pngPatches : scan)(file, { steps: STEPS_MAX }));
+  return withoutOverlaps(await (isPng ? findPngPatches : scan)(file, { steps: STEPS_MAX }));
 }
 
 /**
@@ -71,20 +71,20 @@ export async function findVideoLocation(source: ByteSource): Promise<readonly Pa
   const file = new Reader(source);
   const head = await file.read(0, READ_AHEAD_BYTES);
   if (/^(ftyp|moov|mdat|wide|free|skip)$/.test(latin1(head.subarray(4, 8))))
-    return boxPatches(file);
+    return findBoxPatches(file);
   if (head[0] !== 0x1a) return [];
-  const patches = await matroskaPatches(file, 0);
+  const patches = await findMatroskaPatches(file, 0);
   const seek = MATROSKA_TAGS_SEEK.exec(latin1(head));
   if (seek === null) return patches;
   // A SeekPosition is relative to the end of the Segment's size field, whose leading zeros give its length (RFC 8794
   // §4).
   const segment = seek.index + 4 + Math.clz32(head[seek.index + 4] ?? 0) - 23;
   const at = seek.index + seek[0].length;
-  const tags = segment + (await file.integer(at + 1, (head[at] ?? 0) & 0xf));
-  return withoutOverlaps([...patches, ...(await matroskaPatches(file, tags))]);
+  const tags = segment + (await file.readUint(at + 1, (head[at] ?? 0) & 0xf));
+  return withoutOverlaps([...patches, ...(await findMatroskaPatches(file, tags))]);
 }
 
-async function matroskaPatches(file: Reader, start: number): Promise<Patch[]> {
+async function findMatroskaPatches(file: Reader, start: number): Promise<Patch[]> {
   const bytes = await file.read(start, READ_AHEAD_BYTES);
   return [...latin1(bytes).matchAll(MATROSKA_LOCATION)].flatMap(({ index, 0: found }) => {
     const offset = start + index + found.length;
@@ -138,7 +138,7 @@ class Reader {
   }
 
   /** Reads an unsigned integer. Returns 0 past the end. */
-  async integer(from: number, length: number, isLittleEndian = false): Promise<number> {
+  async readUint(from: number, length: number, isLittleEndian = false): Promise<number> {
     const bytes = [...(await this.read(from, length))];
     return (isLittleEndian ? bytes.toReversed() : bytes).reduce((sum, byte) => sum * 256 + byte, 0);
   }
@@ -154,14 +154,14 @@ async function scan(file: Reader, budget: Budget): Promise<Patch[]> {
     }
     for (const { index, 0: header } of text.matchAll(TIFF_HEADER)) {
       if (budget.steps <= 0) break;
-      patches.push(...(await exifPatches(file, start + index, header.startsWith('I'), budget)));
+      patches.push(...(await findExifPatches(file, start + index, header.startsWith('I'), budget)));
     }
   }
   return patches;
 }
 
 /** Empties the GPS directory of each page (Exif 2.32 §4.6.3). Random bytes fail the structure checks. */
-async function exifPatches(
+async function findExifPatches(
   file: Reader,
   base: number,
   isLittleEndian: boolean,
@@ -169,7 +169,7 @@ async function exifPatches(
 ): Promise<Patch[]> {
   const integer = (at: number, length: number): Promise<number> => {
     budget.steps -= file.needsSource(base + at, length) ? SOURCE_READ_STEPS : 1;
-    return file.integer(base + at, length, isLittleEndian);
+    return file.readUint(base + at, length, isLittleEndian);
   };
   const zeros = (at: number, length: number): Patch => ({
     offset: base + at,
@@ -201,11 +201,11 @@ async function exifPatches(
 }
 
 /** PNG chunks have checksums and text chunks may be compressed, so these chunks are replaced with an empty comment. */
-async function pngPatches(file: Reader, budget: Budget): Promise<Patch[]> {
+async function findPngPatches(file: Reader, budget: Budget): Promise<Patch[]> {
   const patches: Patch[] = [];
   for (let at = 8, length = 0; at + 12 <= file.size && budget.steps > 0; at += length + 12) {
     budget.steps--;
-    length = await file.integer(at, 4);
+    length = await file.readUint(at, 4);
     const type = latin1(await file.read(at + 4, 4));
     const isWhole = length <= METADATA_BYTES_MAX && at + length + 12 <= file.size;
     if (!isWhole || !/^(eXIf|[tzi][TE]Xt)$/.test(type)) continue;
@@ -225,14 +225,14 @@ async function pngPatches(file: Reader, budget: Budget): Promise<Patch[]> {
 }
 
 /** Turns each metadata box that contains a position into a `free` box, which players skip (ISO/IEC 14496-12 §8.1.2). */
-async function boxPatches(file: Reader): Promise<Patch[]> {
+async function findBoxPatches(file: Reader): Promise<Patch[]> {
   const patches: Patch[] = [];
   let bytesLeft = METADATA_BYTES_MAX;
   for (let at = 0, count = 0; at + 8 <= file.size && count < BOXES_MAX; count++) {
-    const declared = await file.integer(at, 4);
+    const declared = await file.readUint(at, 4);
     const type = latin1(await file.read(at + 4, 4));
     const headerBytes = declared === 1 ? 16 : 8;
-    const size = declared === 1 ? await file.integer(at + 8, 8) : declared || file.size - at;
+    const size = declared === 1 ? await file.readUint(at + 8, 8) : declared || file.size - at;
     if (size < headerBytes || type === 'moof') break;
     if (/^(udta|meta|uuid)$/.test(type)) {
       const content = await file.read(at + headerBytes, Math.min(size - headerBytes, bytesLeft));

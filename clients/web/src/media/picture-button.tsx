@@ -1,32 +1,32 @@
 /** A picker for a profile or group photo. The photo is cropped to a square, uploaded unencrypted and visible to everyone. */
 import { type ReactNode, useRef, useState } from 'react';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 import { useFiles } from './files.tsx';
 
-interface PictureProps {
+interface PhotoButtonProps {
   readonly hasPicture: boolean;
   /** An empty ID removes the photo. */
-  readonly choose: (mediaId: string) => Promise<void>;
+  readonly onChange: (mediaId: string) => Promise<void>;
   readonly note?: string | undefined;
 }
 
 const SIDE = 384;
 
-export function PictureButton({ hasPicture, choose, note: hint }: PictureProps): ReactNode {
+export function PhotoButton({ hasPicture, onChange, note: hint }: PhotoButtonProps): ReactNode {
   const files = useFiles();
   const input = useRef<HTMLInputElement>(null);
   const [note, setNote] = useState<string | undefined>(undefined);
   const act = (work: Promise<void>): void => {
-    setNote(words.savingPicture);
+    setNote(strings.savingPicture);
     work.then(
       () => setNote(undefined),
-      (error: unknown) => setNote(sentenceOf(reasonOf(error))),
+      (error: unknown) => setNote(describeReason(getReason(error))),
     );
   };
   const send = async (file: File): Promise<void> => {
-    const { mediaId } = await files.upload({ blob: await squareOf(file) });
-    await choose(mediaId);
+    const { mediaId } = await files.upload({ blob: await cropToSquare(file) });
+    await onChange(mediaId);
   };
   return (
     <p className="picture-choice">
@@ -42,11 +42,11 @@ export function PictureButton({ hasPicture, choose, note: hint }: PictureProps):
         }}
       />
       <button type="button" className="link-button" onClick={() => input.current?.click()}>
-        {words.choosePicture}
+        {strings.choosePicture}
       </button>
       {hasPicture && (
-        <button type="button" className="link-button" onClick={() => act(choose(''))}>
-          {words.removePicture}
+        <button type="button" className="link-button" onClick={() => act(onChange(''))}>
+          {strings.removePicture}
         </button>
       )}
       <span role="status">{note}</span>
@@ -55,7 +55,7 @@ export function PictureButton({ hasPicture, choose, note: hint }: PictureProps):
   );
 }
 
-async function squareOf(file: File): Promise<Blob> {
+async function cropToSquare(file: File): Promise<Blob> {
   const bitmap = await createImageBitmap(file, { imageOrientation: 'from-image' });
   const side = Math.min(bitmap.width, bitmap.height);
   const canvas = document.createElement('canvas');

@@ -3,9 +3,9 @@
  * location, camera and other metadata.
  */
 import { IMAGE_HEAD_BYTES, isAnimatedImage } from './animated-image.ts';
-import { previewSizeOf, sentSizeOf, type Size } from './image-size.ts';
+import { computePreviewSize, computeUploadSize, type Size } from './image-size.ts';
 
-export interface Shrunk extends Size {
+export interface DownscaledImage extends Size {
   /** Undefined if redrawing would lose frames or make text illegible. */
   readonly file: Blob | undefined;
   readonly preview: string;
@@ -15,21 +15,21 @@ const QUALITY = 0.82;
 
 addEventListener('message', ({ data }: MessageEvent<{ id: number; file: File }>) => {
   const { id, file } = data;
-  shrink(file).then(
+  downscale(file).then(
     (shrunk) => postMessage({ id, shrunk }),
     () => postMessage({ id }),
   );
 });
 
-async function shrink(file: File): Promise<Shrunk> {
+async function downscale(file: File): Promise<DownscaledImage> {
   const bitmap = await createImageBitmap(file, { imageOrientation: 'from-image' });
   try {
-    const size = isAnimatedImage(await bytesOf(file.slice(0, IMAGE_HEAD_BYTES)))
+    const size = isAnimatedImage(await readBytes(file.slice(0, IMAGE_HEAD_BYTES)))
       ? undefined
-      : sentSizeOf(bitmap);
+      : computeUploadSize(bitmap);
     const { width, height } = size ?? bitmap;
-    const tiny = await redraw(bitmap, previewSizeOf(bitmap), 0.5);
-    const preview = btoa(String.fromCharCode(...(await bytesOf(tiny))));
+    const tiny = await redraw(bitmap, computePreviewSize(bitmap), 0.5);
+    const preview = btoa(String.fromCharCode(...(await readBytes(tiny))));
     return { file: size && (await redraw(bitmap, size, QUALITY)), width, height, preview };
   } finally {
     bitmap.close();
@@ -54,6 +54,6 @@ async function redraw(
   return canvas.convertToBlob({ type: 'image/jpeg', quality });
 }
 
-async function bytesOf(blob: Blob): Promise<Uint8Array> {
+async function readBytes(blob: Blob): Promise<Uint8Array> {
   return new Uint8Array(await blob.arrayBuffer());
 }

@@ -1,6 +1,6 @@
 /** Passes a file to the browser, which either asks where to save it or uses its default download folder. */
 
-export function save(url: string, name: string): void {
+export function saveUrl(url: string, name: string): void {
   const link = document.createElement('a');
   link.href = url;
   link.download = name;
@@ -9,7 +9,7 @@ export function save(url: string, name: string): void {
 
 export function saveBlob(blob: Blob, name: string): void {
   const url = URL.createObjectURL(blob);
-  save(url, name);
+  saveUrl(url, name);
   // Browsers read the URL after the click, so revoke it later.
   setTimeout(() => URL.revokeObjectURL(url), 60_000);
 }

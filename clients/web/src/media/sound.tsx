@@ -2,11 +2,11 @@
 import type { Attachment } from '@parley/sdk';
 import { type ReactNode, useMemo, useRef, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { words } from '../words/words.ts';
-import { lengthText } from './file-kind.ts';
-import { type FileOf, useOpenedFile } from './files.tsx';
+import { strings } from '../words/words.ts';
+import { formatDuration } from './file-kind.ts';
+import { type FileRef, useOpenedFile } from './files.tsx';
 
-interface SoundProps extends FileOf {
+interface AudioPlayerProps extends FileRef {
   readonly file: Attachment;
   readonly tabIndex: number;
   readonly onUndecodable: () => void;
@@ -16,14 +16,14 @@ const BARS = 40;
 const BAR_STEP = 4;
 const HEIGHT = 28;
 
-export function Sound(props: SoundProps): ReactNode {
+export function AudioPlayer(props: AudioPlayerProps): ReactNode {
   const { file, tabIndex } = props;
   const [isWanted, setWanted] = useState(false);
   const { url } = useOpenedFile(props, isWanted);
   const [isPlaying, setPlaying] = useState(false);
-  const [heard, setHeard] = useState(0);
+  const [progress, setProgress] = useState(0);
   const player = useRef<HTMLAudioElement>(null);
-  const bars = useMemo(() => barsOf(file.waveform), [file.waveform]);
+  const bars = useMemo(() => buildWaveformBars(file.waveform), [file.waveform]);
   const lengthMs = file.durationMs ?? 0;
   const toggle = (): void => {
     setWanted(true);
@@ -36,7 +36,7 @@ export function Sound(props: SoundProps): ReactNode {
         type="button"
         className="icon-button"
         tabIndex={tabIndex}
-        aria-label={isPlaying ? words.pause : `${words.play} ${words.voiceMessage}`}
+        aria-label={isPlaying ? strings.pause : `${strings.play} ${strings.voiceMessage}`}
         onClick={toggle}
       >
         <Icon name={isPlaying ? 'pause' : 'play'} />
@@ -48,10 +48,12 @@ export function Sound(props: SoundProps): ReactNode {
         viewBox={`0 0 ${BARS * BAR_STEP} ${HEIGHT}`}
         aria-hidden="true"
       >
-        <path d={bars.slice(0, Math.round(heard * BARS)).join('')} className="heard" />
-        <path d={bars.slice(Math.round(heard * BARS)).join('')} />
+        <path d={bars.slice(0, Math.round(progress * BARS)).join('')} className="heard" />
+        <path d={bars.slice(Math.round(progress * BARS)).join('')} />
       </svg>
-      <span className="length">{lengthText(heard > 0 ? heard * lengthMs : lengthMs)}</span>
+      <span className="length">
+        {formatDuration(progress > 0 ? progress * lengthMs : lengthMs)}
+      </span>
       {/* oxlint-disable-next-line jsx-a11y/media-has-caption -- what people say has none */}
       <audio
         ref={player}
@@ -60,9 +62,9 @@ export function Sound(props: SoundProps): ReactNode {
         onError={props.onUndecodable}
         onPlay={() => setPlaying(true)}
         onPause={() => setPlaying(false)}
-        onEnded={() => setHeard(0)}
+        onEnded={() => setProgress(0)}
         onTimeUpdate={({ currentTarget }) =>
-          setHeard(lengthMs > 0 ? Math.min(1, (currentTarget.currentTime * 1000) / lengthMs) : 0)
+          setProgress(lengthMs > 0 ? Math.min(1, (currentTarget.currentTime * 1000) / lengthMs) : 0)
         }
       />
     </div>
@@ -70,7 +72,7 @@ export function Sound(props: SoundProps): ReactNode {
 }
 
 /** Each bar is a vertical line centered on the midline. */
-function barsOf(waveform: string | undefined): readonly string[] {
+function buildWaveformBars(waveform: string | undefined): readonly string[] {
   const values = waveform === undefined ? '' : atob(waveform);
   return Array.from({ length: BARS }, (_, i) => {
     const value = values === '' ? 0 : values.charCodeAt(Math.floor((i * values.length) / BARS));

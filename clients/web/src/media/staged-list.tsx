@@ -2,8 +2,8 @@
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useId, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { words } from '../words/words.ts';
-import { cameraKindOf, kindOf, sizeText } from './file-kind.ts';
+import { strings } from '../words/words.ts';
+import { getCameraKind, getFileKind, formatSize } from './file-kind.ts';
 import type { StagedFile, StagedFiles } from './staged.ts';
 
 export function StagedList({ staged }: { staged: StagedFiles }): ReactNode {
@@ -11,14 +11,14 @@ export function StagedList({ staged }: { staged: StagedFiles }): ReactNode {
   if (files.length === 0) return null;
   return (
     <>
-      <ul className="staged" aria-label={words.filesToSend}>
+      <ul className="staged" aria-label={strings.filesToSend}>
         {files.map((one) => (
           <li key={one.id}>
-            <Face staged={one} />
+            <Thumbnail staged={one} />
             <button
               type="button"
               className="icon-button"
-              aria-label={words.leaveOut(one.file.name)}
+              aria-label={strings.leaveOut(one.file.name)}
               onClick={() => staged.remove(one.id)}
             >
               <Icon name="close" size={16} />
@@ -26,7 +26,9 @@ export function StagedList({ staged }: { staged: StagedFiles }): ReactNode {
           </li>
         ))}
       </ul>
-      {files.some(({ file }) => cameraKindOf(file) !== undefined) && <SendAsFile staged={staged} />}
+      {files.some(({ file }) => getCameraKind(file) !== undefined) && (
+        <SendAsFile staged={staged} />
+      )}
     </>
   );
 }
@@ -41,24 +43,24 @@ function SendAsFile({ staged }: { staged: StagedFiles }): ReactNode {
         role="switch"
         className="switch"
         aria-checked={isOn}
-        aria-label={words.sendAsFile}
+        aria-label={strings.sendAsFile}
         aria-describedby={hint}
-        onClick={() => staged.sendOriginals(!isOn)}
+        onClick={() => staged.setSendsOriginals(!isOn)}
       />
       <span className="stack">
-        {words.sendAsFile}
+        {strings.sendAsFile}
         <span id={hint} className="muted">
-          {words.sendAsFileHint}
+          {strings.sendAsFileHint}
         </span>
       </span>
     </label>
   );
 }
 
-function Face({ staged }: { staged: StagedFile }): ReactNode {
+function Thumbnail({ staged }: { staged: StagedFile }): ReactNode {
   const { file, ready } = staged;
-  const isPicture = kindOf({ mimeType: file.type }) === 'picture';
-  const url = useUrlOf(isPicture ? file : undefined);
+  const isPicture = getFileKind({ mimeType: file.type }) === 'picture';
+  const url = useObjectUrl(isPicture ? file : undefined);
   if (url !== undefined)
     return (
       <img src={url} alt={file.name} data-ready={ready !== undefined} width={64} height={64} />
@@ -66,12 +68,12 @@ function Face({ staged }: { staged: StagedFile }): ReactNode {
   return (
     <span className="staged-file" data-ready={ready !== undefined}>
       <span className="clip">{file.name}</span>
-      <span className="muted">{sizeText(file.size)}</span>
+      <span className="muted">{formatSize(file.size)}</span>
     </span>
   );
 }
 
-function useUrlOf(file: File | undefined): string | undefined {
+function useObjectUrl(file: File | undefined): string | undefined {
   const [url, setUrl] = useState<string | undefined>(undefined);
   useEffect(() => {
     if (file === undefined) return undefined;

@@ -1,6 +1,6 @@
 /** Files that were chosen but not sent yet, by conversation. They are kept when the user switches conversations. */
 import type { ConversationId, OutgoingFile, Store } from '@parley/sdk';
-import { cameraKindOf } from './file-kind.ts';
+import { getCameraKind } from './file-kind.ts';
 
 export interface StagedFile {
   readonly id: number;
@@ -11,7 +11,7 @@ export interface StagedFile {
 
 export class StagedFiles implements Store<readonly StagedFile[]> {
   #files: readonly StagedFile[] = [];
-  #next = 1;
+  #nextId = 1;
   #sendsOriginals = false;
   readonly #listeners = new Set<() => void>();
 
@@ -29,17 +29,17 @@ export class StagedFiles implements Store<readonly StagedFile[]> {
     return this.#sendsOriginals;
   }
 
-  sendOriginals(isOn: boolean): void {
+  setSendsOriginals(isOn: boolean): void {
     this.#sendsOriginals = isOn;
     this.#set([...this.#files]);
   }
 
   add(files: Iterable<File>): void {
     for (const file of files) {
-      const id = this.#next++;
+      const id = this.#nextId++;
       this.#set([...this.#files, { id, file, ready: undefined }]);
       void import('./prepare.ts')
-        .then(({ prepared }) => prepared(file))
+        .then(({ prepareFile }) => prepareFile(file))
         .then((ready) =>
           this.#set(this.#files.map((one) => (one.id === id ? { ...one, ready } : one))),
         );
@@ -53,7 +53,7 @@ export class StagedFiles implements Store<readonly StagedFile[]> {
   /** Takes the files for sending. */
   take(): readonly OutgoingFile[] {
     const ready = this.#files.flatMap(({ file, ready: prepared }) =>
-      this.#sendsOriginals && cameraKindOf(file) !== undefined
+      this.#sendsOriginals && getCameraKind(file) !== undefined
         ? { blob: file.slice(0, file.size, 'application/octet-stream'), name: file.name }
         : (prepared ?? []),
     );
@@ -68,10 +68,10 @@ export class StagedFiles implements Store<readonly StagedFile[]> {
   }
 }
 
-const staged = new Map<ConversationId, StagedFiles>();
+const stagedByConversation = new Map<ConversationId, StagedFiles>();
 
-export function stagedIn(id: ConversationId): StagedFiles {
-  const found = staged.get(id) ?? new StagedFiles();
-  staged.set(id, found);
+export function getStagedFiles(id: ConversationId): StagedFiles {
+  const found = stagedByConversation.get(id) ?? new StagedFiles();
+  stagedByConversation.set(id, found);
   return found;
 }

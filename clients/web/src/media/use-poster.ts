@@ -1,41 +1,41 @@
 /** A video's poster image. The server generates it shortly after the video is sent. */
 import type { Attachment, MessageRow } from '@parley/sdk';
 import { useEffect, useState } from 'react';
-import { useFiles, useTalk } from './files.tsx';
+import { useFiles, useConversationScope } from './files.tsx';
 
 /** The delays between successive requests, until the poster is available. */
-const ASKED_AFTER_MS = [0, 5_000, 20_000];
+const RETRY_DELAYS_MS = [0, 5_000, 20_000];
 
 /** Returns a URL local to this page, or undefined if there is no poster yet. */
 export function usePoster(
   { sequence = 0 }: MessageRow,
-  film: Attachment,
+  video: Attachment,
   isWanted: boolean,
 ): string | undefined {
   const files = useFiles();
-  const { conversationId } = useTalk();
+  const { conversationId } = useConversationScope();
   const [url, setUrl] = useState<string | undefined>(undefined);
-  const { mediaId } = film;
+  const { mediaId } = video;
   useEffect(() => {
     if (!isWanted || sequence === 0) return undefined;
     let made = '';
     let timer: ReturnType<typeof setTimeout> | undefined;
     let isOver = false;
-    const ask = (time: number): void => {
-      const afterMs = ASKED_AFTER_MS[time];
+    const scheduleFetch = (time: number): void => {
+      const afterMs = RETRY_DELAYS_MS[time];
       if (afterMs === undefined || isOver) return;
       timer = setTimeout(() => {
-        files.poster(film, { conversationId, sequence }).then(
+        files.poster(video, { conversationId, sequence }).then(
           (poster) => {
-            if (poster === undefined) ask(time + 1);
+            if (poster === undefined) scheduleFetch(time + 1);
             else if (!isOver) setUrl((made = URL.createObjectURL(poster)));
           },
           // The client may not have connected yet.
-          () => ask(time + 1),
+          () => scheduleFetch(time + 1),
         );
       }, afterMs);
     };
-    ask(0);
+    scheduleFetch(0);
     return () => {
       isOver = true;
       clearTimeout(timer);

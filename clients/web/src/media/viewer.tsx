@@ -11,31 +11,31 @@ import {
   useState,
 } from 'react';
 import { Icon, type IconName } from '../art/icons.tsx';
-import { words } from '../words/words.ts';
-import { kindOf } from './file-kind.ts';
-import { save } from './save.ts';
-import { type FileOf, useOpenedFile, useTalk } from './files.tsx';
+import { strings } from '../words/words.ts';
+import { getFileKind } from './file-kind.ts';
+import { saveUrl } from './save.ts';
+import { type FileRef, useOpenedFile, useConversationScope } from './files.tsx';
 
-interface ViewerProps extends FileOf {
+interface ViewerProps extends FileRef {
   readonly close: () => void;
 }
 
-interface Look {
+interface ViewTransform {
   readonly zoom: number;
   readonly x: number;
   readonly y: number;
 }
 
-const WHOLE: Look = { zoom: 1, x: 0, y: 0 };
+const WHOLE: ViewTransform = { zoom: 1, x: 0, y: 0 };
 const ZOOM_MAX = 8;
 
 export function Viewer({ row, index, close }: ViewerProps): ReactNode {
   const dialog = useRef<HTMLDialogElement>(null);
-  const [shown, setShown] = useState<FileOf>({ row, index });
-  const { look, zoom, reset, toggle, drag } = useLook(dialog);
-  const pictures = picturesIn(useStore(useTalk().timeline).rows);
+  const [shown, setShown] = useState<FileRef>({ row, index });
+  const { look: view, zoom, reset, toggle, drag } = usePanZoom(dialog);
+  const pictures = findImages(useStore(useConversationScope().timeline).rows);
   const { url } = useOpenedFile(shown, true);
-  const name = shown.row.content?.attachments?.[shown.index]?.name || words.photo;
+  const name = shown.row.content?.attachments?.[shown.index]?.name || strings.photo;
   const place = pictures.findIndex(
     (one) => one.row.key === shown.row.key && one.index === shown.index,
   );
@@ -81,82 +81,96 @@ export function Viewer({ row, index, close }: ViewerProps): ReactNode {
       onClick={(e) => e.target === e.currentTarget && close()}
     >
       <div className="viewer-bar">
-        <Round icon="down" name={words.saveFile} act={() => url !== undefined && save(url, name)} />
-        <Round icon="close" name={words.close} act={close} />
+        <ViewerButton
+          icon="down"
+          name={strings.saveFile}
+          onClick={() => url !== undefined && saveUrl(url, name)}
+        />
+        <ViewerButton icon="close" name={strings.close} onClick={close} />
       </div>
       {url !== undefined && (
         <img
           src={url}
           alt={name}
           draggable={false}
-          style={{ transform: `translate(${look.x}px, ${look.y}px) scale(${look.zoom})` }}
+          style={{ transform: `translate(${view.x}px, ${view.y}px) scale(${view.zoom})` }}
           onDoubleClick={toggle}
         />
       )}
-      <Round icon="back" name={words.photoBefore} act={neighbour(-1)} place="viewer-before" />
-      <Round icon="next" name={words.photoAfter} act={neighbour(1)} place="viewer-after" />
+      <ViewerButton
+        icon="back"
+        name={strings.photoBefore}
+        onClick={neighbour(-1)}
+        place="viewer-before"
+      />
+      <ViewerButton
+        icon="next"
+        name={strings.photoAfter}
+        onClick={neighbour(1)}
+        place="viewer-after"
+      />
     </dialog>
   );
 }
 
-interface Looking {
-  readonly look: Look;
+interface PanZoom {
+  readonly look: ViewTransform;
   readonly zoom: (factor: number) => void;
   readonly reset: () => void;
   readonly toggle: () => void;
   readonly drag: (e: PointerEvent) => void;
 }
 
-function useLook(dialog: RefObject<HTMLElement | null>): Looking {
-  const [look, setLook] = useState(WHOLE);
+function usePanZoom(dialog: RefObject<HTMLElement | null>): PanZoom {
+  const [view, setView] = useState(WHOLE);
   // A long screenshot is scaled down so much that it needs extra zoom to reach its natural size.
   const naturalZoom = (): number => {
     const image = dialog.current?.querySelector('img');
     return image ? image.naturalWidth / Math.max(1, image.clientWidth) : 1;
   };
   return {
-    look,
+    look: view,
     zoom: (factor) =>
-      setLook((was) => {
+      setView((was) => {
         const next = Math.min(Math.max(ZOOM_MAX, naturalZoom()), Math.max(1, was.zoom * factor));
         return next === 1 ? WHOLE : { ...was, zoom: next };
       }),
-    reset: () => setLook(WHOLE),
+    reset: () => setView(WHOLE),
     toggle: () => {
       const image = dialog.current?.querySelector('img');
       const fullWidth = Math.min(naturalZoom(), innerWidth / Math.max(1, image?.clientWidth ?? 0));
-      setLook(look.zoom === 1 ? { ...WHOLE, zoom: Math.max(2.5, fullWidth) } : WHOLE);
+      setView(view.zoom === 1 ? { ...WHOLE, zoom: Math.max(2.5, fullWidth) } : WHOLE);
     },
     drag: (e) => {
-      if (e.buttons !== 1 || look.zoom === 1) return;
-      setLook((was) => ({ ...was, x: was.x + e.movementX, y: was.y + e.movementY }));
+      if (e.buttons !== 1 || view.zoom === 1) return;
+      setView((was) => ({ ...was, x: was.x + e.movementX, y: was.y + e.movementY }));
     },
   };
 }
 
-interface RoundProps {
+interface ViewerButtonProps {
   readonly icon: IconName;
   readonly name: string;
   /** Undefined if the action is currently unavailable. */
-  readonly act: (() => void) | undefined;
+  readonly onClick: (() => void) | undefined;
   readonly place?: string;
 }
 
-function Round({ icon, name, act, place = '' }: RoundProps): ReactNode {
-  if (act === undefined) return null;
+function ViewerButton({ icon, name, onClick, place = '' }: ViewerButtonProps): ReactNode {
+  if (onClick === undefined) return null;
   return (
-    <button type="button" className={`icon-button ${place}`} aria-label={name} onClick={act}>
+    <button type="button" className={`icon-button ${place}`} aria-label={name} onClick={onClick}>
       <Icon name={icon} />
     </button>
   );
 }
 
-function picturesIn(rows: readonly { readonly is: string }[]): readonly FileOf[] {
+function findImages(rows: readonly { readonly is: string }[]): readonly FileRef[] {
   return rows
     .filter((row): row is MessageRow => row.is === 'message')
     .flatMap((row) =>
       (row.content?.attachments ?? []).flatMap((file, index) =>
-        kindOf(file) === 'picture' ? [{ row, index }] : [],
+        getFileKind(file) === 'picture' ? [{ row, index }] : [],
       ),
     );
 }

@@ -2,8 +2,8 @@
 import type { OutgoingFile } from '@parley/sdk';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { words } from '../words/words.ts';
-import { lengthText } from './file-kind.ts';
+import { strings } from '../words/words.ts';
+import { formatDuration } from './file-kind.ts';
 
 interface VoiceProps {
   readonly send: (file: OutgoingFile) => void;
@@ -11,7 +11,7 @@ interface VoiceProps {
 }
 
 const TYPES = ['audio/mp4', 'audio/webm;codecs=opus', 'audio/ogg;codecs=opus'];
-const LOOK_MS = 100;
+const SAMPLE_MS = 100;
 const VALUES_MAX = 100;
 
 interface Recording {
@@ -28,7 +28,7 @@ export function VoiceBar({ send, close }: VoiceProps): ReactNode {
   const [isRefused, setRefused] = useState(false);
   useEffect(() => {
     let isOver = false;
-    record().then(
+    startRecording().then(
       (begun) => {
         if (isOver) begun.end();
         else recording.current = begun;
@@ -52,23 +52,23 @@ export function VoiceBar({ send, close }: VoiceProps): ReactNode {
     current.recorder.addEventListener('stop', () => {
       const type = current.recorder.mimeType.split(';')[0] ?? '';
       const blob = new Blob(current.chunks, { type });
-      send({ blob, name: '', durationMs, waveform: waveformOf(current.levels) });
+      send({ blob, name: '', durationMs, waveform: computeWaveform(current.levels) });
       close();
     });
     current.recorder.stop();
   };
   return (
     <div className="composer-row voice">
-      <button type="button" className="icon-button" aria-label={words.cancel} onClick={close}>
+      <button type="button" className="icon-button" aria-label={strings.cancel} onClick={close}>
         <Icon name="trash" />
       </button>
       <p className="grow" role="status">
-        {isRefused ? words.noMicrophone : `${words.recording} ${lengthText(lengthMs)}`}
+        {isRefused ? strings.noMicrophone : `${strings.recording} ${formatDuration(lengthMs)}`}
       </p>
       <button
         type="button"
         className="icon-button send"
-        aria-label={words.send}
+        aria-label={strings.send}
         disabled={isRefused || lengthMs === 0}
         autoFocus
         onClick={finish}
@@ -80,7 +80,7 @@ export function VoiceBar({ send, close }: VoiceProps): ReactNode {
 }
 
 /** Rejects if there is no microphone or the user denies access. */
-async function record(): Promise<Recording> {
+async function startRecording(): Promise<Recording> {
   const stream = await navigator.mediaDevices.getUserMedia({ audio: true });
   const mimeType = TYPES.find((type) => MediaRecorder.isTypeSupported(type));
   const recorder = new MediaRecorder(stream, mimeType === undefined ? {} : { mimeType });
@@ -94,7 +94,7 @@ async function record(): Promise<Recording> {
   const timer = setInterval(() => {
     analyser.getByteTimeDomainData(samples);
     levels.push(Math.max(...samples.map((sample) => Math.abs(sample - 128))) / 128);
-  }, LOOK_MS);
+  }, SAMPLE_MS);
   recorder.start();
   const end = (): void => {
     clearInterval(timer);
@@ -105,7 +105,7 @@ async function record(): Promise<Recording> {
 }
 
 /** Returns at most 100 values, scaled so that the loudest is 255. */
-function waveformOf(levels: readonly number[]): string {
+function computeWaveform(levels: readonly number[]): string {
   const count = Math.min(VALUES_MAX, levels.length);
   const loudest = Math.max(0.05, ...levels);
   const values = Array.from({ length: count }, (_, i) => {

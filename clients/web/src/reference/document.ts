@@ -21,7 +21,7 @@ interface Body {
   readonly content?: Readonly<Record<string, { readonly schema: Schema }>>;
 }
 
-interface Description {
+interface OperationSpec {
   readonly operationId: string;
   readonly description?: string;
   readonly tags: readonly string[];
@@ -32,7 +32,7 @@ interface Description {
 }
 
 export interface OpenApi {
-  readonly paths: Readonly<Record<string, Readonly<Record<string, Description>>>>;
+  readonly paths: Readonly<Record<string, Readonly<Record<string, OperationSpec>>>>;
   readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
 }
 
@@ -54,7 +54,7 @@ const JSON_TYPE = 'application/json';
 const DEPTH_MAX = 3;
 
 /** Groups the operations by API section, in document order. */
-export function operationsOf(document: OpenApi): ReadonlyMap<string, readonly Operation[]> {
+export function groupOperations(document: OpenApi): ReadonlyMap<string, readonly Operation[]> {
   const groups = new Map<string, Operation[]>();
   for (const [path, verbs] of Object.entries(document.paths))
     for (const [verb, described] of Object.entries(verbs)) {
@@ -68,8 +68,8 @@ export function operationsOf(document: OpenApi): ReadonlyMap<string, readonly Op
         path,
         needsToken: described.security.length > 0,
         parameters: described.parameters,
-        request: schemaOf(described.requestBody),
-        answer: schemaOf(done?.[1]),
+        request: getBodySchema(described.requestBody),
+        answer: getBodySchema(done?.[1]),
       };
       groups.set(tag, [...(groups.get(tag) ?? []), operation]);
     }
@@ -77,15 +77,15 @@ export function operationsOf(document: OpenApi): ReadonlyMap<string, readonly Op
 }
 
 /** Lists a message's fields and their types, one per line, with each field's description above it. */
-export function shapeOf(schema: Schema, document: OpenApi, depth = 0): string {
-  const { properties, items, type = 'any' } = resolved(schema, document);
-  if (items !== undefined) return `${shapeOf(items, document, depth)}[]`;
+export function formatSchema(schema: Schema, document: OpenApi, depth = 0): string {
+  const { properties, items, type = 'any' } = resolveRef(schema, document);
+  if (items !== undefined) return `${formatSchema(items, document, depth)}[]`;
   if (properties === undefined) return type;
-  if (depth >= DEPTH_MAX) return nameOf(schema);
+  if (depth >= DEPTH_MAX) return getSchemaName(schema);
   const indent = '  '.repeat(depth);
   const lines = Object.entries(properties).map(([name, field]) => {
     const text = field.description === undefined ? '' : `${indent}  // ${field.description}\n`;
-    return `${text}${indent}  ${name}: ${shapeOf(field, document, depth + 1)}`;
+    return `${text}${indent}  ${name}: ${formatSchema(field, document, depth + 1)}`;
   });
   return lines.length === 0 ? '{}' : `{\n${lines.join('\n')}\n${indent}}`;
 }
@@ -94,29 +94,29 @@ export function shapeOf(schema: Schema, document: OpenApi, depth = 0): string {
  * Builds an example request body. Only the first field of each nested message is included, because many messages allow
  * only one field to be set. An empty value is equivalent to omitting the field.
  */
-export function exampleOf(schema: Schema, document: OpenApi, depth = 0): unknown {
-  const { properties, items, type, examples } = resolved(schema, document);
+export function buildExample(schema: Schema, document: OpenApi, depth = 0): unknown {
+  const { properties, items, type, examples } = resolveRef(schema, document);
   if (examples !== undefined) return examples[0];
   if (items !== undefined) return [];
   if (properties !== undefined) {
     const fields = Object.entries(properties);
     const shown = depth === 0 ? fields : fields.slice(0, 1);
     return Object.fromEntries(
-      shown.map(([name, field]) => [name, exampleOf(field, document, depth + 1)]),
+      shown.map(([name, field]) => [name, buildExample(field, document, depth + 1)]),
     );
   }
   if (type === 'integer' || type === 'number') return 0;
   return type === 'boolean' ? false : '';
 }
 
-function resolved(schema: Schema, { components }: OpenApi): Schema {
-  return schema.$ref === undefined ? schema : (components.schemas[nameOf(schema)] ?? {});
+function resolveRef(schema: Schema, { components }: OpenApi): Schema {
+  return schema.$ref === undefined ? schema : (components.schemas[getSchemaName(schema)] ?? {});
 }
 
-function nameOf({ $ref = '' }: Schema): string {
+function getSchemaName({ $ref = '' }: Schema): string {
   return $ref.slice($ref.lastIndexOf('/') + 1) || 'object';
 }
 
-function schemaOf(body: Body | undefined): Schema | undefined {
+function getBodySchema(body: Body | undefined): Schema | undefined {
   return body?.content?.[JSON_TYPE]?.schema;
 }

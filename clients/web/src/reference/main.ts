@@ -1,44 +1,44 @@
 /** The API reference page: every operation in `/v1/openapi.json`, with a form to try it. */
 import '../styles/reference.css';
-import { operationsOf, type OpenApi, type Operation } from './document.ts';
+import { groupOperations, type OpenApi, type Operation } from './document.ts';
 import { element } from './element.ts';
-import { operationView } from './operation-view.ts';
+import { renderOperation } from './operation-view.ts';
 import { PageSession } from './session.ts';
 
 const session = new PageSession();
 
-async function open(): Promise<void> {
+async function renderPage(): Promise<void> {
   const main = element('main', {});
-  document.body.append(header(), main);
+  document.body.append(renderHeader(), main);
   const answer = await fetch('/v1/openapi.json').catch(() => undefined);
   if (answer?.ok !== true) {
     main.append(element('p', { role: 'alert' }, 'Can’t reach the server. Reload the page.'));
     return;
   }
   const api = (await answer.json()) as OpenApi;
-  const groups = [...operationsOf(api)];
-  main.append(contents(groups.map(([tag]) => tag)), calls(groups, api));
-  const asked = document.querySelector(`details[id="${CSS.escape(location.hash.slice(1))}"]`);
-  if (asked instanceof HTMLDetailsElement) {
-    asked.open = true;
-    asked.scrollIntoView();
+  const groups = [...groupOperations(api)];
+  main.append(renderContents(groups.map(([tag]) => tag)), renderOperations(groups, api));
+  const linked = document.querySelector(`details[id="${CSS.escape(location.hash.slice(1))}"]`);
+  if (linked instanceof HTMLDetailsElement) {
+    linked.open = true;
+    linked.scrollIntoView();
   }
 }
 
-function header(): HTMLElement {
+function renderHeader(): HTMLElement {
   return element(
     'header',
     {},
     element('a', { href: '/', class: 'home' }, element('img', { src: '/icon.svg', alt: 'Parley' })),
     element('h1', {}, 'API'),
-    account(),
+    renderAccount(),
   );
 }
 
 /** Shows the sign-in form or the signed-in user. */
-function account(): HTMLElement {
+function renderAccount(): HTMLElement {
   const place = element('div', { class: 'account' });
-  const trouble = element('p', { role: 'alert', class: 'trouble' });
+  const errorLine = element('p', { role: 'alert', class: 'trouble' });
   const username = element('input', { 'aria-label': 'Username', placeholder: 'Username' });
   username.autocomplete = 'username';
   username.required = true;
@@ -47,7 +47,7 @@ function account(): HTMLElement {
   password.autocomplete = 'current-password';
   password.required = true;
   const enter = element('button', { class: 'button', type: 'submit' }, 'Sign in');
-  const form = element('form', {}, username, password, enter, trouble);
+  const form = element('form', {}, username, password, enter, errorLine);
   const leave = element('button', { class: 'button', type: 'button' }, 'Sign out');
   const show = (): void => {
     if (session.isOpen)
@@ -59,7 +59,7 @@ function account(): HTMLElement {
   };
   form.addEventListener('submit', (event) => {
     event.preventDefault();
-    trouble.textContent = '';
+    errorLine.textContent = '';
     session.open(username.value, password.value).then(
       () => {
         password.value = '';
@@ -67,7 +67,7 @@ function account(): HTMLElement {
         leave.focus();
       },
       (error: unknown) => {
-        trouble.textContent = error instanceof Error ? error.message : String(error);
+        errorLine.textContent = error instanceof Error ? error.message : String(error);
       },
     );
   });
@@ -81,12 +81,12 @@ function account(): HTMLElement {
   return place;
 }
 
-function contents(tags: readonly string[]): HTMLElement {
+function renderContents(tags: readonly string[]): HTMLElement {
   const links = tags.map((tag) => element('li', {}, element('a', { href: `#${tag}` }, tag)));
   return element('nav', { 'aria-label': 'API sections' }, element('ul', {}, ...links));
 }
 
-function calls(
+function renderOperations(
   groups: readonly (readonly [string, readonly Operation[]])[],
   api: OpenApi,
 ): HTMLElement {
@@ -96,7 +96,7 @@ function calls(
   const sections = groups.map(([tag, operations]) => {
     const views = operations.map((operation) => ({
       text: `${operation.verb} ${operation.path} ${operation.id}`.toLowerCase(),
-      view: operationView(operation, api, session),
+      view: renderOperation(operation, api, session),
     }));
     const shown = views.map(({ view }) => view);
     return { views, section: element('section', { id: tag }, element('h2', {}, tag), ...shown) };
@@ -129,4 +129,4 @@ function calls(
   );
 }
 
-void open();
+void renderPage();

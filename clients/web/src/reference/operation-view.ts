@@ -1,12 +1,18 @@
 /** One API operation: its request, its response, and a form to call it. */
-import { exampleOf, shapeOf, type OpenApi, type Operation, type Parameter } from './document.ts';
+import {
+  buildExample,
+  formatSchema,
+  type OpenApi,
+  type Operation,
+  type Parameter,
+} from './document.ts';
 import { element } from './element.ts';
-import { curlOf, requestOf, type Filled } from './request.ts';
+import { toCurl, buildRequest, type FormValues } from './request.ts';
 import type { PageSession } from './session.ts';
 
 const SHOWN_HEADERS = ['etag', 'idempotent-replayed', 'retry-after', 'ratelimit', 'x-request-id'];
 
-export function operationView(
+export function renderOperation(
   operation: Operation,
   document: OpenApi,
   session: PageSession,
@@ -26,32 +32,38 @@ export function operationView(
     ),
   );
   // Create the form lazily. Most operations are never opened, and building every form would be slow on a phone.
-  view.addEventListener('toggle', () => view.append(callForm(operation, document, session)), {
+  view.addEventListener('toggle', () => view.append(renderCallForm(operation, document, session)), {
     once: true,
   });
   return view;
 }
 
-function callForm(operation: Operation, document: OpenApi, session: PageSession): HTMLElement {
+function renderCallForm(
+  operation: Operation,
+  document: OpenApi,
+  session: PageSession,
+): HTMLElement {
   const { id, text, parameters, request, answer, needsToken } = operation;
-  const inputs = new Map(parameters.map((one) => [one.name, inputFor(one, id)]));
+  const inputs = new Map(parameters.map((one) => [one.name, createInput(one, id)]));
   const body = element('textarea', { id: `${id}-body`, rows: '8', spellcheck: 'false' });
-  body.value = JSON.stringify(beginningOf(operation, document), null, 2);
-  const filled = (): Filled => ({
+  body.value = JSON.stringify(buildInitialBody(operation, document), null, 2);
+  const filled = (): FormValues => ({
     values: new Map([...inputs].map(([name, input]) => [name, input.value.trim()])),
     body: body.value,
   });
   const curl = element('pre', { tabindex: '0', 'aria-label': 'Equivalent curl command' });
   const showCurl = (): void => {
-    curl.textContent = curlOf(requestOf(operation, filled()), location.origin, needsToken);
+    curl.textContent = toCurl(buildRequest(operation, filled()), location.origin, needsToken);
   };
   const result = element('div', { class: 'result', role: 'status' });
   const button = element('button', { class: 'button primary', type: 'submit' }, 'Send');
   const form = element(
     'form',
     {},
-    ...parameters.flatMap((one) => field(one.name, whereOf(one), inputs.get(one.name) ?? body)),
-    ...(request === undefined ? [] : field('Body', 'JSON', body)),
+    ...parameters.flatMap((one) =>
+      renderField(one.name, describeParameter(one), inputs.get(one.name) ?? body),
+    ),
+    ...(request === undefined ? [] : renderField('Body', 'JSON', body)),
     button,
     result,
   );
@@ -69,29 +81,39 @@ function callForm(operation: Operation, document: OpenApi, session: PageSession)
   return element(
     'div',
     { class: 'open' },
-    ...(text === '' ? [] : [element('p', { class: 'text' }, ...withCode(text))]),
+    ...(text === '' ? [] : [element('p', { class: 'text' }, ...renderInlineCode(text))]),
     form,
-    element('div', { class: 'facts' }, ...shapes(operation, document), fold('curl', curl)),
+    element(
+      'div',
+      { class: 'facts' },
+      ...shapes(operation, document),
+      renderCollapsible('curl', curl),
+    ),
   );
 
   function shapes(_: Operation, all: OpenApi): HTMLElement[] {
     const shape = (name: string, schema: typeof request): HTMLElement[] =>
       schema === undefined
         ? []
-        : [fold(name, element('pre', { tabindex: '0', 'aria-label': name }, shapeOf(schema, all)))];
+        : [
+            renderCollapsible(
+              name,
+              element('pre', { tabindex: '0', 'aria-label': name }, formatSchema(schema, all)),
+            ),
+          ];
     return [...shape('Body', request), ...shape('Answer', answer)];
   }
 }
 
 /** Renders text between backticks as code. */
-function withCode(text: string): (string | HTMLElement)[] {
+function renderInlineCode(text: string): (string | HTMLElement)[] {
   return text.split('`').map((part, i) => (i % 2 === 0 ? part : element('code', {}, part)));
 }
 
-function beginningOf({ verb, request }: Operation, document: OpenApi): object {
+function buildInitialBody({ verb, request }: Operation, document: OpenApi): object {
   // This kind of PATCH changes every resource field that it contains, so an example with all fields would clear them.
   if (request === undefined || (verb === 'PATCH' && request.$ref !== undefined)) return {};
-  const example = Object(exampleOf(request, document)) as Record<string, unknown>;
+  const example = Object(buildExample(request, document)) as Record<string, unknown>;
   // Browsers generate UUIDs only on pages served over TLS or from localhost.
   if ('requestId' in example && isSecureContext) example['requestId'] = crypto.randomUUID();
   return example;
@@ -99,11 +121,11 @@ function beginningOf({ verb, request }: Operation, document: OpenApi): object {
 
 async function send(
   operation: Operation,
-  filled: Filled,
+  filled: FormValues,
   session: PageSession,
 ): Promise<readonly HTMLElement[]> {
-  const { target, ...request } = requestOf(operation, filled);
-  const token = operation.needsToken ? await session.token() : undefined;
+  const { target, ...request } = buildRequest(operation, filled);
+  const token = operation.needsToken ? await session.getToken() : undefined;
   const headers = {
     ...request.headers,
     ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
@@ -113,10 +135,10 @@ async function send(
     const answer = await fetch(target, { ...request, headers });
     const text = await answer.text();
     const took = Math.round(performance.now() - began);
-    const told = SHOWN_HEADERS.filter((name) => answer.headers.has(name)).map(
+    const headerLines = SHOWN_HEADERS.filter((name) => answer.headers.has(name)).map(
       (name) => `${name}: ${answer.headers.get(name) ?? ''}`,
     );
-    const said = [...told, ...(text === '' ? [] : ['', pretty(text)])].join('\n');
+    const output = [...headerLines, ...(text === '' ? [] : ['', formatJson(text)])].join('\n');
     const status = `${answer.status} ${answer.statusText}`.trim();
     return [
       element(
@@ -125,14 +147,14 @@ async function send(
         element('strong', {}, status),
         ` in ${took} ms`,
       ),
-      element('pre', { tabindex: '0', 'aria-label': 'Response' }, said),
+      element('pre', { tabindex: '0', 'aria-label': 'Response' }, output),
     ];
   } catch {
     return [element('p', { class: 'status refused' }, 'Can’t reach the server.')];
   }
 }
 
-function pretty(text: string): string {
+function formatJson(text: string): string {
   try {
     return JSON.stringify(JSON.parse(text), null, 2);
   } catch {
@@ -140,7 +162,7 @@ function pretty(text: string): string {
   }
 }
 
-function inputFor({ name, required }: Parameter, id: string): HTMLInputElement {
+function createInput({ name, required }: Parameter, id: string): HTMLInputElement {
   return element('input', {
     id: `${id}-${name}`,
     autocomplete: 'off',
@@ -150,17 +172,17 @@ function inputFor({ name, required }: Parameter, id: string): HTMLInputElement {
   });
 }
 
-function field(name: string, hint: string, input: HTMLElement): HTMLElement[] {
+function renderField(name: string, hint: string, input: HTMLElement): HTMLElement[] {
   const label = element('label', { for: input.id }, name, ' ', element('small', {}, hint));
   return [element('div', { class: 'field' }, label, input)];
 }
 
-function whereOf({ in: place, required, description, schema }: Parameter): string {
+function describeParameter({ in: place, required, description, schema }: Parameter): string {
   const type = place === 'header' ? 'header' : (schema.type ?? 'text');
   const form = required === true ? `${type}, required` : type;
   return description === undefined ? form : `${form} · ${description}`;
 }
 
-function fold(name: string, content: HTMLElement): HTMLElement {
+function renderCollapsible(name: string, content: HTMLElement): HTMLElement {
   return element('details', {}, element('summary', {}, name), content);
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { exampleOf, operationsOf, shapeOf, type OpenApi } from './document.ts';
-import { curlOf, requestOf } from './request.ts';
+import { buildExample, groupOperations, formatSchema, type OpenApi } from './document.ts';
+import { toCurl, buildRequest } from './request.ts';
 
 const text = { type: 'string' };
 const API: OpenApi = {
@@ -40,15 +40,15 @@ const API: OpenApi = {
 };
 
 describe('the API reference page', () => {
-  const [operation] = operationsOf(API).get('Groups') ?? [];
+  const [operation] = groupOperations(API).get('Groups') ?? [];
   const node = { $ref: '#/components/schemas/Node' };
 
   it('generates a finite example body with one field for each nested message', () => {
-    assert.deepEqual(exampleOf(node, API), { name: '', next: { name: '' }, tags: [] });
+    assert.deepEqual(buildExample(node, API), { name: '', next: { name: '' }, tags: [] });
     const given = { ...text, examples: ['ahoy'] };
-    assert.equal(exampleOf(given, API), 'ahoy');
+    assert.equal(buildExample(given, API), 'ahoy');
     assert.match(
-      shapeOf(node, API),
+      formatSchema(node, API),
       /^\{\n {2}\/\/ As people say it\.\n {2}name: string\n {2}next: \{[^]*next: Node\n/,
     );
   });
@@ -61,14 +61,14 @@ describe('the API reference page', () => {
       ['after', ''],
       ['If-Match', '"3"'],
     ]);
-    const request = requestOf(operation, { values, body: `{"name":"it's"}` });
+    const request = buildRequest(operation, { values, body: `{"name":"it's"}` });
     assert.deepEqual(request, {
       method: 'PATCH',
       target: '/v1/groups/a%2Fb?limit=5',
       headers: { 'if-match': '"3"', 'content-type': 'application/json' },
       body: `{"name":"it's"}`,
     });
-    const curl = curlOf(request, 'http://here', true);
+    const curl = toCurl(request, 'http://here', true);
     assert.match(curl, /^curl -X PATCH 'http:\/\/here\/v1\/groups\/a%2Fb\?limit=5'/);
     assert.ok(curl.endsWith(String.raw`-d '{"name":"it'\''s"}'`), curl);
   });

@@ -1,13 +1,13 @@
 /** Builds a test request from the form values, along with the equivalent shell command. */
 import type { Operation } from './document.ts';
 
-export interface Filled {
+export interface FormValues {
   /** Keyed by parameter name. An empty value omits the parameter. */
   readonly values: ReadonlyMap<string, string>;
   readonly body: string;
 }
 
-export interface TriedRequest {
+export interface TestRequest {
   readonly method: string;
   /** Path and query. */
   readonly target: string;
@@ -15,7 +15,7 @@ export interface TriedRequest {
   readonly body?: string;
 }
 
-export function requestOf(operation: Operation, filled: Filled): TriedRequest {
+export function buildRequest(operation: Operation, filled: FormValues): TestRequest {
   let target = operation.path;
   const query = new URLSearchParams();
   const headers: Record<string, string> = {};
@@ -33,16 +33,16 @@ export function requestOf(operation: Operation, filled: Filled): TriedRequest {
 }
 
 /** The token is a shell variable, so that no one copies a live token into a script. */
-export function curlOf(request: TriedRequest, origin: string, needsToken: boolean): string {
+export function toCurl(request: TestRequest, origin: string, needsToken: boolean): string {
   const { method, target, headers, body } = request;
-  const parts = [`curl -X ${method} ${quoted(origin + target)}`];
+  const parts = [`curl -X ${method} ${shellQuote(origin + target)}`];
   if (needsToken) parts.push('-H "authorization: Bearer $TOKEN"');
   for (const [name, value] of Object.entries(headers))
-    parts.push(`-H ${quoted(`${name}: ${value}`)}`);
-  if (body !== undefined) parts.push(`-d ${quoted(body)}`);
+    parts.push(`-H ${shellQuote(`${name}: ${value}`)}`);
+  if (body !== undefined) parts.push(`-d ${shellQuote(body)}`);
   return parts.join(' \\\n  ');
 }
 
-function quoted(text: string): string {
+function shellQuote(text: string): string {
   return `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }

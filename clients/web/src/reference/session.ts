@@ -6,7 +6,7 @@ interface Tokens {
   readonly expiresInMs: number;
 }
 
-interface SignedIn {
+interface SignInResponse {
   readonly tokens: Tokens;
   readonly user?: { readonly username: string };
 }
@@ -16,7 +16,7 @@ const EARLY_MS = 30_000;
 
 export class PageSession {
   #tokens: Tokens | undefined;
-  #untilMs = 0;
+  #refreshAtMs = 0;
   username = '';
 
   get isOpen(): boolean {
@@ -27,16 +27,16 @@ export class PageSession {
   async open(username: string, password: string): Promise<void> {
     const device = { name: 'API page' };
     const { tokens, user } = await post('login', { username, password, device });
-    this.#keep(tokens);
+    this.#storeTokens(tokens);
     this.username = user?.username ?? username;
   }
 
   /** Returns a currently valid token, or undefined if no one is signed in or the session has ended. */
-  async token(): Promise<string | undefined> {
+  async getToken(): Promise<string | undefined> {
     const tokens = this.#tokens;
-    if (tokens === undefined || performance.now() < this.#untilMs) return tokens?.accessToken;
+    if (tokens === undefined || performance.now() < this.#refreshAtMs) return tokens?.accessToken;
     try {
-      this.#keep((await post('refresh', { refreshToken: tokens.refreshToken })).tokens);
+      this.#storeTokens((await post('refresh', { refreshToken: tokens.refreshToken })).tokens);
     } catch {
       this.#tokens = undefined;
     }
@@ -44,26 +44,26 @@ export class PageSession {
   }
 
   async close(): Promise<void> {
-    const token = await this.token();
+    const token = await this.getToken();
     this.#tokens = undefined;
     if (token === undefined) return;
     const headers = { authorization: `Bearer ${token}` };
     await fetch('/v1/auth/sessions/current', { method: 'DELETE', headers });
   }
 
-  #keep(tokens: Tokens): void {
+  #storeTokens(tokens: Tokens): void {
     this.#tokens = tokens;
-    this.#untilMs = performance.now() + tokens.expiresInMs - EARLY_MS;
+    this.#refreshAtMs = performance.now() + tokens.expiresInMs - EARLY_MS;
   }
 }
 
-async function post(what: string, body: object): Promise<SignedIn> {
+async function post(what: string, body: object): Promise<SignInResponse> {
   const answer = await fetch(`/v1/auth/${what}`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(body),
   });
-  const said = (await answer.json()) as SignedIn & { readonly message?: string };
-  if (!answer.ok) throw new Error(said.message ?? `HTTP ${answer.status}`);
-  return said;
+  const payload = (await answer.json()) as SignInResponse & { readonly message?: string };
+  if (!answer.ok) throw new Error(payload.message ?? `HTTP ${answer.status}`);
+  return payload;
 }

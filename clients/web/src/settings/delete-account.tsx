@@ -1,11 +1,11 @@
 /** Deletes the account after explaining the consequences and asking for the password. */
 import type { Auth } from '@parley/sdk/auth';
 import { type SubmitEvent, type ReactNode, useRef, useState } from 'react';
-import { useOffers } from '../chat/use-feature.ts';
-import { fieldText } from '../text/form-text.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
-import { OwnData } from './own-data.tsx';
+import { useHasFeature } from '../chat/use-feature.ts';
+import { readField } from '../text/form-text.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
+import { DataExport } from './own-data.tsx';
 
 interface DeleteAccountProps {
   readonly auth: Auth;
@@ -13,42 +13,42 @@ interface DeleteAccountProps {
   readonly signOut: () => void;
 }
 
-type OfMessages = 'keep' | 'delete';
+type MessagePolicy = 'keep' | 'delete';
 
 export function DeleteAccount({ auth, signOut }: DeleteAccountProps): ReactNode {
-  const mayChoose = useOffers()('eraseMessages');
-  const [messages, setMessages] = useState<OfMessages>('keep');
+  const mayChoose = useHasFeature()('eraseMessages');
+  const [messages, setMessages] = useState<MessagePolicy>('keep');
   const [isRunning, setRunning] = useState(false);
-  const [trouble, setTrouble] = useState('');
+  const [problem, setError] = useState('');
   const field = useRef<HTMLInputElement>(null);
   const act = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
     e.preventDefault();
-    const password = fieldText(e.currentTarget, 'password');
-    setTrouble('');
+    const password = readField(e.currentTarget, 'password');
+    setError('');
     setRunning(true);
     try {
       await auth.deleteAccount({ password, messages });
       signOut();
     } catch (error) {
-      const reason = reasonOf(error);
+      const reason = getReason(error);
       setRunning(false);
-      setTrouble(reason === 'LOGIN_FAILED' ? words.wrongPassword : sentenceOf(reason));
+      setError(reason === 'LOGIN_FAILED' ? strings.wrongPassword : describeReason(reason));
       field.current?.select();
     }
   };
   return (
     <>
       <ul className="follows">
-        {words.deleteAccountFollows.map((text) => (
+        {strings.deleteAccountFollows.map((text) => (
           <li key={text}>{text}</li>
         ))}
       </ul>
-      <p>{words.copyFirst}</p>
-      <OwnData auth={auth} />
+      <p>{strings.copyFirst}</p>
+      <DataExport auth={auth} />
       <form className="section" onSubmit={(e) => void act(e)}>
-        {mayChoose && <OfMessagesField chosen={messages} choose={setMessages} />}
+        {mayChoose && <MessagePolicyField chosen={messages} onChoose={setMessages} />}
         <div className="field">
-          <label htmlFor="delete-password">{words.password}</label>
+          <label htmlFor="delete-password">{strings.password}</label>
           <input
             id="delete-password"
             className="input"
@@ -56,30 +56,30 @@ export function DeleteAccount({ auth, signOut }: DeleteAccountProps): ReactNode 
             type="password"
             autoComplete="current-password"
             ref={field}
-            aria-invalid={trouble !== ''}
+            aria-invalid={problem !== ''}
             aria-describedby="delete-trouble"
           />
           <p className="error" role="alert" id="delete-trouble">
-            {trouble}
+            {problem}
           </p>
         </div>
         <button type="submit" className="button danger" disabled={isRunning}>
-          {isRunning ? words.deletingAccount : words.deleteAccount}
+          {isRunning ? strings.deletingAccount : strings.deleteAccount}
         </button>
       </form>
     </>
   );
 }
 
-interface OfMessagesProps {
-  readonly chosen: OfMessages;
-  readonly choose: (chosen: OfMessages) => void;
+interface MessagePolicyProps {
+  readonly chosen: MessagePolicy;
+  readonly onChoose: (chosen: MessagePolicy) => void;
 }
 
-function OfMessagesField({ chosen, choose }: OfMessagesProps): ReactNode {
+function MessagePolicyField({ chosen, onChoose }: MessagePolicyProps): ReactNode {
   return (
     <fieldset className="section plain">
-      <legend>{words.whatOfMessages}</legend>
+      <legend>{strings.whatOfMessages}</legend>
       <div className="choice">
         {(['keep', 'delete'] as const).map((choice) => (
           <label key={choice}>
@@ -87,9 +87,9 @@ function OfMessagesField({ chosen, choose }: OfMessagesProps): ReactNode {
               type="radio"
               name="messages"
               checked={chosen === choice}
-              onChange={() => choose(choice)}
+              onChange={() => onChoose(choice)}
             />
-            <span>{words.messagesOfDeleted[choice]}</span>
+            <span>{strings.messagesOfDeleted[choice]}</span>
           </label>
         ))}
       </div>

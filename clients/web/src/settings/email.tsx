@@ -2,63 +2,63 @@
 import { type Auth, type OwnSignIn, signInWays } from '@parley/sdk/auth';
 import { type ReactNode, type SubmitEvent, useState } from 'react';
 import { Field } from '../account/field.tsx';
-import { fieldText } from '../text/form-text.ts';
-import { fieldOf, reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { readField } from '../text/form-text.ts';
+import { getInvalidField, getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
 interface EmailProps {
   readonly auth: Auth;
   readonly own: OwnSignIn;
   /** Called when the address has been changed or removed. */
-  readonly changed: () => void;
+  readonly onChange: () => void;
 }
 
-interface Trouble {
+interface FieldError {
   readonly field: 'email' | 'password' | 'code';
   readonly text: string;
 }
 
-export function EmailPage({ auth, own, changed }: EmailProps): ReactNode {
+export function EmailPage({ auth, own, onChange }: EmailProps): ReactNode {
   const [sent, setSent] = useState<{ readonly ticket: string; readonly email: string }>();
-  const [trouble, setTrouble] = useState<Trouble | undefined>(undefined);
+  const [fieldError, setFieldError] = useState<FieldError | undefined>(undefined);
   const submit = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
     e.preventDefault();
     const form = e.currentTarget;
-    setTrouble(undefined);
+    setFieldError(undefined);
     try {
       if (sent !== undefined) {
-        await signInWays(auth).confirmEmail({ ticket: sent.ticket, code: fieldText(form, 'code') });
-        return changed();
+        await signInWays(auth).confirmEmail({ ticket: sent.ticket, code: readField(form, 'code') });
+        return onChange();
       }
-      const email = fieldText(form, 'email').trim();
-      const password = fieldText(form, 'password');
+      const email = readField(form, 'email').trim();
+      const password = readField(form, 'password');
       const language = document.documentElement.lang;
       const ticket = await signInWays(auth).setEmail({ email, password, language });
-      if (ticket === undefined) changed();
+      if (ticket === undefined) onChange();
       else setSent({ ticket, email });
     } catch (error) {
-      setTrouble(troubleOf(error));
+      setFieldError(toFieldError(error));
     }
   };
-  const errorOf = (field: Trouble['field']): string | undefined =>
-    trouble?.field === field ? trouble.text : undefined;
+  const errorOf = (field: FieldError['field']): string | undefined =>
+    fieldError?.field === field ? fieldError.text : undefined;
   return (
     <form className="section" noValidate onSubmit={(e) => void submit(e)}>
       {sent === undefined ? (
         <>
           <Field
-            label={words.emailAddress}
+            label={strings.emailAddress}
             name="email"
             type="email"
             autoComplete="email"
             defaultValue={own.email}
-            note={words.emailNote}
+            note={strings.emailNote}
             error={errorOf('email')}
             isFirst
           />
           {own.hasPassword === true && (
             <Field
-              label={words.oldPassword}
+              label={strings.oldPassword}
               name="password"
               type="password"
               autoComplete="current-password"
@@ -69,27 +69,27 @@ export function EmailPage({ auth, own, changed }: EmailProps): ReactNode {
       ) : (
         <Field
           key="code"
-          label={words.code}
+          label={strings.code}
           name="code"
           autoComplete="one-time-code"
-          note={words.codeSent(sent.email)}
+          note={strings.codeSent(sent.email)}
           error={errorOf('code')}
           isCode
           isFirst
         />
       )}
       <button type="submit" className="button primary">
-        {sent === undefined ? words.save : words.confirm}
+        {sent === undefined ? strings.save : strings.confirm}
       </button>
     </form>
   );
 }
 
-function troubleOf(error: unknown): Trouble {
-  const reason = reasonOf(error);
-  if (reason === 'LOGIN_FAILED') return { field: 'password', text: words.wrongPassword };
+function toFieldError(error: unknown): FieldError {
+  const reason = getReason(error);
+  if (reason === 'LOGIN_FAILED') return { field: 'password', text: strings.wrongPassword };
   if (reason === 'CODE_WRONG' || reason === 'STEP_EXPIRED')
-    return { field: 'code', text: sentenceOf(reason) };
-  const isAddress = reason === 'BAD_FIELD' && fieldOf(error) === 'email';
-  return { field: 'email', text: isAddress ? words.badEmail : sentenceOf(reason) };
+    return { field: 'code', text: describeReason(reason) };
+  const isAddress = reason === 'BAD_FIELD' && getInvalidField(error) === 'email';
+  return { field: 'email', text: isAddress ? strings.badEmail : describeReason(reason) };
 }

@@ -1,15 +1,15 @@
 /** Signs devices out. */
 import type { Device, Devices, Session } from '@parley/sdk';
-import { reasonOf } from '../text/reason-text.ts';
+import { getReason } from '../text/reason-text.ts';
 
-interface Ending {
+interface RevokeOptions {
   readonly devices: Devices;
   /** All sessions of the account. */
   readonly sessions: readonly Session[];
   readonly ended: readonly Session[];
 }
 
-export async function endSessions({ devices, ended }: Ending): Promise<void> {
+export async function revokeSessions({ devices, ended }: RevokeOptions): Promise<void> {
   await Promise.all(ended.map(({ sessionId }) => devices.revoke(sessionId)));
 }
 
@@ -21,12 +21,12 @@ export async function removeDevices({
   devices,
   sessions,
   ended,
-}: Ending): Promise<readonly string[]> {
+}: RevokeOptions): Promise<readonly string[]> {
   const here = sessions.find(({ current }) => current === true)?.deviceId;
   const others = new Set(ended.map(({ deviceId }) => deviceId).filter((id) => id !== here));
   // For an older session on this device, end only the session.
   const older = ended.filter(({ deviceId }) => deviceId === here);
-  await endSessions({ devices, sessions, ended: older });
+  await revokeSessions({ devices, sessions, ended: older });
   const removals = await Promise.allSettled([...others].map((id) => removeDevice(devices, id)));
   const removed = [...others].filter((_, i) => removals[i]?.status === 'fulfilled');
   const failed = removals.find((each) => each.status === 'rejected');
@@ -39,7 +39,7 @@ async function removeDevice(devices: Devices, id: string): Promise<void> {
   try {
     await devices.remove(id);
   } catch (error) {
-    if (reasonOf(error) !== 'DEVICE_UNKNOWN') throw error;
+    if (getReason(error) !== 'DEVICE_UNKNOWN') throw error;
   }
 }
 

@@ -1,26 +1,26 @@
 /** The account's 2FA settings: an authenticator app, passkeys, and recovery codes. */
 import { type Auth, type Factor, type NewFactor, signInWays } from '@parley/sdk/auth';
 import { type ReactNode, type RefObject, useRef, useState } from 'react';
-import { AppSecret } from '../account/app-secret.tsx';
+import { TotpSecret } from '../account/app-secret.tsx';
 import { Field } from '../account/field.tsx';
-import { hasPasskeys, makePasskey } from '../account/passkey.ts';
+import { hasPasskeys, createPasskey } from '../account/passkey.ts';
 import { RecoveryCodes } from '../account/recovery-codes.tsx';
 import { useTimes } from '../chat/use-times.tsx';
-import { fieldText } from '../text/form-text.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
-import type { OwnWays } from './use-own-sign-in.ts';
+import { readField } from '../text/form-text.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
+import type { AccountSignIn } from './use-own-sign-in.ts';
 
-interface FactorsProps {
+interface TwoFactorProps {
   readonly auth: Auth;
-  readonly own: OwnWays;
-  readonly changed: () => void;
+  readonly own: AccountSignIn;
+  readonly onChange: () => void;
 }
 
-export function FactorsPage({ auth, own, changed }: FactorsProps): ReactNode {
+export function TwoFactorPage({ auth, own, onChange }: TwoFactorProps): ReactNode {
   const form = useRef<HTMLFormElement>(null);
-  const acts = useFactorActs(auth, form, changed);
-  const { app, codes, trouble } = acts;
+  const acts = useFactorActions(auth, form, onChange);
+  const { app, codes, trouble: errorText } = acts;
   if (codes.length > 0) return <RecoveryCodes codes={codes} />;
   return (
     <form
@@ -34,36 +34,36 @@ export function FactorsPage({ auth, own, changed }: FactorsProps): ReactNode {
     >
       {app === undefined ? (
         <>
-          <p>{words.factorsMore}</p>
+          <p>{strings.factorsMore}</p>
           <FactorList factors={own.factors ?? []} remove={acts.remove} />
           <Field
-            label={words.oldPassword}
+            label={strings.oldPassword}
             name="password"
             type="password"
             autoComplete="current-password"
-            note={words.passwordForChanges}
-            error={trouble}
+            note={strings.passwordForChanges}
+            error={errorText}
           />
           <button type="submit" className="button primary">
-            {words.addApp}
+            {strings.addApp}
           </button>
-          <MoreActs own={own} addPasskey={acts.addPasskey} newCodes={acts.newCodes} />
+          <MoreActions own={own} addPasskey={acts.addPasskey} newCodes={acts.newCodes} />
         </>
       ) : (
         <>
-          <p>{words.scanWithApp}</p>
-          <AppSecret uri={app.uri ?? ''} secret={app.secret ?? ''} />
+          <p>{strings.scanWithApp}</p>
+          <TotpSecret uri={app.uri ?? ''} secret={app.secret ?? ''} />
           <Field
             key="code"
-            label={words.appCode}
+            label={strings.appCode}
             name="code"
             autoComplete="one-time-code"
-            error={trouble}
+            error={errorText}
             isCode
             isFirst
           />
           <button type="submit" className="button primary">
-            {words.confirm}
+            {strings.confirm}
           </button>
         </>
       )}
@@ -71,7 +71,7 @@ export function FactorsPage({ auth, own, changed }: FactorsProps): ReactNode {
   );
 }
 
-interface FactorActs {
+interface FactorActions {
   /** An authenticator app that has not been verified yet. */
   readonly app: NewFactor | undefined;
   /** Shown only once. */
@@ -85,31 +85,31 @@ interface FactorActs {
 }
 
 /** Every action requires the password, which the user enters once. */
-function useFactorActs(
+function useFactorActions(
   auth: Auth,
   form: RefObject<HTMLFormElement | null>,
   changed: () => void,
-): FactorActs {
+): FactorActions {
   const ways = signInWays(auth);
   const [app, setApp] = useState<NewFactor | undefined>(undefined);
   const [codes, setCodes] = useState<readonly string[]>([]);
-  const [trouble, setTrouble] = useState<string | undefined>(undefined);
+  const [errorText, setErrorText] = useState<string | undefined>(undefined);
   const typed = (name: string): string =>
-    form.current === null ? '' : fieldText(form.current, name);
+    form.current === null ? '' : readField(form.current, name);
   const act = async (work: (password: string) => Promise<readonly string[]>): Promise<void> => {
-    setTrouble(undefined);
+    setErrorText(undefined);
     try {
       setCodes(await work(typed('password')));
       changed();
     } catch (error) {
-      const reason = reasonOf(error);
-      setTrouble(reason === 'LOGIN_FAILED' ? words.wrongPassword : sentenceOf(reason));
+      const reason = getReason(error);
+      setErrorText(reason === 'LOGIN_FAILED' ? strings.wrongPassword : describeReason(reason));
     }
   };
   return {
     app,
     codes,
-    trouble,
+    trouble: errorText,
     addApp: () =>
       act(async (password) => {
         setApp(await ways.beginFactor({ kind: 'totp', password }));
@@ -124,7 +124,7 @@ function useFactorActs(
     addPasskey: () =>
       act(async (password) => {
         const { ticket, options = '' } = await ways.beginFactor({ kind: 'passkey', password });
-        const passkey = await makePasskey(options);
+        const passkey = await createPasskey(options);
         // No error is needed if the user dismissed the browser's prompt.
         return passkey === undefined ? [] : ways.addFactor({ ticket, passkey });
       }),
@@ -137,22 +137,22 @@ function useFactorActs(
   };
 }
 
-interface MoreActsProps extends Pick<FactorActs, 'addPasskey' | 'newCodes'> {
-  readonly own: OwnWays;
+interface MoreActionsProps extends Pick<FactorActions, 'addPasskey' | 'newCodes'> {
+  readonly own: AccountSignIn;
 }
 
-function MoreActs({ own, addPasskey, newCodes }: MoreActsProps): ReactNode {
+function MoreActions({ own, addPasskey, newCodes }: MoreActionsProps): ReactNode {
   const { factors = [], recoveryCodesLeft = 0 } = own;
   return (
     <>
       {hasPasskeys() && (
         <button type="button" className="button outline" onClick={() => void addPasskey()}>
-          {words.addPasskey}
+          {strings.addPasskey}
         </button>
       )}
       {factors.length > 0 && (
         <button type="button" className="button outline" onClick={() => void newCodes()}>
-          {words.newRecoveryCodes(recoveryCodesLeft)}
+          {strings.newRecoveryCodes(recoveryCodesLeft)}
         </button>
       )}
     </>
@@ -170,22 +170,24 @@ function FactorList({ factors, remove }: FactorListProps): ReactNode {
   return (
     <ul className="card-list">
       {factors.map((factor) => {
-        const name = factor.name || words.factorKinds[factor.kind];
+        const name = factor.name || strings.factorKinds[factor.kind];
         return (
           <li key={factor.factorId} className="person">
             <span className="stack">
               <span className="name clip" dir="auto">
                 {name}
               </span>
-              <span className="under">{words.addedOn(times.shortOf(factor.createTimeMs))}</span>
+              <span className="under">
+                {strings.addedOn(times.formatShort(factor.createTimeMs))}
+              </span>
             </span>
             <button
               type="button"
               className="button small danger"
-              aria-label={words.removeFactor(name)}
+              aria-label={strings.removeFactor(name)}
               onClick={() => void remove(factor)}
             >
-              {words.remove}
+              {strings.remove}
             </button>
           </li>
         );

@@ -2,12 +2,12 @@
 import type { OwnStatus } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
 const STATUSES = ['online', 'away', 'busy', 'invisible'] as const;
 
-export function OwnStatusChoice(): ReactNode {
+export function StatusPicker(): ReactNode {
   const client = useClient();
   const [status, setStatus] = useState<OwnStatus | undefined>(undefined);
   const [note, setNote] = useState('');
@@ -30,12 +30,12 @@ export function OwnStatusChoice(): ReactNode {
       await client.me.setStatus(choice);
     } catch (error) {
       setStatus(status);
-      setNote(sentenceOf(reasonOf(error)));
+      setNote(describeReason(getReason(error)));
     }
   };
   return (
     <fieldset className="section plain">
-      <legend>{words.ownStatus}</legend>
+      <legend>{strings.ownStatus}</legend>
       <div className="choice four">
         {STATUSES.map((choice) => (
           <label key={choice}>
@@ -45,12 +45,12 @@ export function OwnStatusChoice(): ReactNode {
               checked={status === choice}
               onChange={() => void choose(choice)}
             />
-            <span>{words.ownStatuses[choice]}</span>
+            <span>{strings.ownStatuses[choice]}</span>
           </label>
         ))}
       </div>
       <p className="note" role="status">
-        {note || (status === 'invisible' ? words.invisibleNote : '')}
+        {note || (status === 'invisible' ? strings.invisibleNote : '')}
       </p>
     </fieldset>
   );

@@ -2,49 +2,49 @@
 import type { Auth } from '@parley/sdk/auth';
 import { type SubmitEvent, type ReactNode, useRef, useState } from 'react';
 import { useEncryption } from '../encryption/use-encryption.ts';
-import { useKeyChange } from '../encryption/use-key-change.tsx';
-import { fieldText } from '../text/form-text.ts';
-import { passwordErrorText, reasonOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { useKeyRotation } from '../encryption/use-key-change.tsx';
+import { readField } from '../text/form-text.ts';
+import { describePasswordError, getReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
 interface PasswordProps {
   readonly auth: Auth;
-  readonly done: () => void;
+  readonly onDone: () => void;
 }
 
-interface Trouble {
+interface FieldError {
   /** True if the error concerns the current password and is shown below that field. */
   readonly isOld: boolean;
   readonly text: string;
 }
 
-export function Password({ auth, done }: PasswordProps): ReactNode {
-  const [trouble, setTrouble] = useState<Trouble | undefined>(undefined);
+export function Password({ auth, onDone }: PasswordProps): ReactNode {
+  const [fieldError, setFieldError] = useState<FieldError | undefined>(undefined);
   const old = useRef<HTMLInputElement>(null);
   const [isDone, setDone] = useState(false);
   const { phase, hasRecovery } = useEncryption();
-  const [keyStatus, changeKeys, isCodeMissing] = useKeyChange();
+  const [keyStatus, changeKeys, isCodeMissing] = useKeyRotation();
   const save = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
     e.preventDefault();
     const [oldPassword, newPassword] = ['old', 'new'].map((name) =>
-      fieldText(e.currentTarget, name),
+      readField(e.currentTarget, name),
     );
     try {
       await auth.changePassword({ oldPassword: oldPassword ?? '', newPassword: newPassword ?? '' });
       setDone(true);
       if (phase === 'ready') changeKeys('others');
     } catch (error) {
-      const reason = reasonOf(error);
+      const reason = getReason(error);
       const isOld = reason === 'LOGIN_FAILED';
-      setTrouble({ isOld, text: isOld ? words.wrongPassword : passwordErrorText(error) });
+      setFieldError({ isOld, text: isOld ? strings.wrongPassword : describePasswordError(error) });
       if (isOld) old.current?.select();
     }
   };
-  if (isDone) return <Changed {...{ keyStatus, isCodeMissing, done }} />;
+  if (isDone) return <PasswordChanged {...{ keyStatus, isCodeMissing, onDone }} />;
   return (
     <form className="section" onSubmit={(e) => void save(e)}>
       <div className="field">
-        <label htmlFor="old-password">{words.oldPassword}</label>
+        <label htmlFor="old-password">{strings.oldPassword}</label>
         <input
           id="old-password"
           className="input"
@@ -54,12 +54,12 @@ export function Password({ auth, done }: PasswordProps): ReactNode {
           autoFocus
           required
           ref={old}
-          aria-invalid={trouble?.isOld === true}
+          aria-invalid={fieldError?.isOld === true}
         />
-        {trouble?.isOld === true && <Refusal text={trouble.text} />}
+        {fieldError?.isOld === true && <ErrorMessage text={fieldError.text} />}
       </div>
       <div className="field">
-        <label htmlFor="new-password">{words.newPassword}</label>
+        <label htmlFor="new-password">{strings.newPassword}</label>
         <input
           id="new-password"
           className="input"
@@ -71,19 +71,19 @@ export function Password({ auth, done }: PasswordProps): ReactNode {
           required
         />
         <p className="note" id="new-password-note">
-          {words.newPasswordNote}
+          {strings.newPasswordNote}
         </p>
       </div>
-      {trouble?.isOld === false && <Refusal text={trouble.text} />}
-      {hasRecovery && <p>{words.passwordEndsCode}</p>}
+      {fieldError?.isOld === false && <ErrorMessage text={fieldError.text} />}
+      {hasRecovery && <p>{strings.passwordEndsCode}</p>}
       <button type="submit" className="button primary">
-        {words.changePassword}
+        {strings.changePassword}
       </button>
     </form>
   );
 }
 
-function Refusal({ text }: { text: string }): ReactNode {
+function ErrorMessage({ text }: { text: string }): ReactNode {
   return (
     <p className="error" role="alert">
       {text}
@@ -91,25 +91,25 @@ function Refusal({ text }: { text: string }): ReactNode {
   );
 }
 
-interface ChangedProps {
+interface PasswordChangedProps {
   readonly keyStatus: ReactNode;
   /** If true, `keyStatus` contains the main action, which creates a new recovery code. */
   readonly isCodeMissing: boolean;
-  readonly done: () => void;
+  readonly onDone: () => void;
 }
 
-function Changed({ keyStatus, isCodeMissing, done }: ChangedProps): ReactNode {
+function PasswordChanged({ keyStatus, isCodeMissing, onDone }: PasswordChangedProps): ReactNode {
   return (
     <>
-      <p role="status">{words.passwordChanged}</p>
+      <p role="status">{strings.passwordChanged}</p>
       {keyStatus}
       <button
         type="button"
         className={isCodeMissing ? 'button' : 'button primary'}
         autoFocus
-        onClick={done}
+        onClick={onDone}
       >
-        {words.done}
+        {strings.done}
       </button>
     </>
   );

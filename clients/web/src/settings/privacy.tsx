@@ -3,11 +3,11 @@ import type { Privacy as PrivacyChoices } from '@parley/sdk';
 import { useClient, useMe, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
-import { useOffers } from '../chat/use-feature.ts';
+import { useHasFeature } from '../chat/use-feature.ts';
 import { useName } from '../chat/use-title.ts';
-import { chooseCards, wantsCards } from '../media/card-choice.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { setLinkPreviews, areLinkPreviewsOn } from '../media/card-choice.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
 const AUDIENCES = ['all', 'contacts', 'none'] as const;
 
@@ -17,19 +17,19 @@ export function Privacy(): ReactNode {
   // Apply the choice optimistically, and revert it if the server rejects it.
   const [chosen, setChosen] = useState<PrivacyChoices>({});
   const { reads = 'all', lastSeen = 'all' } = { ...privacy, ...chosen };
-  const [trouble, setTrouble] = useState('');
+  const [errorText, setErrorText] = useState('');
   const choose = (change: PrivacyChoices): void => {
-    setTrouble('');
+    setErrorText('');
     setChosen({ ...chosen, ...change });
     client.me.update({ privacy: change }).catch((error: unknown) => {
       setChosen({});
-      setTrouble(sentenceOf(reasonOf(error)));
+      setErrorText(describeReason(getReason(error)));
     });
   };
   return (
     <>
       <fieldset className="section plain">
-        <legend>{words.whoSeesYou}</legend>
+        <legend>{strings.whoSeesYou}</legend>
         <div className="choice">
           {AUDIENCES.map((audience) => (
             <label key={audience}>
@@ -39,84 +39,84 @@ export function Privacy(): ReactNode {
                 checked={lastSeen === audience}
                 onChange={() => choose({ lastSeen: audience })}
               />
-              <span>{words.audiences[audience]}</span>
+              <span>{strings.audiences[audience]}</span>
             </label>
           ))}
         </div>
       </fieldset>
       <div className="setting">
         <span className="grow">
-          {words.readReceipts}
-          <span className="note">{words.readReceiptsNote}</span>
+          {strings.readReceipts}
+          <span className="note">{strings.readReceiptsNote}</span>
         </span>
         <button
           type="button"
           role="switch"
           className="switch"
           aria-checked={reads === 'all'}
-          aria-label={words.readReceipts}
+          aria-label={strings.readReceipts}
           onClick={() => choose({ reads: reads === 'all' ? 'none' : 'all' })}
         />
       </div>
       <p className="error" role="alert">
-        {trouble}
+        {errorText}
       </p>
-      <LinkCards />
-      <BlockedPeople />
+      <LinkPreviewSetting />
+      <BlockedUsers />
     </>
   );
 }
 
 /** A per-device setting that controls whether link previews are requested from the server. */
-function LinkCards(): ReactNode {
-  const isOffered = useOffers()('cards');
-  const [isOn, setOn] = useState(wantsCards);
+function LinkPreviewSetting(): ReactNode {
+  const isOffered = useHasFeature()('cards');
+  const [isOn, setOn] = useState(areLinkPreviewsOn);
   if (!isOffered) return null;
   const choose = (): void => {
-    chooseCards(!isOn);
+    setLinkPreviews(!isOn);
     setOn(!isOn);
   };
   return (
     <div className="setting">
       <span className="grow">
-        {words.linkCards}
-        <span className="note">{words.linkCardsNote}</span>
+        {strings.linkCards}
+        <span className="note">{strings.linkCardsNote}</span>
       </span>
       <button
         type="button"
         role="switch"
         className="switch"
         aria-checked={isOn}
-        aria-label={words.linkCards}
+        aria-label={strings.linkCards}
         onClick={choose}
       />
     </div>
   );
 }
 
-function BlockedPeople(): ReactNode {
+function BlockedUsers(): ReactNode {
   const contacts = useStore(useClient().people.contacts);
   const blocked = [...contacts].filter(([, state]) => state === 'blocked');
   return (
     <section className="section" aria-labelledby="blocked-title">
-      <h3 id="blocked-title">{words.blockedPeople}</h3>
-      {blocked.length === 0 && <p className="note">{words.nobodyBlocked}</p>}
+      <h3 id="blocked-title">{strings.blockedPeople}</h3>
+      {blocked.length === 0 && <p className="note">{strings.nobodyBlocked}</p>}
       <ul className="card-list">
         {blocked.map(([userId]) => (
-          <Blocked key={userId} userId={userId} />
+          <BlockedUser key={userId} userId={userId} />
         ))}
       </ul>
     </section>
   );
 }
 
-function Blocked({ userId }: { userId: string }): ReactNode {
+function BlockedUser({ userId }: { userId: string }): ReactNode {
   const { people } = useClient();
-  const name = useName(userId) || words.someone;
-  const [trouble, setTrouble] = useState('');
+  const name = useName(userId) || strings.someone;
+  const [errorText, setErrorText] = useState('');
   const free = (): void => {
     people.setContact(userId, 'none').catch((error: unknown) => {
-      setTrouble(sentenceOf(reasonOf(error)));
+      setErrorText(describeReason(getReason(error)));
     });
   };
   return (
@@ -126,15 +126,15 @@ function Blocked({ userId }: { userId: string }): ReactNode {
         <span className="name clip" dir="auto">
           {name}
         </span>
-        {trouble !== '' && <span className="error">{trouble}</span>}
+        {errorText !== '' && <span className="error">{errorText}</span>}
       </span>
       <button
         type="button"
         className="button small"
-        aria-label={words.unblockPerson(name)}
+        aria-label={strings.unblockPerson(name)}
         onClick={free}
       >
-        {words.unblock}
+        {strings.unblock}
       </button>
     </li>
   );

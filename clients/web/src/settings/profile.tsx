@@ -2,11 +2,11 @@
 import { useClient, useMe } from '@parley/sdk/react';
 import { type SubmitEvent, type ReactNode, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
-import { PictureButton } from '../media/picture-button.tsx';
-import { fieldText } from '../text/form-text.ts';
-import { nameOfUser } from '../text/names.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { PhotoButton } from '../media/picture-button.tsx';
+import { readField } from '../text/form-text.ts';
+import { getDisplayName } from '../text/names.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
 const NAME_MAX = 100;
 const ABOUT_MAX = 140;
@@ -17,25 +17,25 @@ export function Profile(): ReactNode {
   const [note, setNote] = useState<string | undefined>(undefined);
   const save = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
     e.preventDefault();
-    const displayName = fieldText(e.currentTarget, 'displayName').trim();
-    const statusText = fieldText(e.currentTarget, 'statusText').trim();
+    const displayName = readField(e.currentTarget, 'displayName').trim();
+    const statusText = readField(e.currentTarget, 'statusText').trim();
     try {
       await client.me.update({
         displayName,
         // Omit an unchanged status text, so that a server without that feature still accepts the name.
         ...(statusText === (me.statusText ?? '') ? {} : { statusText }),
       });
-      setNote(words.saved);
+      setNote(strings.saved);
     } catch (error) {
-      setNote(sentenceOf(reasonOf(error)));
+      setNote(describeReason(getReason(error)));
     }
   };
   return (
     <form className="section" onSubmit={(e) => void save(e)}>
       <div className="person-line">
-        <FlagAvatar id={me.userId} name={nameOfUser(me)} size="big" />
+        <FlagAvatar id={me.userId} name={getDisplayName(me)} size="big" />
         <div className="field grow">
-          <label htmlFor="display-name">{words.nameOthersSee}</label>
+          <label htmlFor="display-name">{strings.nameOthersSee}</label>
           <input
             id="display-name"
             className="input"
@@ -48,15 +48,15 @@ export function Profile(): ReactNode {
             defaultValue={me.displayName ?? ''}
           />
           {client.features.get()?.has('media') === true && (
-            <PictureButton
+            <PhotoButton
               hasPicture={Boolean(me.pictureMediaId)}
-              choose={(pictureMediaId) => client.me.update({ pictureMediaId })}
+              onChange={(pictureMediaId) => client.me.update({ pictureMediaId })}
             />
           )}
         </div>
       </div>
       <div className="field">
-        <label htmlFor="status-text">{words.aboutYou}</label>
+        <label htmlFor="status-text">{strings.aboutYou}</label>
         <div className="field-row">
           <input
             id="status-text"
@@ -64,12 +64,12 @@ export function Profile(): ReactNode {
             name="statusText"
             dir="auto"
             maxLength={ABOUT_MAX}
-            placeholder={words.aboutYouHint}
+            placeholder={strings.aboutYouHint}
             key={me.statusText}
             defaultValue={me.statusText ?? ''}
           />
           <button type="submit" className="button">
-            {words.save}
+            {strings.save}
           </button>
         </div>
         <p className="note" role="status">
@@ -81,24 +81,26 @@ export function Profile(): ReactNode {
 }
 
 /** The username, which is used to sign in and to find the user. */
-export function Username({ done }: { done: () => void }): ReactNode {
+export function Username({ onDone }: { onDone: () => void }): ReactNode {
   const client = useClient();
   const me = useMe();
-  const [trouble, setTrouble] = useState<string | undefined>(undefined);
+  const [errorText, setErrorText] = useState<string | undefined>(undefined);
   const save = async (e: SubmitEvent<HTMLFormElement>): Promise<void> => {
     e.preventDefault();
-    const username = fieldText(e.currentTarget, 'username').trim().toLowerCase();
+    const username = readField(e.currentTarget, 'username').trim().toLowerCase();
     try {
       if (username !== me.username) await client.me.update({ username });
-      done();
+      onDone();
     } catch (error) {
-      setTrouble(reasonOf(error) === 'BAD_FIELD' ? words.badUsername : sentenceOf(reasonOf(error)));
+      setErrorText(
+        getReason(error) === 'BAD_FIELD' ? strings.badUsername : describeReason(getReason(error)),
+      );
     }
   };
   return (
     <form className="section" onSubmit={(e) => void save(e)}>
       <div className="field">
-        <label htmlFor="username">{words.username}</label>
+        <label htmlFor="username">{strings.username}</label>
         <input
           id="username"
           className="input"
@@ -109,19 +111,19 @@ export function Username({ done }: { done: () => void }): ReactNode {
           autoFocus
           required
           defaultValue={me.username ?? ''}
-          aria-invalid={trouble !== undefined}
+          aria-invalid={errorText !== undefined}
           aria-describedby="username-note"
         />
         <p
-          className={trouble === undefined ? 'note' : 'error'}
+          className={errorText === undefined ? 'note' : 'error'}
           id="username-note"
-          role={trouble === undefined ? undefined : 'alert'}
+          role={errorText === undefined ? undefined : 'alert'}
         >
-          {trouble ?? words.newUsernameNote}
+          {errorText ?? strings.newUsernameNote}
         </p>
       </div>
       <button type="submit" className="button primary">
-        {words.save}
+        {strings.save}
       </button>
     </form>
   );

@@ -2,56 +2,56 @@
 import type { Devices, EndToEnd, Session } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useContext, useEffect, useState } from 'react';
-import { AskHere } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/ask-here.tsx';
 import { useTimes } from '../chat/use-times.tsx';
 import { EncryptionContext, useEncryption } from '../encryption/use-encryption.ts';
-import { useKeyChange } from '../encryption/use-key-change.tsx';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
-import { endSessions, removeDevices, withKeyHolders } from './end-sessions.ts';
+import { useKeyRotation } from '../encryption/use-key-change.tsx';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
+import { revokeSessions, removeDevices, withKeyHolders } from './end-sessions.ts';
 
 export function Sessions(): ReactNode {
   const client = useClient();
   const [sessions, setSessions] = useState<readonly Session[] | undefined>(undefined);
-  const [trouble, setTrouble] = useState<string | undefined>(undefined);
+  const [errorText, setErrorText] = useState<string | undefined>(undefined);
   const { phase, hasRecovery } = useEncryption();
   const hasKeys = phase !== 'off';
   const [confirming, setConfirming] = useState<readonly Session[] | undefined>(undefined);
   const endToEnd = useContext(EncryptionContext);
-  const [saidOfKeys, changeKeys] = useKeyChange();
+  const [keyStatus, changeKeys] = useKeyRotation();
   const load = useCallback(async () => {
     try {
       setSessions(await listSessions(client.devices, hasKeys ? endToEnd : undefined));
-      setTrouble(undefined);
+      setErrorText(undefined);
     } catch (error) {
-      setTrouble(sentenceOf(reasonOf(error)));
+      setErrorText(describeReason(getReason(error)));
     }
   }, [client, endToEnd, hasKeys]);
   useEffect(() => void load(), [load]);
   const end = async (ended: readonly Session[]): Promise<void> => {
     const ending = { devices: client.devices, sessions: sessions ?? [], ended };
     try {
-      if (!hasKeys) await endSessions(ending);
+      if (!hasKeys) await revokeSessions(ending);
       const removed = hasKeys ? await removeDevices(ending) : [];
       if (removed.length > 0) changeKeys(removed);
       await load();
       // The rotation runs in the background, and these devices stay listed until it has revoked them.
       setSessions((all) => all?.filter(({ deviceId }) => !removed.includes(deviceId)));
     } catch (error) {
-      setTrouble(sentenceOf(reasonOf(error)));
+      setErrorText(describeReason(getReason(error)));
     }
   };
   // Signing out a device rotates the account's keys, which invalidates the recovery code.
-  const askToEnd = (ended: readonly Session[]): void =>
+  const requestRevoke = (ended: readonly Session[]): void =>
     hasRecovery ? setConfirming(ended) : void end(ended);
   if (confirming !== undefined)
     return (
-      <AskHere
-        question={words.askSignOutEndsCode}
-        follows={words.askSignOutEndsCodeMore}
-        yes={words.signOut}
-        stay={() => setConfirming(undefined)}
-        act={() => {
+      <InlineConfirm
+        question={strings.askSignOutEndsCode}
+        follows={strings.askSignOutEndsCodeMore}
+        yes={strings.signOut}
+        onCancel={() => setConfirming(undefined)}
+        onConfirm={() => {
           setConfirming(undefined);
           void end(confirming);
         }}
@@ -60,23 +60,23 @@ export function Sessions(): ReactNode {
   const others = (sessions ?? []).filter((session) => session.current !== true);
   return (
     <>
-      {trouble !== undefined && <LoadError text={trouble} retry={() => void load()} />}
+      {errorText !== undefined && <LoadError text={errorText} retry={() => void load()} />}
       <ul className="card-list" aria-busy={sessions === undefined}>
         {(sessions ?? []).map((session) => (
           <SessionItem
             key={session.sessionId || session.deviceId}
             session={session}
-            end={() => askToEnd([session])}
+            revoke={() => requestRevoke([session])}
           />
         ))}
       </ul>
       {others.some(({ sessionId }) => sessionId === '') && (
-        <p className="note">{words.signedOutWithKeysNote}</p>
+        <p className="note">{strings.signedOutWithKeysNote}</p>
       )}
-      {saidOfKeys}
+      {keyStatus}
       {others.length > 0 && (
-        <button type="button" className="button danger" onClick={() => askToEnd(others)}>
-          {words.signOutOthers}
+        <button type="button" className="button danger" onClick={() => requestRevoke(others)}>
+          {strings.signOutOthers}
         </button>
       )}
     </>
@@ -97,35 +97,38 @@ function LoadError({ text, retry }: { text: string; retry: () => void }): ReactN
     <p className="error" role="alert">
       {text}{' '}
       <button type="button" className="link-button" onClick={retry}>
-        {words.retry}
+        {strings.retry}
       </button>
     </p>
   );
 }
 
-function SessionItem({ session, end }: { session: Session; end: () => void }): ReactNode {
+function SessionItem({ session, revoke }: { session: Session; revoke: () => void }): ReactNode {
   const times = useTimes();
   const { lastSeenTimeMs } = session;
-  const seen = lastSeenTimeMs === undefined ? '' : words.lastSeen(times.shortOf(lastSeenTimeMs));
+  const seen =
+    lastSeenTimeMs === undefined ? '' : strings.lastSeen(times.formatShort(lastSeenTimeMs));
   const isSignedOut = session.sessionId === '';
-  const status = isSignedOut ? words.signedOutWithKeys : seen;
-  const name = session.deviceName || session.platform || words.aDevice;
+  const status = isSignedOut ? strings.signedOutWithKeys : seen;
+  const name = session.deviceName || session.platform || strings.aDevice;
   return (
     <li className="person" data-session={session.sessionId}>
       <span className="stack">
         <span className="name clip" dir="auto">
           {name}
         </span>
-        <span className="under">{session.current === true ? words.thisDevice : status}</span>
+        <span className="under">{session.current === true ? strings.thisDevice : status}</span>
       </span>
       {session.current !== true && (
         <button
           type="button"
           className="button small danger"
-          aria-label={isSignedOut ? words.removeKeyHolderNamed(name) : words.signOutDevice(name)}
-          onClick={end}
+          aria-label={
+            isSignedOut ? strings.removeKeyHolderNamed(name) : strings.signOutDevice(name)
+          }
+          onClick={revoke}
         >
-          {isSignedOut ? words.removeKeyHolder : words.signOut}
+          {isSignedOut ? strings.removeKeyHolder : strings.signOut}
         </button>
       )}
     </li>

@@ -5,18 +5,18 @@ import { type ReactNode, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { Icon } from '../art/icons.tsx';
 import { Sheet } from '../chat/sheet.tsx';
-import { useOffers } from '../chat/use-feature.ts';
-import { useKeptFocus } from '../chat/use-kept-focus.ts';
+import { useHasFeature } from '../chat/use-feature.ts';
+import { useRetainFocus } from '../chat/use-kept-focus.ts';
 import { EncryptionPage } from '../encryption/encryption-page.tsx';
 import { useEncryption } from '../encryption/use-encryption.ts';
-import { switchNotifications, useNotifying } from '../status/notifications.ts';
-import { chosenLanguage, chooseLanguage, LANGUAGES, words } from '../words/words.ts';
+import { setNotificationsEnabled, useNotificationState } from '../status/notifications.ts';
+import { getChosenLanguage, chooseLanguage, LANGUAGES, strings } from '../words/words.ts';
 import { DeleteAccount } from './delete-account.tsx';
-import { FactorsPage } from './factors.tsx';
-import { OwnData } from './own-data.tsx';
-import { OwnStatusChoice } from './own-status.tsx';
+import { TwoFactorPage } from './factors.tsx';
+import { DataExport } from './own-data.tsx';
+import { StatusPicker } from './own-status.tsx';
 import { EmailPage } from './email.tsx';
-import { type OwnWays, useOwnSignIn } from './use-own-sign-in.ts';
+import { type AccountSignIn, useSignInMethods } from './use-own-sign-in.ts';
 import { Privacy } from './privacy.tsx';
 import { Profile, Username } from './profile.tsx';
 import { Password } from './password.tsx';
@@ -48,29 +48,29 @@ type Page = 'main' | (typeof PAGES)[number];
 export function Settings(props: SettingsProps): ReactNode {
   const body = useRef<HTMLDivElement>(null);
   const [page, setPage] = useState<Page>('main');
-  useKeptFocus(body);
+  useRetainFocus(body);
   const { kind, role } = useMe();
   const isGuest = kind === 'guest';
   const isOperator = role === 'admin';
-  const [own, ownChanged] = useOwnSignIn(props.auth, isGuest);
+  const [own, onSignInChange] = useSignInMethods(props.auth, isGuest);
   const pages = usePages(isGuest, own);
-  const back = (): void => {
+  const onBack = (): void => {
     // The row that opened this page must be rendered before focus can return to it.
     flushSync(() => setPage('main'));
     body.current?.querySelector<HTMLElement>(`[data-page="${page}"]`)?.focus();
   };
   return (
     <Sheet
-      title={page === 'main' ? words.settings : words.settingsPages[page]}
+      title={page === 'main' ? strings.settings : strings.settingsPages[page]}
       close={props.close}
-      {...(page === 'main' ? {} : { back })}
+      {...(page === 'main' ? {} : { back: onBack })}
     >
       <div className="sheet-body" ref={body} tabIndex={-1}>
-        <PageBody {...{ ...props, page, back, own, ownChanged }} />
+        <PageBody {...{ ...props, page, onBack, own, onSignInChange }} />
         {page === 'main' && (
           <>
             <Profile />
-            <OwnStatusChoice />
+            <StatusPicker />
             <Appearance />
             <Language />
             <Notifications />
@@ -83,18 +83,18 @@ export function Settings(props: SettingsProps): ReactNode {
                   data-page={each}
                   onClick={() => setPage(each)}
                 >
-                  {words.settingsPages[each]}
+                  {strings.settingsPages[each]}
                   <Icon name="next" size={18} />
                 </button>
               ))}
               {isOperator && (
                 <a className="to-page" href="#/admin">
-                  {words.administration}
+                  {strings.administration}
                   <Icon name="next" size={18} />
                 </a>
               )}
               <button type="button" className="to-page" onClick={props.help}>
-                {words.keyboard}
+                {strings.keyboard}
                 <Icon name="next" size={18} />
               </button>
             </div>
@@ -108,37 +108,37 @@ export function Settings(props: SettingsProps): ReactNode {
 
 interface PageBodyProps extends Pick<SettingsProps, 'auth' | 'signOut'> {
   readonly page: Page;
-  readonly back: () => void;
-  readonly own: OwnWays | undefined;
-  readonly ownChanged: () => void;
+  readonly onBack: () => void;
+  readonly own: AccountSignIn | undefined;
+  readonly onSignInChange: () => void;
 }
 
 /** The content of a settings subpage. */
-function PageBody({ auth, signOut, page, back, own, ownChanged }: PageBodyProps): ReactNode {
+function PageBody({ auth, signOut, page, onBack, own, onSignInChange }: PageBodyProps): ReactNode {
   const isChanged = (): void => {
-    ownChanged();
-    back();
+    onSignInChange();
+    onBack();
   };
   switch (page) {
     case 'main':
       return null;
     case 'username':
-      return <Username done={back} />;
+      return <Username onDone={onBack} />;
     case 'privacy':
       return (
         <>
           <Privacy />
-          <OwnData auth={auth} />
+          <DataExport auth={auth} />
         </>
       );
     case 'encryption':
       return <EncryptionPage />;
     case 'password':
-      return <Password auth={auth} done={back} />;
+      return <Password auth={auth} onDone={onBack} />;
     case 'factors':
-      return own && <FactorsPage auth={auth} own={own} changed={ownChanged} />;
+      return own && <TwoFactorPage auth={auth} own={own} onChange={onSignInChange} />;
     case 'email':
-      return own && <EmailPage auth={auth} own={own} changed={isChanged} />;
+      return own && <EmailPage auth={auth} own={own} onChange={isChanged} />;
     case 'sessions':
       return <Sessions />;
     case 'deletion':
@@ -146,10 +146,13 @@ function PageBody({ auth, signOut, page, back, own, ownChanged }: PageBodyProps)
   }
 }
 
-function usePages(isGuest: boolean, own: OwnWays | undefined): readonly Exclude<Page, 'main'>[] {
+function usePages(
+  isGuest: boolean,
+  own: AccountSignIn | undefined,
+): readonly Exclude<Page, 'main'>[] {
   const { phase } = useEncryption();
   const hasKeys = phase === 'ready' || phase === 'locked';
-  const canDelete = useOffers()('erasure');
+  const canDelete = useHasFeature()('erasure');
   if (isGuest) return PAGES_OF_GUESTS;
   const left: readonly Page[] = [
     ...(hasKeys ? [] : (['encryption'] as const)),
@@ -165,7 +168,7 @@ function Appearance(): ReactNode {
   const [theme, setTheme] = useState(readTheme);
   return (
     <fieldset className="section plain">
-      <legend>{words.appearance}</legend>
+      <legend>{strings.appearance}</legend>
       <div className="choice">
         {THEMES.map((choice) => (
           <label key={choice}>
@@ -178,7 +181,7 @@ function Appearance(): ReactNode {
                 setTheme(choice);
               }}
             />
-            <span>{words.themes[choice]}</span>
+            <span>{strings.themes[choice]}</span>
           </label>
         ))}
       </div>
@@ -189,14 +192,14 @@ function Appearance(): ReactNode {
 function Language(): ReactNode {
   return (
     <div className="field">
-      <label htmlFor="language">{words.language}</label>
+      <label htmlFor="language">{strings.language}</label>
       <select
         id="language"
         className="input"
-        defaultValue={chosenLanguage() ?? ''}
+        defaultValue={getChosenLanguage() ?? ''}
         onChange={(e) => chooseLanguage(e.target.value === '' ? undefined : e.target.value)}
       >
-        <option value="">{words.browserLanguage}</option>
+        <option value="">{strings.browserLanguage}</option>
         {Object.entries(LANGUAGES).map(([id, { name }]) => (
           <option key={id} value={id} lang={id}>
             {name}
@@ -208,21 +211,21 @@ function Language(): ReactNode {
 }
 
 function Notifications(): ReactNode {
-  const state = useNotifying();
+  const state = useNotificationState();
   return (
     <div className="setting">
       <span className="grow">
-        {words.notifications}
-        <span className="note">{words.notifyingNotes[state]}</span>
+        {strings.notifications}
+        <span className="note">{strings.notifyingNotes[state]}</span>
       </span>
       <button
         type="button"
         role="switch"
         className="switch"
         aria-checked={state === 'on'}
-        aria-label={words.notifications}
+        aria-label={strings.notifications}
         disabled={state === 'no'}
-        onClick={() => void switchNotifications(state !== 'on')}
+        onClick={() => void setNotificationsEnabled(state !== 'on')}
       />
     </div>
   );

@@ -1,24 +1,32 @@
 /** Offers to turn on notifications once the user has a conversation with messages. */
 import type { ReactNode } from 'react';
-import { useFoundConversations } from '../list/people-search.ts';
-import { words } from '../words/words.ts';
-import { switchNotifications, useNotifying } from './notifications.ts';
+import { useConversationSearch } from '../list/people-search.ts';
+import { strings } from '../words/words.ts';
+import { setNotificationsEnabled, useNotificationState } from './notifications.ts';
 
-export function AskNotifications(): ReactNode {
-  return useNotifying() === 'ask' ? <Question /> : null;
+export function NotificationPrompt(): ReactNode {
+  return useNotificationState() === 'ask' ? <PromptBanner /> : null;
 }
 
-function Question(): ReactNode {
-  const hasTalked = useFoundConversations('').some((row) => row.last !== undefined);
+function PromptBanner(): ReactNode {
+  const hasTalked = useConversationSearch('').some((row) => row.last !== undefined);
   if (!hasTalked) return null;
   return (
-    <div className="ask" role="group" aria-label={words.notifications}>
-      <p>{words.askNotifications}</p>
-      <button type="button" className="link-button" onClick={() => void switchNotifications(false)}>
-        {words.notNow}
+    <div className="ask" role="group" aria-label={strings.notifications}>
+      <p>{strings.askNotifications}</p>
+      <button
+        type="button"
+        className="link-button"
+        onClick={() => void setNotificationsEnabled(false)}
+      >
+        {strings.notNow}
       </button>
-      <button type="button" className="button pill" onClick={() => void switchNotifications(true)}>
-        {words.turnOn}
+      <button
+        type="button"
+        className="button pill"
+        onClick={() => void setNotificationsEnabled(true)}
+      >
+        {strings.turnOn}
       </button>
     </div>
   );

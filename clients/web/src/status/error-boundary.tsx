@@ -1,6 +1,6 @@
 /** Catches errors thrown during rendering. Without a boundary, React blanks the whole page. */
 import { Component, type ReactNode } from 'react';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 
 interface ErrorBoundaryProps {
   readonly fallback: ReactNode;
@@ -38,9 +38,9 @@ export function RenderError(): ReactNode {
   return (
     <div className="splash">
       <div className="render-error">
-        <p role="alert">{words.renderFailed}</p>
-        <button type="button" className="button" onClick={reloadAtList}>
-          {words.reloadPage}
+        <p role="alert">{strings.renderFailed}</p>
+        <button type="button" className="button" onClick={reloadToList}>
+          {strings.reloadPage}
         </button>
       </div>
     </div>
@@ -48,7 +48,7 @@ export function RenderError(): ReactNode {
 }
 
 /** Reloads the page with the conversation list showing, because the open conversation might fail to render again. */
-function reloadAtList(): void {
+function reloadToList(): void {
   history.replaceState(null, '', location.pathname);
   location.reload();
 }

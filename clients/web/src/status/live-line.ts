@@ -3,26 +3,26 @@
  * failed, so right after the handshake, a plain HTTP request queries the server for the cause.
  */
 import { useEffect, useState } from 'react';
-import { mendOf, reasonOf } from '../text/reason-text.ts';
-import type { Line } from './status.ts';
+import { getSuggestedFix, getReason } from '../text/reason-text.ts';
+import type { NetworkState } from './status.ts';
 
-const LOOK_EVERY_MS = 30_000;
+const PROBE_INTERVAL_MS = 30_000;
 const ANSWER_MS_MAX = 5_000;
 const PATH = '/v1/ws';
-const OPEN: Line = { isBlocked: false };
+const OPEN: NetworkState = { isBlocked: false };
 
-export function useLine(isOffline: boolean): Line {
+export function useNetworkProbe(isOffline: boolean): NetworkState {
   const [line, setLine] = useState(OPEN);
   useEffect(() => {
     setLine(OPEN);
     if (!isOffline) return;
     let isGone = false;
-    const look = async (): Promise<void> => {
-      const found = (await opensLive()) ? OPEN : await askServer();
+    const probe = async (): Promise<void> => {
+      const found = (await canOpenSocket()) ? OPEN : await probeHttp();
       if (!isGone) setLine(found);
     };
-    void look();
-    const timer = setInterval(() => void look(), LOOK_EVERY_MS);
+    void probe();
+    const timer = setInterval(() => void probe(), PROBE_INTERVAL_MS);
     return () => {
       isGone = true;
       clearInterval(timer);
@@ -32,7 +32,7 @@ export function useLine(isOffline: boolean): Line {
 }
 
 /** Opens a separate test connection, because the client's next attempt may be half a minute away. */
-function opensLive(): Promise<boolean> {
+function canOpenSocket(): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = new WebSocket(location.origin.replace(/^http/, 'ws') + PATH);
     const end = (isOpen: boolean): void => {
@@ -46,12 +46,12 @@ function opensLive(): Promise<boolean> {
   });
 }
 
-async function askServer(): Promise<Line> {
+async function probeHttp(): Promise<NetworkState> {
   try {
     const init = { cache: 'no-store', signal: AbortSignal.timeout(ANSWER_MS_MAX) } as const;
-    const refusal: unknown = await (await fetch(PATH, init)).json();
+    const body: unknown = await (await fetch(PATH, init)).json();
     // A response without an error reason comes from a proxy whose upstream server is unavailable.
-    return reasonOf(refusal) === undefined ? OPEN : { isBlocked: true, mend: mendOf(refusal) };
+    return getReason(body) === undefined ? OPEN : { isBlocked: true, mend: getSuggestedFix(body) };
   } catch {
     return OPEN;
   }

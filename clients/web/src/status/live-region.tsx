@@ -1,20 +1,24 @@
 /** Announces new messages in the open conversation to screen readers. Nothing else is announced. */
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
-import { nameOfUser } from '../text/names.ts';
-import { words } from '../words/words.ts';
-import { saidOf } from '../timeline/row-text.ts';
+import { getDisplayName } from '../text/names.ts';
+import { strings } from '../words/words.ts';
+import { getSpokenText } from '../timeline/row-text.ts';
 import { Announcer } from './announcer.ts';
 
 export function LiveRegion({ conversationId }: { conversationId: string | undefined }): ReactNode {
   const client = useClient();
-  const [said, setSaid] = useState({ text: '', count: 0 });
+  const [announcement, setAnnouncement] = useState({ text: '', count: 0 });
   useEffect(() => {
-    const announcer = new Announcer((text) => setSaid(({ count }) => ({ text, count: count + 1 })));
+    const announcer = new Announcer((text) =>
+      setAnnouncement(({ count }) => ({ text, count: count + 1 })),
+    );
     const off = client.on('message', ({ conversationId: id, row }) => {
       if (id !== conversationId) return;
       const user = client.people.get(row.sender).get();
-      announcer.arrived(`${nameOfUser(user) || words.someone}: ${saidOf(row, client)}`);
+      announcer.enqueue(
+        `${getDisplayName(user) || strings.someone}: ${getSpokenText(row, client)}`,
+      );
     });
     return () => {
       off();
@@ -24,7 +28,7 @@ export function LiveRegion({ conversationId }: { conversationId: string | undefi
   return (
     <div className="sr-only" aria-live="polite" data-live>
       {/* Use a new node each time, because identical text in the same node would not be announced again. */}
-      <span key={said.count}>{said.text}</span>
+      <span key={announcement.count}>{announcement.text}</span>
     </div>
   );
 }

@@ -6,38 +6,38 @@ import { type Client, type MessageRow, notifyLevel } from '@parley/sdk';
 import { useEffect, useSyncExternalStore } from 'react';
 import { openConversation } from '../chat/route.ts';
 import { useStore } from '@parley/sdk/react';
-import { titleOf } from '../chat/use-title.ts';
-import { nameOfUser } from '../text/names.ts';
-import { saidOf } from '../timeline/row-text.ts';
-import { words } from '../words/words.ts';
+import { getTitle } from '../chat/use-title.ts';
+import { getDisplayName } from '../text/names.ts';
+import { getSpokenText } from '../timeline/row-text.ts';
+import { strings } from '../words/words.ts';
 import { closeNotifications, trackNotification } from './shown-notifications.ts';
 
 /** ask: permission has not been requested yet · no: notifications are unsupported here or permanently denied. */
-export type Notifying = 'ask' | 'on' | 'off' | 'no';
+export type NotificationState = 'ask' | 'on' | 'off' | 'no';
 
 const KEY = 'parley.notifications';
-const readers = new Set<() => void>();
+const listeners = new Set<() => void>();
 
-export function notifying(): Notifying {
+export function getNotificationState(): NotificationState {
   const permission = 'Notification' in globalThis ? Notification.permission : 'denied';
   if (permission === 'denied') return 'no';
   if (localStorage.getItem(KEY) === 'off') return 'off';
   return permission === 'granted' ? 'on' : 'ask';
 }
 
-export function useNotifying(): Notifying {
+export function useNotificationState(): NotificationState {
   return useSyncExternalStore((fn) => {
-    readers.add(fn);
-    return () => readers.delete(fn);
-  }, notifying);
+    listeners.add(fn);
+    return () => listeners.delete(fn);
+  }, getNotificationState);
 }
 
 /** Must be called from a click handler, because browsers show the permission prompt only in response to a click. */
-export async function switchNotifications(isOn: boolean): Promise<void> {
+export async function setNotificationsEnabled(isOn: boolean): Promise<void> {
   if (isOn) localStorage.removeItem(KEY);
   else localStorage.setItem(KEY, 'off');
   if (isOn && Notification.permission === 'default') await Notification.requestPermission();
-  for (const tell of readers) tell();
+  for (const listener of listeners) listener();
 }
 
 export function useNotifications(client: Client, selected: string | undefined): void {
@@ -50,8 +50,12 @@ export function useNotifications(client: Client, selected: string | undefined): 
     () =>
       client.on('message', ({ conversationId, row }) => {
         const isInView = selected === conversationId && document.hasFocus();
-        if (notifying() === 'on' && !isInView && isWanted(client, conversationId, row))
-          void show(client, conversationId, row);
+        if (
+          getNotificationState() === 'on' &&
+          !isInView &&
+          shouldNotify(client, conversationId, row)
+        )
+          void showNotification(client, conversationId, row);
       }),
     [client, selected],
   );
@@ -71,7 +75,7 @@ export function useNotifications(client: Client, selected: string | undefined): 
  * to the server on every startup.
  */
 function usePush(client: Client): void {
-  const state = useNotifying();
+  const state = useNotificationState();
   const features = useStore(client.features);
   useEffect(() => {
     if (features?.has('push') !== true || state === 'ask' || state === 'no') return;
@@ -81,7 +85,7 @@ function usePush(client: Client): void {
   }, [client, features, state]);
 }
 
-function isWanted(client: Client, id: string, row: MessageRow): boolean {
+function shouldNotify(client: Client, id: string, row: MessageRow): boolean {
   const info = client.conversation(id).info.get();
   const level = notifyLevel(info, Date.now());
   if (level !== 'mentions') return level === 'all';
@@ -91,12 +95,12 @@ function isWanted(client: Client, id: string, row: MessageRow): boolean {
   );
 }
 
-async function show(client: Client, id: string, row: MessageRow): Promise<void> {
+async function showNotification(client: Client, id: string, row: MessageRow): Promise<void> {
   const info = client.conversation(id).info.get();
-  const sender = nameOfUser(client.people.get(row.sender).get()) || words.someone;
-  const title = info.kind === 'group' ? titleOf(info, client.me.get().userId) : sender;
-  const said = saidOf(row, client);
-  const body = info.kind === 'group' ? `${sender}: ${said}` : said;
+  const sender = getDisplayName(client.people.get(row.sender).get()) || strings.someone;
+  const title = info.kind === 'group' ? getTitle(info, client.me.get().userId) : sender;
+  const text = getSpokenText(row, client);
+  const body = info.kind === 'group' ? `${sender}: ${text}` : text;
   // Use one notification per conversation. The next message replaces it, and alerts again only with `renotify`.
   const options = { body, tag: id, renotify: true, icon: '/icon-192.png', data: id };
   const worker = 'serviceWorker' in navigator ? navigator.serviceWorker : undefined;

@@ -2,14 +2,14 @@
 import type { Client } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useMemo, useState } from 'react';
-import { words } from '../words/words.ts';
-import { useLine } from './live-line.ts';
+import { strings } from '../words/words.ts';
+import { useNetworkProbe } from './live-line.ts';
 import {
   isOffline,
   STATUS_AFTER_MS,
   type Status,
-  statusAdvice,
-  statusOf,
+  getStatusAdvice,
+  computeStatus,
   statusText,
 } from './status.ts';
 
@@ -22,16 +22,16 @@ interface StatusTabProps {
 export function StatusTab({ isLate, takeOver }: StatusTabProps): ReactNode {
   const client = useClient();
   const connection = useStore(client.connection);
-  const line = useLine(isLate && isOffline(connection));
-  const status = statusOf(connection, { waiting: useWaiting(client), isLate, line });
+  const line = useNetworkProbe(isLate && isOffline(connection));
+  const status = computeStatus(connection, { waiting: useUnsentCount(client), isLate, line });
   return (
     <div className="status" role="status">
       {status !== undefined && (
         <div className="status-tab" data-status={status.is}>
-          <Words status={status} />
+          <StatusMessage status={status} />
           {status.is === 'passive' && (
             <button type="button" className="link-button" onClick={takeOver}>
-              {words.useHere}
+              {strings.useHere}
             </button>
           )}
         </div>
@@ -41,8 +41,8 @@ export function StatusTab({ isLate, takeOver }: StatusTabProps): ReactNode {
 }
 
 /** The advice is long and covers other content, so clicking the first line collapses it. */
-function Words({ status }: { status: Status }): ReactNode {
-  const advice = statusAdvice(status);
+function StatusMessage({ status }: { status: Status }): ReactNode {
+  const advice = getStatusAdvice(status);
   if (advice === undefined) return <span>{statusText(status)}</span>;
   return (
     <details open>
@@ -68,7 +68,7 @@ export function useIsLate(client: Client): boolean {
 // Conversations with unsent messages are always near the top of the list.
 const NEWEST = 50;
 
-function useWaiting(client: Client): number {
+function useUnsentCount(client: Client): number {
   const list = useMemo(() => {
     const made = client.conversations({ filter: 'all' });
     made.show(0, NEWEST);

@@ -1,8 +1,14 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
 import { Announcer } from './announcer.ts';
-import { type Line, type Seen, statusAdvice, statusOf, statusText } from './status.ts';
-import { loadChatWords } from '../words/words.ts';
+import {
+  type NetworkState,
+  type StatusInputs,
+  getStatusAdvice,
+  computeStatus,
+  statusText,
+} from './status.ts';
+import { loadChatStrings } from '../words/words.ts';
 
 const LIVE = {
   phase: 'live' as const,
@@ -13,20 +19,24 @@ const LIVE = {
   follower: false,
 };
 
-const OPEN: Line = { isBlocked: false };
-const seen = (waiting: number, isLate: boolean, line = OPEN): Seen => ({ waiting, isLate, line });
+const OPEN: NetworkState = { isBlocked: false };
+const seen = (waiting: number, isLate: boolean, line = OPEN): StatusInputs => ({
+  waiting,
+  isLate,
+  line,
+});
 
 describe('status', () => {
-  before(loadChatWords);
+  before(loadChatStrings);
 
   it('shows nothing for a short disconnect', () => {
-    assert.equal(statusOf({ ...LIVE, phase: 'offline' }, seen(2, false)), undefined);
-    assert.equal(statusOf({ ...LIVE, phase: 'catching-up' }, seen(0, false)), undefined);
-    assert.equal(statusOf(LIVE, seen(0, true)), undefined);
+    assert.equal(computeStatus({ ...LIVE, phase: 'offline' }, seen(2, false)), undefined);
+    assert.equal(computeStatus({ ...LIVE, phase: 'catching-up' }, seen(0, false)), undefined);
+    assert.equal(computeStatus(LIVE, seen(0, true)), undefined);
   });
 
   it('shows the number of waiting messages while offline', () => {
-    const status = statusOf({ ...LIVE, phase: 'offline' }, seen(2, true));
+    const status = computeStatus({ ...LIVE, phase: 'offline' }, seen(2, true));
     assert.deepEqual(status, { is: 'offline', waiting: 2 });
     assert.equal(status && statusText(status), 'Offline. 2 messages will send when you reconnect.');
     assert.equal(statusText({ is: 'offline', waiting: 0 }), 'Offline');
@@ -35,11 +45,11 @@ describe('status', () => {
   it('explains the cause and the fix instead of staying "Offline" behind a proxy that drops WebSockets', () => {
     const offline = { ...LIVE, phase: 'offline' } as const;
     const blocked = { isBlocked: true, mend: 'pass on Upgrade' };
-    assert.equal(statusOf(offline, seen(0, false, blocked)), undefined);
-    assert.equal(statusOf(LIVE, seen(0, true, blocked)), undefined);
-    const textOf = (line: Line): string => {
-      const status = statusOf(offline, seen(2, true, line));
-      return status === undefined ? '' : `${statusText(status)} ${statusAdvice(status)}`;
+    assert.equal(computeStatus(offline, seen(0, false, blocked)), undefined);
+    assert.equal(computeStatus(LIVE, seen(0, true, blocked)), undefined);
+    const textOf = (line: NetworkState): string => {
+      const status = computeStatus(offline, seen(2, true, line));
+      return status === undefined ? '' : `${statusText(status)} ${getStatusAdvice(status)}`;
     };
     assert.match(textOf(blocked), /is blocked. For your admin: pass on Upgrade\.$/);
     assert.match(textOf({ isBlocked: true }), /A proxy or firewall may be blocking WebSockets\.$/);
@@ -47,15 +57,15 @@ describe('status', () => {
 
   it("reports a server that rejects this page's origin", () => {
     const refused = { ...LIVE, phase: 'stopped', reason: 'ORIGIN_DENIED' } as const;
-    const status = statusOf(refused, seen(0, true));
+    const status = computeStatus(refused, seen(0, true));
     assert.match((status && statusText(status)) ?? '', /^Not connected\. .*PARLEY_PUBLIC_URL/);
   });
 
   it('reports another active tab and broken storage immediately', () => {
     const passive = { ...LIVE, phase: 'stopped', readOnly: true, passive: true } as const;
-    assert.equal(statusOf(passive, seen(0, false))?.is, 'passive');
-    assert.equal(statusOf({ ...LIVE, saved: false }, seen(0, false))?.is, 'not-saved');
-    assert.equal(statusOf({ ...LIVE, readOnly: true }, seen(0, false))?.is, 'read-only');
+    assert.equal(computeStatus(passive, seen(0, false))?.is, 'passive');
+    assert.equal(computeStatus({ ...LIVE, saved: false }, seen(0, false))?.is, 'not-saved');
+    assert.equal(computeStatus({ ...LIVE, readOnly: true }, seen(0, false))?.is, 'read-only');
   });
 });
 
@@ -63,7 +73,7 @@ describe('announcements', () => {
   it('announce the first message immediately and batch the following ones', () => {
     const said: string[] = [];
     const announcer = new Announcer((text) => said.push(text));
-    for (const text of ['a', 'b', 'c']) announcer.arrived(text);
+    for (const text of ['a', 'b', 'c']) announcer.enqueue(text);
     announcer.stop();
     assert.deepEqual(said, ['a']);
   });

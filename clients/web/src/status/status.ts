@@ -3,8 +3,8 @@
  * states appear after 5 s. States that need action (another tab, storage) appear immediately.
  */
 import type { ConnectionState, Reason } from '@parley/sdk';
-import { forOperator, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { formatOperatorHint, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
 export type Status =
   | { readonly is: 'passive' }
@@ -20,22 +20,22 @@ export type Status =
 export const STATUS_AFTER_MS = 5_000;
 
 /** The state of the network path while there is no connection. */
-export interface Line {
+export interface NetworkState {
   /** True if requests get through but live connections do not. */
   readonly isBlocked: boolean;
   /** The fix that the server suggests. */
   readonly mend?: string | undefined;
 }
 
-export interface Seen {
+export interface StatusInputs {
   /** The number of this user's messages that have not reached the server yet. */
   readonly waiting: number;
   /** True if the connection has been down for a while. */
   readonly isLate: boolean;
-  readonly line: Line;
+  readonly line: NetworkState;
 }
 
-export function statusOf(connection: ConnectionState, seen: Seen): Status | undefined {
+export function computeStatus(connection: ConnectionState, seen: StatusInputs): Status | undefined {
   const { waiting, isLate, line } = seen;
   if (connection.passive) return { is: 'passive' };
   if (isLate && connection.phase === 'stopped' && connection.reason !== undefined)
@@ -53,26 +53,26 @@ export function isOffline({ phase }: ConnectionState): boolean {
 }
 
 /** Returns multi-line advice for the status, if there is any. */
-export function statusAdvice(status: Status): string | undefined {
+export function getStatusAdvice(status: Status): string | undefined {
   if (status.is !== 'blocked') return undefined;
-  return status.mend === undefined ? words.webSocketsStopped : forOperator(status.mend);
+  return status.mend === undefined ? strings.webSocketsStopped : formatOperatorHint(status.mend);
 }
 
 export function statusText(status: Status): string {
   switch (status.is) {
     case 'passive':
-      return words.otherTab;
+      return strings.otherTab;
     case 'not-saved':
-      return words.keepsNothing;
+      return strings.keepsNothing;
     case 'offline':
-      return words.offline(status.waiting);
+      return strings.offline(status.waiting);
     case 'blocked':
-      return words.blocked;
+      return strings.blocked;
     case 'refused':
-      return `${words.notConnected} ${sentenceOf(status.reason)}`;
+      return `${strings.notConnected} ${describeReason(status.reason)}`;
     case 'catching-up':
-      return words.catchingUp;
+      return strings.catchingUp;
     case 'read-only':
-      return words.readOnly;
+      return strings.readOnly;
   }
 }

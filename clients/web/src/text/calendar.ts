@@ -1,40 +1,40 @@
-/** Holds the current `Times`, which is replaced at midnight and when the device's time zone changes. */
+/** Holds the current `TimeFormatter`, which is replaced at midnight and when the device's time zone changes. */
 import type { Store } from '@parley/sdk';
-import { dayKeyOf, type Times, timesOn } from './times.ts';
+import { getDayKey, type TimeFormatter, createTimeFormatter } from './times.ts';
 
-export class Calendar implements Store<Times> {
+export class Calendar implements Store<TimeFormatter> {
   readonly #nowMs: () => number;
   readonly #locale: string | undefined;
-  readonly #readers = new Set<() => void>();
+  readonly #listeners = new Set<() => void>();
   #key: string;
-  #times: Times;
+  #times: TimeFormatter;
 
   constructor(nowMs: () => number, locale?: string) {
     this.#nowMs = nowMs;
     this.#locale = locale;
-    this.#key = keyOf(nowMs());
-    this.#times = timesOn(nowMs(), locale);
+    this.#key = getCalendarKey(nowMs());
+    this.#times = createTimeFormatter(nowMs(), locale);
   }
 
-  get(): Times {
+  get(): TimeFormatter {
     return this.#times;
   }
 
   subscribe(fn: () => void): () => void {
-    this.#readers.add(fn);
-    return () => this.#readers.delete(fn);
+    this.#listeners.add(fn);
+    return () => this.#listeners.delete(fn);
   }
 
   /** Call this periodically, because browsers do not fire an event when the day or time zone changes. */
-  look(): void {
-    const key = keyOf(this.#nowMs());
+  refresh(): void {
+    const key = getCalendarKey(this.#nowMs());
     if (key === this.#key) return;
     this.#key = key;
-    this.#times = timesOn(this.#nowMs(), this.#locale);
-    for (const tell of this.#readers) tell();
+    this.#times = createTimeFormatter(this.#nowMs(), this.#locale);
+    for (const listener of this.#listeners) listener();
   }
 }
 
-function keyOf(nowMs: number): string {
-  return `${dayKeyOf(nowMs)} ${new Intl.DateTimeFormat().resolvedOptions().timeZone}`;
+function getCalendarKey(nowMs: number): string {
+  return `${getDayKey(nowMs)} ${new Intl.DateTimeFormat().resolvedOptions().timeZone}`;
 }

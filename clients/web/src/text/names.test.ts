@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { firstNameOf, handleOf, initialsOf, nameOfUser, namesakesOf } from './names.ts';
+import { getFirstName, getHandle, getInitials, getDisplayName, findNamesakes } from './names.ts';
 
 describe('names', () => {
   it('distinguish two users with the same name', () => {
@@ -14,15 +14,15 @@ describe('names', () => {
       { userId: 'usr_6' },
       { userId: 'usr_1', username: 'ana', displayName: 'Ana Ruiz' },
     ];
-    assert.deepEqual([...namesakesOf(users)], ['usr_1', 'usr_2']);
-    assert.deepEqual([...namesakesOf(users.slice(2))], []);
-    assert.deepEqual(users.slice(0, 2).map(handleOf), ['@ana', '@ana2']);
+    assert.deepEqual([...findNamesakes(users)], ['usr_1', 'usr_2']);
+    assert.deepEqual([...findNamesakes(users.slice(2))], []);
+    assert.deepEqual(users.slice(0, 2).map(getHandle), ['@ana', '@ana2']);
   });
 
   it('do not repeat the username when it is the only name', () => {
     const user = { userId: 'usr_1', username: 'cy', displayName: 'cy' };
-    assert.deepEqual([nameOfUser(user), handleOf(user)], ['cy', '']);
-    assert.deepEqual([nameOfUser(undefined), handleOf(undefined)], ['', '']);
+    assert.deepEqual([getDisplayName(user), getHandle(user)], ['cy', '']);
+    assert.deepEqual([getDisplayName(undefined), getHandle(undefined)], ['', '']);
   });
 
   it('use the initials of the first and last word on a flag', () => {
@@ -36,10 +36,10 @@ describe('names', () => {
       '(ops) Crew 48',
       '',
     ];
-    assert.deepEqual(initials.map(initialsOf), ['JW', 'BO', 'N', 'ZÇ', '田花', 'BL', 'O4', '']);
+    assert.deepEqual(initials.map(getInitials), ['JW', 'BO', 'N', 'ZÇ', '田花', 'BL', 'O4', '']);
   });
 
   it('are shortened to the first name, skipping titles, when space is tight', () => {
-    assert.deepEqual(['Dr. Max von Hohen', 'Ana'].map(firstNameOf), ['Max', 'Ana']);
+    assert.deepEqual(['Dr. Max von Hohen', 'Ana'].map(getFirstName), ['Max', 'Ana']);
   });
 });

@@ -1,41 +1,41 @@
 /** Maps error reasons to user-facing explanations and advice. */
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 
-export function sentenceOf(reason: string | undefined): string {
-  if (reason === undefined) return words.otherwise;
+export function describeReason(reason: string | undefined): string {
+  if (reason === undefined) return strings.otherwise;
   // The chat's strings are not available until the chat has loaded.
-  const ofChat = words.chatReasons as typeof words.chatReasons | undefined;
-  return words.reasons[reason] ?? ofChat?.[reason] ?? words.otherwise;
+  const ofChat = strings.chatReasons as typeof strings.chatReasons | undefined;
+  return strings.reasons[reason] ?? ofChat?.[reason] ?? strings.otherwise;
 }
 
-/** Like `sentenceOf`, but also explains why a new password was rejected. */
-export function passwordErrorText(error: unknown): string {
-  const reason = reasonOf(error);
-  const isCommon = reason === 'WEAK_PASSWORD' && metadataOf(error)['rule'] === 'common';
-  return isCommon ? words.commonPassword : sentenceOf(reason);
+/** Like `describeReason`, but also explains why a new password was rejected. */
+export function describePasswordError(error: unknown): string {
+  const reason = getReason(error);
+  const isCommon = reason === 'WEAK_PASSWORD' && getMetadata(error)['rule'] === 'common';
+  return isCommon ? strings.commonPassword : describeReason(reason);
 }
 
 /** Returns an error's reason. An error without a reason is a network failure. */
-export function reasonOf(error: unknown): string | undefined {
+export function getReason(error: unknown): string | undefined {
   if (typeof error !== 'object' || error === null || !('reason' in error)) return undefined;
   return typeof error.reason === 'string' ? error.reason : undefined;
 }
 
 /** Returns the field that an error identifies as invalid. */
-export function fieldOf(error: unknown): string | undefined {
-  return metadataOf(error)['field'];
+export function getInvalidField(error: unknown): string | undefined {
+  return getMetadata(error)['field'];
 }
 
 /** Returns the fix that the server suggests to the operator, if any. */
-export function mendOf(error: unknown): string | undefined {
-  return metadataOf(error)['mend'];
+export function getSuggestedFix(error: unknown): string | undefined {
+  return getMetadata(error)['mend'];
 }
 
-export function forOperator(mend: string): string {
-  return words.forOperator(mend);
+export function formatOperatorHint(fix: string): string {
+  return strings.forOperator(fix);
 }
 
-export function metadataOf(error: unknown): Readonly<Record<string, string | undefined>> {
+export function getMetadata(error: unknown): Readonly<Record<string, string | undefined>> {
   if (typeof error !== 'object' || error === null || !('metadata' in error)) return {};
   const { metadata } = error;
   return typeof metadata === 'object' && metadata !== null ? { ...metadata } : {};

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { REASONS } from '@parley/sdk';
 import { isOnlyEmoji } from './emoji.ts';
-import { codePoints } from './form-text.ts';
-import { reasonOf, sentenceOf } from './reason-text.ts';
+import { countCodePoints } from './form-text.ts';
+import { getReason, describeReason } from './reason-text.ts';
 
 describe('emoji-only messages', () => {
   it('are large for one to three emoji, including families, flags, keycaps and skin tones', () => {
@@ -21,18 +21,18 @@ describe('emoji-only messages', () => {
 
 describe('reasons', () => {
   it('have a readable sentence for every reason in the API', () => {
-    for (const reason of Object.keys(REASONS)) assert.match(sentenceOf(reason), /^[A-Z].*\.$/);
+    for (const reason of Object.keys(REASONS)) assert.match(describeReason(reason), /^[A-Z].*\.$/);
   });
 
   it('have no sentence for an error without a reason', () => {
-    assert.equal(reasonOf({ reason: 'BLOCKED' }), 'BLOCKED');
-    assert.equal(reasonOf(new TypeError('x')), undefined);
-    assert.equal(reasonOf(undefined), undefined);
+    assert.equal(getReason({ reason: 'BLOCKED' }), 'BLOCKED');
+    assert.equal(getReason(new TypeError('x')), undefined);
+    assert.equal(getReason(undefined), undefined);
   });
 });
 
 describe('lengths', () => {
   it('are counted in code points', () => {
-    assert.equal(codePoints('a👍'), 2);
+    assert.equal(countCodePoints('a👍'), 2);
   });
 });

@@ -1,20 +1,20 @@
 /** Cleans typed or pasted text so that it can be sent. */
-import { isBlank, withLineFeeds } from './texts.ts';
+import { isBlank, normalizeLineEnds } from './texts.ts';
 
 /** Invisible characters that the server rejects. They come from terminals and corrupted pasted text. */
 // oxlint-disable-next-line no-control-regex -- they are what is looked for
 const NO_TEXT = /[\0-\u0008\u000e-\u001f]|\p{Surrogate}/gu;
 
 /** Converts line endings from other systems and word processors to line feeds, and removes non-text characters. */
-function typedText(text: string): string {
-  return withLineFeeds(text).replace(NO_TEXT, '');
+function cleanText(text: string): string {
+  return normalizeLineEnds(text).replace(NO_TEXT, '');
 }
 
 /** Writes the cleaned text back to the field if it differs, preserving the caret position. */
 export function cleanField(field: HTMLTextAreaElement): string {
-  const text = typedText(field.value);
+  const text = cleanText(field.value);
   if (text !== field.value) {
-    const caret = typedText(field.value.slice(0, field.selectionStart)).length;
+    const caret = cleanText(field.value.slice(0, field.selectionStart)).length;
     field.value = text;
     field.setSelectionRange(caret, caret);
   }
@@ -22,6 +22,6 @@ export function cleanField(field: HTMLTextAreaElement): string {
 }
 
 /** Whether the text has any visible content. */
-export function isSeen(text: string): boolean {
+export function hasVisibleText(text: string): boolean {
   return !isBlank(text);
 }

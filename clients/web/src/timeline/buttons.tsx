@@ -2,8 +2,8 @@
 import type { MessageRow } from '@parley/sdk';
 import { type ReactNode, useState } from 'react';
 import { useIsReadOnly } from '../chat/use-title.ts';
-import { useTell } from '../status/notices.tsx';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
+import { useToast } from '../status/notices.tsx';
+import { getReason, describeReason } from '../text/reason-text.ts';
 
 interface ButtonsProps {
   readonly row: MessageRow;
@@ -13,7 +13,7 @@ interface ButtonsProps {
 
 export function Buttons({ row, isActive, press }: ButtonsProps): ReactNode {
   const isReadOnly = useIsReadOnly();
-  const tell = useTell();
+  const showToast = useToast();
   const [pressed, setPressed] = useState<string | undefined>(undefined);
   const { sequence } = row;
   const choose = async (id: string): Promise<void> => {
@@ -22,7 +22,7 @@ export function Buttons({ row, isActive, press }: ButtonsProps): ReactNode {
     try {
       await press(sequence, id);
     } catch (error) {
-      tell(sentenceOf(reasonOf(error)));
+      showToast(describeReason(getReason(error)));
     }
     setPressed(undefined);
   };

@@ -1,7 +1,7 @@
 /** Asks whether to delete a message for this user or for everyone. Neither can be undone. */
 import type { ReactNode } from 'react';
 import { Sheet } from '../chat/sheet.tsx';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 
 interface DeleteSheetProps {
   readonly ways: readonly ('me' | 'all')[];
@@ -11,7 +11,7 @@ interface DeleteSheetProps {
 
 export function DeleteSheet({ ways, remove, close }: DeleteSheetProps): ReactNode {
   return (
-    <Sheet title={words.askDelete} close={close}>
+    <Sheet title={strings.askDelete} close={close}>
       <div className="sheet-body">
         {ways.toReversed().map((scope, i) => (
           <div className="section" key={scope}>
@@ -24,13 +24,13 @@ export function DeleteSheet({ ways, remove, close }: DeleteSheetProps): ReactNod
                 remove(scope);
               }}
             >
-              {words.deleteFor[scope]}
+              {strings.deleteFor[scope]}
             </button>
-            <p className="note">{words.deleteForMore[scope]}</p>
+            <p className="note">{strings.deleteForMore[scope]}</p>
           </div>
         ))}
         <button type="button" className="button" onClick={close}>
-          {words.keep}
+          {strings.keep}
         </button>
       </div>
     </Sheet>

@@ -8,9 +8,9 @@ import { type ReactNode, useEffect, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
 import { useName } from '../chat/use-title.ts';
-import { wouldBeginClear } from '../encryption/in-the-clear.ts';
-import { sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { wouldStartPlaintext } from '../encryption/in-the-clear.ts';
+import { describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 import { hasOlder } from './use-reading.ts';
 
 interface EdgeProps {
@@ -29,17 +29,17 @@ export function OlderEdge(props: EdgeProps): ReactNode {
     return (
       <div className="edge">
         <span className="error" role="status">
-          {words.olderFailed} {sentenceOf(state.failed)}
+          {strings.olderFailed} {describeReason(state.failed)}
         </span>
         <button type="button" className="link-button" onClick={() => void retry(state, timeline)}>
-          {words.retry}
+          {strings.retry}
         </button>
       </div>
     );
   }
   if (state.rows.length === 0) {
     const isLoading = state.loading !== undefined || hasOlder(state);
-    return isLoading ? <Loading /> : <Beginning info={props.info} title={props.title} />;
+    return isLoading ? <Loading /> : <ConversationStart info={props.info} title={props.title} />;
   }
   if (hasOlder(state)) return <div className="edge" aria-hidden="true" />;
   return null;
@@ -53,11 +53,11 @@ function Loading(): ReactNode {
     const timer = setTimeout(() => setLate(true), SKELETON_AFTER_MS);
     return () => clearTimeout(timer);
   }, []);
-  return <div className="edge">{isLate ? words.loading : ''}</div>;
+  return <div className="edge">{isLate ? strings.loading : ''}</div>;
 }
 
 /** Shown in an empty conversation. */
-function Beginning({ info, title }: Pick<EdgeProps, 'info' | 'title'>): ReactNode {
+function ConversationStart({ info, title }: Pick<EdgeProps, 'info' | 'title'>): ReactNode {
   const isGroup = info.kind === 'group';
   return (
     <div className="quiet beginning">
@@ -70,14 +70,14 @@ function Beginning({ info, title }: Pick<EdgeProps, 'info' | 'title'>): ReactNod
       <h2>
         <bdi>{title}</bdi>
       </h2>
-      {wouldBeginClear(info) ? (
+      {wouldStartPlaintext(info) ? (
         <p className="warning">
           <Icon name="unlocked" />
-          <b>{words.firstDecides}</b>
-          {info.plainBecause === 'here' ? words.ownDeviceInTheWay : words.deviceInTheWay(title)}
+          <b>{strings.firstDecides}</b>
+          {info.plainBecause === 'here' ? strings.ownDeviceInTheWay : strings.deviceInTheWay(title)}
         </p>
       ) : (
-        <p>{words.writeFirst}</p>
+        <p>{strings.writeFirst}</p>
       )}
     </div>
   );
@@ -88,7 +88,7 @@ function retry(state: TimelineState, timeline: Timeline): Promise<void> {
 }
 
 /** Shows a typing indicator where the message will appear. The conversation header shows the same information as text. */
-export function Typing({ conversation }: { conversation: Conversation }): ReactNode {
+export function TypingIndicator({ conversation }: { conversation: Conversation }): ReactNode {
   const [typist] = useStore(conversation.typing);
   const { kind } = useStore(conversation.info);
   const name = useName(typist);
@@ -106,15 +106,15 @@ export function Typing({ conversation }: { conversation: Conversation }): ReactN
 }
 
 interface JumpProps {
-  readonly toEnd: () => void;
+  readonly scrollToEnd: () => void;
   /** Messages that have been in view are already read, so all unread messages are below the viewport. */
   readonly below: number;
 }
 
-export function JumpButton({ toEnd, below }: JumpProps): ReactNode {
+export function JumpButton({ scrollToEnd, below }: JumpProps): ReactNode {
   return (
-    <button type="button" className="jump" onClick={toEnd}>
-      <span className="sr-only">{words.toNewest(below)}</span>
+    <button type="button" className="jump" onClick={scrollToEnd}>
+      <span className="sr-only">{strings.toNewest(below)}</span>
       <Icon name="down" />
       {below > 0 && (
         <span className="badge" aria-hidden="true" data-below={below}>

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { MessageRef, MessageRow, Reason, SendState } from '@parley/sdk';
 import { before, describe, it } from 'mocha';
-import { failureOf, isEditable } from './failure.ts';
-import { loadChatWords } from '../words/words.ts';
+import { getFailure, isEditable } from './failure.ts';
+import { loadChatStrings } from '../words/words.ts';
 
 const ROW: MessageRow = {
   is: 'message',
@@ -17,12 +17,12 @@ const ROW: MessageRow = {
 };
 
 describe('row failures', () => {
-  before(loadChatWords);
+  before(loadChatStrings);
 
   it('are not reported for a message that is still in flight', () => {
-    assert.equal(failureOf(ROW), undefined);
+    assert.equal(getFailure(ROW), undefined);
     assert.equal(
-      failureOf({ ...ROW, change: refIn({ is: 'SENDING', step: 'queued' }) }),
+      getFailure({ ...ROW, change: refIn({ is: 'SENDING', step: 'queued' }) }),
       undefined,
     );
   });
@@ -30,7 +30,7 @@ describe('row failures', () => {
   it('report a rejected change and whether it can be retried', () => {
     const change = refIn({ is: 'FAILED', reason: 'EDIT_WINDOW_PASSED', retryable: false });
     const text = 'Change not saved. This message can no longer be edited.';
-    assert.deepEqual(failureOf({ ...ROW, change }), {
+    assert.deepEqual(getFailure({ ...ROW, change }), {
       ref: change,
       text,
       retryable: false,
@@ -40,7 +40,7 @@ describe('row failures', () => {
 
   it('do not label a message that the server lost or may have received as “not sent”', () => {
     const textOf = (reason: Reason): string | undefined =>
-      failureOf({ ...ROW, pending: refIn({ is: 'FAILED', reason, retryable: true }) })?.text;
+      getFailure({ ...ROW, pending: refIn({ is: 'FAILED', reason, retryable: true }) })?.text;
     assert.equal(textOf('CURSOR_TRUNCATED'), 'The server lost this message.');
     assert.equal(textOf('COMMIT_UNKNOWN'), 'Couldn’t confirm whether this was sent.');
   });
@@ -48,7 +48,7 @@ describe('row failures', () => {
   it('report an unsent message before a failed change to it', () => {
     const pending = refIn({ is: 'FAILED', reason: 'DEADLINE', retryable: true });
     const change = refIn({ is: 'FAILED', reason: 'CANCELED', retryable: false });
-    assert.equal(failureOf({ ...ROW, pending, change })?.ref, pending);
+    assert.equal(getFailure({ ...ROW, pending, change })?.ref, pending);
   });
 
   it('offer editing only when different text could fix the rejection', () => {

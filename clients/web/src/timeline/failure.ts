@@ -1,7 +1,7 @@
 /** Determines which part of a row the server rejected: the message itself, or this user's latest change to it. */
 import type { MessageRef, MessageRow } from '@parley/sdk';
-import { sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
 export interface Failure {
   readonly ref: MessageRef;
@@ -11,8 +11,8 @@ export interface Failure {
   readonly isSend: boolean;
 }
 
-export function failureOf(row: MessageRow): Failure | undefined {
-  return failed(row.pending, true) ?? failed(row.change, false);
+export function getFailure(row: MessageRow): Failure | undefined {
+  return toFailure(row.pending, true) ?? toFailure(row.change, false);
 }
 
 /** Errors about the text itself. The message may be accepted with different text. */
@@ -30,16 +30,16 @@ export function isEditable(row: MessageRow): boolean {
   return row.pending === undefined ? reason !== 'EDIT_WINDOW_PASSED' : TEXT_REFUSED.has(reason);
 }
 
-function failed(ref: MessageRef | undefined, isSend: boolean): Failure | undefined {
+function toFailure(ref: MessageRef | undefined, isSend: boolean): Failure | undefined {
   const state = ref?.state.get();
   if (ref === undefined || state?.is !== 'FAILED') return undefined;
   const known = { ref, retryable: state.retryable, isSend };
   // These two errors do not need a prefix, because in the first case the message was sent, and in the second it may
   // have been.
-  if (state.reason === 'CURSOR_TRUNCATED') return { ...known, text: words.lostByServer };
-  if (state.reason === 'COMMIT_UNKNOWN') return { ...known, text: sentenceOf(state.reason) };
-  const what = isSend ? words.notSent : words.notChanged;
+  if (state.reason === 'CURSOR_TRUNCATED') return { ...known, text: strings.lostByServer };
+  if (state.reason === 'COMMIT_UNKNOWN') return { ...known, text: describeReason(state.reason) };
+  const what = isSend ? strings.notSent : strings.notChanged;
   // The operator's custom rules may provide a reason.
   const why = state.reason === 'MESSAGE_REFUSED' ? state.metadata?.['text'] : '';
-  return { ...known, text: `${what} ${why || sentenceOf(state.reason)}` };
+  return { ...known, text: `${what} ${why || describeReason(state.reason)}` };
 }

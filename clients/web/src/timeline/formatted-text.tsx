@@ -1,10 +1,10 @@
 /** Renders a message's text with formatting, links and mentions. Text is never converted to HTML. */
 import type { Text } from '@parley/sdk';
 import { Fragment, type ReactNode, useMemo } from 'react';
-import { type Block, blocksOf, type Piece } from '../markup/blocks.ts';
+import { type Block, toBlocks, type Segment } from '../markup/blocks.ts';
 import { useCopy } from '../status/notices.tsx';
-import { words } from '../words/words.ts';
-import { Mentioned } from './in-line-text.tsx';
+import { strings } from '../words/words.ts';
+import { MentionName } from './in-line-text.tsx';
 
 interface FormattedTextProps {
   readonly text: Text;
@@ -13,17 +13,17 @@ interface FormattedTextProps {
 }
 
 export function FormattedText({ text, isActive }: FormattedTextProps): ReactNode {
-  const groups = useMemo(() => groupsOf(blocksOf(text)), [text]);
+  const groups = useMemo(() => groupBlocks(toBlocks(text)), [text]);
   return groups.map((group, i) => (
     // The parts of a text are never reordered, so the index is a safe key.
-    <Group key={i} group={group} isActive={isActive} />
+    <BlockGroup key={i} group={group} isActive={isActive} />
   ));
 }
 
 type Blocks = readonly [Block, ...Block[]];
 
 /** Groups the items of each list together. */
-function groupsOf(blocks: readonly Block[]): Blocks[] {
+function groupBlocks(blocks: readonly Block[]): Blocks[] {
   const groups: [Block, ...Block[]][] = [];
   for (const block of blocks) {
     const last = groups.at(-1);
@@ -34,7 +34,7 @@ function groupsOf(blocks: readonly Block[]): Blocks[] {
   return groups;
 }
 
-function Group({ group, isActive }: { group: Blocks; isActive: boolean }): ReactNode {
+function BlockGroup({ group, isActive }: { group: Blocks; isActive: boolean }): ReactNode {
   const [first] = group;
   const inside = ({ pieces }: Block): ReactNode => <Pieces pieces={pieces} isActive={isActive} />;
   switch (first.is) {
@@ -43,7 +43,7 @@ function Group({ group, isActive }: { group: Blocks; isActive: boolean }): React
     case 'quote':
       return <blockquote>{inside(first)}</blockquote>;
     case 'pre':
-      return <Code text={first.pieces[0]?.text ?? ''} isActive={isActive} />;
+      return <CodeBlock text={first.pieces[0]?.text ?? ''} isActive={isActive} />;
     case 'bullet':
       return (
         <ul>
@@ -65,14 +65,20 @@ function Group({ group, isActive }: { group: Blocks; isActive: boolean }): React
   }
 }
 
-function Pieces({ pieces, isActive }: { pieces: readonly Piece[]; isActive: boolean }): ReactNode {
+function Pieces({
+  pieces,
+  isActive,
+}: {
+  pieces: readonly Segment[];
+  isActive: boolean;
+}): ReactNode {
   return pieces.map((piece, i) => (
     <Fragment key={i}>
       {piece.href === undefined ? (
-        <Look piece={piece} />
+        <StyledPiece piece={piece} />
       ) : (
         <a href={piece.href} target="_blank" rel="noopener noreferrer" tabIndex={isActive ? 0 : -1}>
-          <Look piece={piece} />
+          <StyledPiece piece={piece} />
         </a>
       )}
     </Fragment>
@@ -81,23 +87,23 @@ function Pieces({ pieces, isActive }: { pieces: readonly Piece[]; isActive: bool
 
 const TAGS = { bold: 'strong', italic: 'em', strike: 's', code: 'code' } as const;
 
-function Look({ piece }: { piece: Piece }): ReactNode {
+function StyledPiece({ piece }: { piece: Segment }): ReactNode {
   let shown: ReactNode =
     piece.mentions === undefined ? (
       piece.text
     ) : (
       <span className="mention">
-        <Mentioned userId={piece.mentions} written={piece.text} />
+        <MentionName userId={piece.mentions} written={piece.text} />
       </span>
     );
-  for (const look of piece.looks) {
-    const Tag = TAGS[look as keyof typeof TAGS];
+  for (const style of piece.looks) {
+    const Tag = TAGS[style as keyof typeof TAGS];
     shown = <Tag>{shown}</Tag>;
   }
   return shown;
 }
 
-function Code({ text, isActive }: { text: string; isActive: boolean }): ReactNode {
+function CodeBlock({ text, isActive }: { text: string; isActive: boolean }): ReactNode {
   const copy = useCopy();
   return (
     <div className="code" dir="ltr">
@@ -110,7 +116,7 @@ function Code({ text, isActive }: { text: string; isActive: boolean }): ReactNod
         tabIndex={isActive ? 0 : -1}
         onClick={() => copy(text)}
       >
-        {words.copy}
+        {strings.copy}
       </button>
     </div>
   );

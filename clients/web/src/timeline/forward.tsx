@@ -2,13 +2,13 @@
 import type { Conversation } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type KeyboardEvent, type ReactNode, useState } from 'react';
-import { AskHere } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/ask-here.tsx';
 import { Sheet } from '../chat/sheet.tsx';
-import { isSurelyClear } from '../encryption/in-the-clear.ts';
+import { isKnownPlaintext } from '../encryption/in-the-clear.ts';
 import { useEncryption } from '../encryption/use-encryption.ts';
-import { FindResults } from '../list/find.tsx';
-import { useTell } from '../status/notices.tsx';
-import { words } from '../words/words.ts';
+import { SearchResults } from '../list/find.tsx';
+import { useToast } from '../status/notices.tsx';
+import { strings } from '../words/words.ts';
 
 export interface ForwardSheetProps {
   readonly conversation: Conversation;
@@ -18,53 +18,53 @@ export interface ForwardSheetProps {
 
 export function ForwardSheet({ conversation, messageKey, close }: ForwardSheetProps): ReactNode {
   const client = useClient();
-  const tell = useTell();
+  const showToast = useToast();
   const [text, setText] = useState('');
-  const [asked, setAsked] = useState<Conversation | undefined>(undefined);
+  const [pendingTarget, setPendingTarget] = useState<Conversation | undefined>(undefined);
   const forwardTo = (to: Conversation): void => {
     conversation.forward(messageKey, to);
     close();
-    tell(words.forwardedTo);
+    showToast(strings.forwardedTo);
   };
   const { phase } = useEncryption();
   const choose = (to: Conversation): void => {
-    const isOut = conversation.info.get().encrypted && isSurelyClear(to.info.get(), phase);
-    if (isOut) setAsked(to);
+    const isOut = conversation.info.get().encrypted && isKnownPlaintext(to.info.get(), phase);
+    if (isOut) setPendingTarget(to);
     else forwardTo(to);
   };
-  if (asked !== undefined) {
+  if (pendingTarget !== undefined) {
     return (
-      <Sheet title={words.forward} close={close}>
+      <Sheet title={strings.forward} close={close}>
         <div className="sheet-body">
-          <AskHere
-            question={words.askForwardOut}
-            follows={words.askForwardOutMore}
-            yes={words.forward}
-            stay={() => setAsked(undefined)}
-            act={() => forwardTo(asked)}
+          <InlineConfirm
+            question={strings.askForwardOut}
+            follows={strings.askForwardOutMore}
+            yes={strings.forward}
+            onCancel={() => setPendingTarget(undefined)}
+            onConfirm={() => forwardTo(pendingTarget)}
           />
         </div>
       </Sheet>
     );
   }
   return (
-    <Sheet title={words.forward} close={close}>
+    <Sheet title={strings.forward} close={close}>
       <div className="sheet-body">
         <input
           className="input"
           type="search"
-          placeholder={words.findHint}
-          aria-label={words.findPeople}
+          placeholder={strings.findHint}
+          aria-label={strings.findPeople}
           dir="auto"
           data-focus
           value={text}
           onChange={(e) => setText(e.target.value)}
-          onKeyDown={toFirst}
+          onKeyDown={focusFirstResult}
         />
-        <FindResults
+        <SearchResults
           text={text}
-          open={(id) => choose(client.conversation(id))}
-          message={(userId) => choose(client.direct(userId))}
+          onOpen={(id) => choose(client.conversation(id))}
+          onMessage={(userId) => choose(client.direct(userId))}
         />
       </div>
     </Sheet>
@@ -72,7 +72,7 @@ export function ForwardSheet({ conversation, messageKey, close }: ForwardSheetPr
 }
 
 /** Moves focus to the first result, where pressing Enter again forwards the message. */
-function toFirst(e: KeyboardEvent<HTMLInputElement>): void {
+function focusFirstResult(e: KeyboardEvent<HTMLInputElement>): void {
   if (e.nativeEvent.isComposing || !['Enter', 'ArrowDown'].includes(e.key)) return;
   e.preventDefault();
   e.currentTarget.parentElement?.querySelector<HTMLElement>('.list-row')?.focus();

@@ -2,9 +2,9 @@
 import type { Entity, Quote } from '@parley/sdk';
 import { type ReactNode, useMemo } from 'react';
 import { useName } from '../chat/use-title.ts';
-import { inLine } from '../markup/in-line.ts';
-import { lineOfFile } from '../media/file-kind.ts';
-import { words } from '../words/words.ts';
+import { toInlineSegments } from '../markup/in-line.ts';
+import { describeFile } from '../media/file-kind.ts';
+import { strings } from '../words/words.ts';
 
 interface InlineTextProps {
   readonly text: string;
@@ -12,25 +12,25 @@ interface InlineTextProps {
 }
 
 export function InlineText({ text, entities = [] }: InlineTextProps): ReactNode {
-  const pieces = useMemo(() => inLine({ body: text, entities }), [text, entities]);
+  const pieces = useMemo(() => toInlineSegments({ body: text, entities }), [text, entities]);
   return pieces.map((piece, i) =>
     piece.mentions === undefined ? (
       piece.text
     ) : (
-      <Mentioned key={i} userId={piece.mentions} written={piece.text} />
+      <MentionName key={i} userId={piece.mentions} written={piece.text} />
     ),
   );
 }
 
 /** Reserves space for the line while the quote is loading. */
 export function QuoteText({ quote }: { quote: Quote }): ReactNode {
-  if (quote.deleted === true) return words.messageDeleted;
-  if (quote.file !== undefined) return lineOfFile(quote.file);
+  if (quote.deleted === true) return strings.messageDeleted;
+  if (quote.file !== undefined) return describeFile(quote.file);
   return <InlineText text={quote.text ?? '\u00a0'} entities={quote.entities} />;
 }
 
 /** Shows the mentioned user's current name, regardless of their name when the message was written. */
-export function Mentioned({ userId, written }: { userId: string; written: string }): ReactNode {
+export function MentionName({ userId, written }: { userId: string; written: string }): ReactNode {
   const name = useName(userId === 'all' ? undefined : userId);
   return <bdi>{name === '' ? written : `@${name}`}</bdi>;
 }

@@ -9,10 +9,10 @@ export type Item =
   | { readonly is: 'day'; readonly key: string; readonly timeMs: number }
   | { readonly is: 'new'; readonly key: string }
   | { readonly is: 'unsent'; readonly key: string; readonly count: number }
-  | { readonly is: 'row'; readonly key: string; readonly row: Row; readonly run: Run };
+  | { readonly is: 'row'; readonly key: string; readonly row: Row; readonly run: RunPosition };
 
 /** A row's position in a run. The first row shows the sender and time, and the last row closes the colored bar. */
-export interface Run {
+export interface RunPosition {
   readonly first: boolean;
   readonly last: boolean;
 }
@@ -22,7 +22,7 @@ export interface ItemOptions {
   readonly newFrom?: number | undefined;
   /** The count shown on the unsent divider, or 0 if there is no such divider. */
   readonly unsent: number;
-  readonly dayKeyOf: (timeMs: number) => string;
+  readonly getDayKey: (timeMs: number) => string;
   /** Kept by the caller for the lifetime of one timeline. See `startsRun`. */
   readonly decided: Map<string, { readonly after: string; readonly first: boolean }>;
 }
@@ -30,12 +30,12 @@ export interface ItemOptions {
 export const RUN_GAP_MS: number = 5 * 60_000;
 
 // Rows re-render when a prop's identity changes, so each run position is a shared constant.
-const FIRST: Run = { first: true, last: false };
-const MIDDLE: Run = { first: false, last: false };
-const LAST: Run = { first: false, last: true };
-const ALONE: Run = { first: true, last: true };
+const FIRST: RunPosition = { first: true, last: false };
+const MIDDLE: RunPosition = { first: false, last: false };
+const LAST: RunPosition = { first: false, last: true };
+const ALONE: RunPosition = { first: true, last: true };
 
-export function itemsOf(rows: readonly Row[], options: ItemOptions): Item[] {
+export function buildItems(rows: readonly Row[], options: ItemOptions): Item[] {
   const items: Item[] = [];
   let day = '';
   let before: Row | undefined;
@@ -43,13 +43,13 @@ export function itemsOf(rows: readonly Row[], options: ItemOptions): Item[] {
   let hasUnsent = options.unsent === 0;
   for (const row of rows) {
     let isMarked = false;
-    const rowDay = dayOf(row, options.dayKeyOf);
+    const rowDay = getRowDay(row, options.getDayKey);
     if (rowDay !== undefined && rowDay !== day && 'timeMs' in row) {
       items.push({ is: 'day', key: `day-${rowDay}`, timeMs: row.timeMs });
       day = rowDay;
       isMarked = true;
     }
-    if (!hasNew && isUnreadLine(row, options.newFrom ?? 0)) {
+    if (!hasNew && startsUnread(row, options.newFrom ?? 0)) {
       items.push({ is: 'new', key: 'new' });
       hasNew = isMarked = true;
     }
@@ -68,20 +68,20 @@ export function itemsOf(rows: readonly Row[], options: ItemOptions): Item[] {
 }
 
 /** Returns the send states of this user's rows that have not reached the server yet. */
-export function pendingStatesOf(rows: readonly Row[]): Store<SendState>[] {
+export function getPendingStates(rows: readonly Row[]): Store<SendState>[] {
   return rows.flatMap((row) =>
     isPending(row) && row.is === 'message' && row.state !== undefined ? [row.state] : [],
   );
 }
 
 /** Whether the row shows a clock icon. An accepted message shows its check mark shortly before its row is assigned a sequence. */
-export function isWaiting(state: SendState): boolean {
+export function isSending(state: SendState): boolean {
   return state.is === 'SENDING';
 }
 
 function hasClock(row: Row): boolean {
   if (row.is !== 'message' || !isPending(row)) return false;
-  return row.state === undefined || isWaiting(row.state.get());
+  return row.state === undefined || isSending(row.state.get());
 }
 
 export function isPending(row: Row): boolean {
@@ -89,7 +89,7 @@ export function isPending(row: Row): boolean {
 }
 
 /** Whether the unread divider goes above this row. This user's messages and service rows are never unread. */
-export function isUnreadLine(row: Row, newFrom: number): boolean {
+export function startsUnread(row: Row, newFrom: number): boolean {
   if (row.is === 'hole') return row.before > newFrom;
   if (row.is === 'service' || (row.is === 'message' && row.mine)) return false;
   return row.sequence !== undefined && row.sequence >= newFrom;
@@ -109,17 +109,17 @@ function startsRun(
   if (row.content?.origin?.sender !== before.content?.origin?.sender) return true;
   const kept = decided.get(row.key);
   if (kept !== undefined && kept.after === before.key) return kept.first;
-  const first = isPending(row) && isPending(before) ? false : isApart(row, before);
+  const first = isPending(row) && isPending(before) ? false : exceedsRunGap(row, before);
   if (isPending(row)) decided.set(row.key, { after: before.key, first });
   return first;
 }
 
-function isApart(row: MessageRow, before: MessageRow): boolean {
+function exceedsRunGap(row: MessageRow, before: MessageRow): boolean {
   return Math.abs(row.timeMs - before.timeMs) >= RUN_GAP_MS;
 }
 
 /** Pending rows never start a new day, because only the server determines the date. */
-function dayOf(row: Row, dayKeyOf: (timeMs: number) => string): string | undefined {
+function getRowDay(row: Row, dayKeyOf: (timeMs: number) => string): string | undefined {
   return row.is === 'hole' || isPending(row) ? undefined : dayKeyOf(row.timeMs);
 }
 

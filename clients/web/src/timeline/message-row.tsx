@@ -5,44 +5,44 @@
 import type { MessageRow, Quote, SendState } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type CSSProperties, memo, type MouseEvent, type ReactNode, useState } from 'react';
-import { BotMark } from '../art/bot-mark.tsx';
+import { BotBadge } from '../art/bot-mark.tsx';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon, Tick } from '../art/icons.tsx';
-import type { Near } from '../chat/menu.ts';
+import type { MenuAnchor } from '../chat/menu.ts';
 import { useDistinctName } from '../chat/namesakes.tsx';
-import { useOffers } from '../chat/use-feature.ts';
+import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly, useName } from '../chat/use-title.ts';
 import { useTimes } from '../chat/use-times.tsx';
-import { flagOf } from '../art/flag-pattern.ts';
+import { deriveFlag } from '../art/flag-pattern.ts';
 import { Attachments } from '../media/attachments.tsx';
-import { Card } from '../media/link-card.tsx';
+import { LinkPreview } from '../media/link-card.tsx';
 import { isOnlyEmoji } from '../text/emoji.ts';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 import { Buttons } from './buttons.tsx';
-import { type Failure, failureOf } from './failure.ts';
+import { type Failure, getFailure } from './failure.ts';
 import { FormattedText } from './formatted-text.tsx';
-import type { Run } from './items.ts';
+import type { RunPosition } from './items.ts';
 import { QuoteText } from './in-line-text.tsx';
-import { textOf, useSaid } from './row-text.ts';
+import { getRowText, useSpokenText } from './row-text.ts';
 
-export interface PlaceInFeed {
+export interface FeedItemProps {
   readonly isActive: boolean;
   readonly setSize: number;
 }
 
 export interface RowActions {
-  readonly openMenu: (key: string, near: Near) => void;
+  readonly openMenu: (key: string, near: MenuAnchor) => void;
   /** Opens the direct conversation with a user. */
-  readonly write: (userId: string) => void;
+  readonly openDirect: (userId: string) => void;
   /** Jumps to the message that a reply quotes. */
-  readonly toQuoted: (sequence: number) => void;
+  readonly jumpToQuoted: (sequence: number) => void;
   readonly react: (key: string, emoji: string, isOn: boolean) => void;
   readonly press: (sequence: number, buttonId: string) => Promise<void>;
 }
 
-interface MessageProps extends PlaceInFeed {
+interface MessageProps extends FeedItemProps {
   readonly row: MessageRow;
-  readonly run: Run;
+  readonly run: RunPosition;
   readonly isGroup: boolean;
   /** True if the conversation is encrypted but this message is not. */
   readonly isPlaintext: boolean;
@@ -54,29 +54,29 @@ interface MessageProps extends PlaceInFeed {
 export const MessageArticle = memo(function MessageArticle(props: MessageProps): ReactNode {
   const { row, run, actions } = props;
   const state = useStore(row.state);
-  // `failureOf` also reads this store, so the row must re-render when the store changes.
+  // `getFailure` also reads this store, so the row must re-render when the store changes.
   useStore(row.change?.state);
-  const failure = failureOf(row);
+  const failure = getFailure(row);
   const accountName = useDistinctName(row.sender);
   // An imported integration's account may represent several senders.
-  const name = row.content?.origin?.sender || accountName || words.someone;
-  const time = useTimes().timeOf(row.timeMs);
+  const name = row.content?.origin?.sender || accountName || strings.someone;
+  const time = useTimes().formatTime(row.timeMs);
   // A message that was just written animates into place.
   const [isFresh] = useState(row.sequence === undefined);
   const label = [
-    row.mine ? words.youName : name,
-    useSaid(row, useClient()),
-    row.edited && !row.deleted ? words.edited : '',
-    isVanishing(row) ? words.vanishes : '',
-    props.isPlaintext ? words.plaintextMessage : '',
+    row.mine ? strings.youName : name,
+    useSpokenText(row, useClient()),
+    row.edited && !row.deleted ? strings.edited : '',
+    isDisappearing(row) ? strings.vanishes : '',
+    props.isPlaintext ? strings.plaintextMessage : '',
     time,
-    state === undefined || failure?.isSend ? '' : words.states[state.is],
+    state === undefined || failure?.isSend ? '' : strings.states[state.is],
     failure?.text ?? '',
   ];
   return (
     <article
-      className={classOf(props, isFresh)}
-      style={{ '--hue': `var(--dye-${props.hue ?? flagOf(row.sender).hue})` } as CSSProperties}
+      className={getRowClass(props, isFresh)}
+      style={{ '--hue': `var(--dye-${props.hue ?? deriveFlag(row.sender).hue})` } as CSSProperties}
       data-key={row.key}
       data-sequence={row.sequence}
       data-state={state?.is}
@@ -87,15 +87,13 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
       aria-setsize={props.setSize}
       onContextMenu={(e) => openMenuAt(e, props)}
     >
-      {props.isGroup && !row.mine && run.last && (
-        <SpeakerFlag userId={row.sender} hue={props.hue} />
-      )}
+      {props.isGroup && !row.mine && run.last && <SenderFlag userId={row.sender} hue={props.hue} />}
       <div className="bubble">
-        <Above {...props} name={name} />
+        <MessageHeader {...props} name={name} />
         <Attachments row={row} state={state} isActive={props.isActive} />
-        <Card row={row} isActive={props.isActive} />
+        <LinkPreview row={row} isActive={props.isActive} />
         <div className="flow" dir="auto">
-          <Words row={row} isActive={props.isActive} />
+          <MessageBody row={row} isActive={props.isActive} />
           <Meta {...props} time={time} tick={failure === undefined ? state?.is : 'FAILED'} />
         </div>
         {row.content?.buttons !== undefined && (
@@ -106,7 +104,7 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
           className="handle"
           tabIndex={-1}
           aria-haspopup="menu"
-          aria-label={words.messageActions}
+          aria-label={strings.messageActions}
           onClick={(e) => actions.openMenu(row.key, e.currentTarget)}
         >
           <Icon name="more" size={18} />
@@ -115,7 +113,7 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
       {row.reactions.length > 0 && (
         <Reactions row={row} isActive={props.isActive} react={actions.react} />
       )}
-      {failure !== undefined && <Failed failure={failure} />}
+      {failure !== undefined && <FailureNotice failure={failure} />}
     </article>
   );
 });
@@ -128,12 +126,12 @@ function openMenuAt(e: MouseEvent<HTMLElement>, { row, actions }: MessageProps):
 }
 
 /** The initials come from the name only, not from the suffix that distinguishes users with the same name. */
-function SpeakerFlag({ userId, hue }: { userId: string; hue: number | undefined }): ReactNode {
+function SenderFlag({ userId, hue }: { userId: string; hue: number | undefined }): ReactNode {
   return <FlagAvatar id={userId} name={useName(userId)} size="small" {...hueProp(hue)} />;
 }
 
 /** Shows the sender, and the message being replied to or forwarded. */
-function Above(props: MessageProps & { readonly name: string }): ReactNode {
+function MessageHeader(props: MessageProps & { readonly name: string }): ReactNode {
   const { row } = props;
   const sender = useStore(useClient().people.get(row.sender));
   return (
@@ -147,26 +145,26 @@ function Above(props: MessageProps & { readonly name: string }): ReactNode {
         <button
           type="button"
           className="speaker"
-          title={words.writeTo(props.name)}
+          title={strings.writeTo(props.name)}
           tabIndex={props.isActive ? 0 : -1}
-          onClick={() => props.actions.write(row.sender)}
+          onClick={() => props.actions.openDirect(row.sender)}
         >
           <bdi>{props.name}</bdi>
-          <BotMark user={sender} />
+          <BotBadge user={sender} />
         </button>
       )}
       {row.content?.forwardOf !== undefined && (
         <div className="forwarded">
           <Icon name="forward" size={14} />
-          {words.forwarded}
+          {strings.forwarded}
         </div>
       )}
       {row.quote !== undefined && !row.deleted && (
-        <Quoted
+        <ReplyQuote
           quote={row.quote}
           hue={props.quotedHue}
           isActive={props.isActive}
-          open={props.actions.toQuoted}
+          open={props.actions.jumpToQuoted}
         />
       )}
     </>
@@ -183,14 +181,14 @@ interface MetaProps {
 function Meta({ row, time, isPlaintext, tick }: MetaProps): ReactNode {
   return (
     <span className="meta" dir="ltr">
-      {row.edited && !row.deleted && <span className="edited">{words.edited}</span>}
-      {isVanishing(row) && (
-        <span className="vanishes" title={words.vanishes}>
+      {row.edited && !row.deleted && <span className="edited">{strings.edited}</span>}
+      {isDisappearing(row) && (
+        <span className="vanishes" title={strings.vanishes}>
           <Icon name="hourglass" size={12} />
         </span>
       )}
       {isPlaintext && (
-        <span title={words.plaintextMessage}>
+        <span title={strings.plaintextMessage}>
           <Icon name="unlocked" size={12} />
         </span>
       )}
@@ -200,7 +198,7 @@ function Meta({ row, time, isPlaintext, tick }: MetaProps): ReactNode {
   );
 }
 
-function isVanishing({ content }: MessageRow): boolean {
+function isDisappearing({ content }: MessageRow): boolean {
   return (content?.expireAfterMs ?? 0) > 0;
 }
 
@@ -208,32 +206,32 @@ function hueProp(hue: number | undefined): { readonly hue?: number } {
   return hue === undefined ? {} : { hue };
 }
 
-function Words({ row, isActive }: { row: MessageRow; isActive: boolean }): ReactNode {
-  if (row.deleted) return <span className="gone">{words.messageDeleted}</span>;
+function MessageBody({ row, isActive }: { row: MessageRow; isActive: boolean }): ReactNode {
+  if (row.deleted) return <span className="gone">{strings.messageDeleted}</span>;
   const { text, attachments = [] } = row.content ?? {};
   if (!text?.body && attachments.length > 0) return null;
   return (
     <span className={isBigEmoji(row) ? 'text emoji' : 'text'}>
-      {text === undefined ? textOf(row) : <FormattedText text={text} isActive={isActive} />}
+      {text === undefined ? getRowText(row) : <FormattedText text={text} isActive={isActive} />}
     </span>
   );
 }
 
 function isBigEmoji(row: MessageRow): boolean {
-  return !row.deleted && isOnlyEmoji(textOf(row));
+  return !row.deleted && isOnlyEmoji(getRowText(row));
 }
 
-interface QuotedProps {
+interface ReplyQuoteProps {
   readonly quote: Quote;
   readonly hue: number | undefined;
   readonly isActive: boolean;
   readonly open: (sequence: number) => void;
 }
 
-function Quoted({ quote, isActive, open, ...props }: QuotedProps): ReactNode {
+function ReplyQuote({ quote, isActive, open, ...props }: ReplyQuoteProps): ReactNode {
   const me = useClient().me.get().userId;
   const name = useDistinctName(quote.sender);
-  const hue = props.hue ?? (quote.sender === undefined ? 0 : flagOf(quote.sender).hue);
+  const hue = props.hue ?? (quote.sender === undefined ? 0 : deriveFlag(quote.sender).hue);
   return (
     <button
       type="button"
@@ -242,7 +240,7 @@ function Quoted({ quote, isActive, open, ...props }: QuotedProps): ReactNode {
       tabIndex={isActive ? 0 : -1}
       onClick={() => open(quote.sequence)}
     >
-      <b>{quote.sender === me ? words.youName : name || '…'}</b>
+      <b>{quote.sender === me ? strings.youName : name || '…'}</b>
       <span className="clip" dir="auto">
         <QuoteText quote={quote} />
       </span>
@@ -259,9 +257,9 @@ interface ReactionsProps {
 /** Clicking a reaction toggles it for this user. The message's menu shows who reacted. */
 function Reactions({ row, isActive, react }: ReactionsProps): ReactNode {
   const isReadOnly = useIsReadOnly();
-  const isOffered = useOffers()('reactions');
+  const isOffered = useHasFeature()('reactions');
   return (
-    <div className="reactions" role="group" aria-label={words.reactions}>
+    <div className="reactions" role="group" aria-label={strings.reactions}>
       {row.reactions.map(({ emoji, count = 1, me = false }) => (
         <button
           type="button"
@@ -281,26 +279,26 @@ function Reactions({ row, isActive, react }: ReactionsProps): ReactNode {
 }
 
 /** Shows the error and the available actions below the row. */
-function Failed({ failure }: { failure: Failure }): ReactNode {
+function FailureNotice({ failure }: { failure: Failure }): ReactNode {
   const isReadOnly = useIsReadOnly();
   return (
     <p className="failed">
       <span>{failure.text}</span>
       {!isReadOnly && failure.retryable && (
         <button type="button" className="link-button" onClick={() => failure.ref.retry()}>
-          {failure.isSend ? words.sendAgain : words.retry}
+          {failure.isSend ? strings.sendAgain : strings.retry}
         </button>
       )}
       {!isReadOnly && (
         <button type="button" className="link-button" onClick={() => failure.ref.cancel()}>
-          {failure.isSend ? words.remove : words.discard}
+          {failure.isSend ? strings.remove : strings.discard}
         </button>
       )}
     </p>
   );
 }
 
-function classOf({ row, run, isGroup }: MessageProps, isFresh: boolean): string {
+function getRowClass({ row, run, isGroup }: MessageProps, isFresh: boolean): string {
   const names = {
     row: true,
     mine: row.mine,

@@ -3,7 +3,7 @@ import type { Conversation } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 import { QuoteText } from './in-line-text.tsx';
 
 interface PinsProps {
@@ -28,7 +28,7 @@ export function Pins({ conversation, show }: PinsProps): ReactNode {
     >
       <Icon name="pin" size={18} />
       <span className="stack">
-        <b>{words.pinnedMessages(pins.length)}</b>
+        <b>{strings.pinnedMessages(pins.length)}</b>
         <span className="clip" dir="auto">
           <QuoteText quote={quote} />
         </span>

@@ -5,38 +5,38 @@ import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
 import { Sheet } from '../chat/sheet.tsx';
 import { useName } from '../chat/use-title.ts';
-import { reactionForm } from '../text/emoji-forms.ts';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { chooseReactionForm } from '../text/emoji-forms.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
 const USUAL = ['👍', '❤️', '😂', '🎉', '😮', '😢'];
 
-export function hasMine(row: MessageRow, emoji: string): boolean {
-  const form = reactionForm(emoji, row.reactions);
+export function hasReacted(row: MessageRow, emoji: string): boolean {
+  const form = chooseReactionForm(emoji, row.reactions);
   return row.reactions.some((reaction) => reaction.emoji === form && reaction.me === true);
 }
 
 interface QuickReactionsProps {
   readonly row: MessageRow;
   readonly react: (emoji: string) => void;
-  readonly more: () => void;
+  readonly onMore: () => void;
 }
 
-export function QuickReactions({ row, react, more }: QuickReactionsProps): ReactNode {
+export function QuickReactions({ row, react, onMore }: QuickReactionsProps): ReactNode {
   return (
-    <div className="quick" role="group" aria-label={words.react}>
+    <div className="quick" role="group" aria-label={strings.react}>
       {USUAL.map((emoji) => (
         <button
           type="button"
           role="menuitemcheckbox"
           key={emoji}
-          aria-checked={hasMine(row, emoji)}
+          aria-checked={hasReacted(row, emoji)}
           onClick={() => react(emoji)}
         >
           {emoji}
         </button>
       ))}
-      <button type="button" role="menuitem" aria-label={words.otherReaction} onClick={more}>
+      <button type="button" role="menuitem" aria-label={strings.otherReaction} onClick={onMore}>
         <Icon name="plus" size={18} />
       </button>
     </div>
@@ -51,28 +51,28 @@ interface ReactionSheetProps {
 
 export function ReactionSheet({ conversation, row, close }: ReactionSheetProps): ReactNode {
   const [reactors, setReactors] = useState<readonly Reactor[] | undefined>(undefined);
-  const [trouble, setTrouble] = useState<string | undefined>(undefined);
+  const [errorText, setErrorText] = useState<string | undefined>(undefined);
   useEffect(() => {
     let isGone = false;
     conversation.reactors(row.key).then(
       (all) => !isGone && setReactors(all),
-      (error: unknown) => !isGone && setTrouble(sentenceOf(reasonOf(error))),
+      (error: unknown) => !isGone && setErrorText(describeReason(getReason(error))),
     );
     return () => {
       isGone = true;
     };
   }, [conversation, row.key]);
   return (
-    <Sheet title={words.reactions} close={close}>
+    <Sheet title={strings.reactions} close={close}>
       <div className="sheet-body" aria-busy={reactors === undefined}>
-        {trouble !== undefined && (
+        {errorText !== undefined && (
           <p className="error" role="alert">
-            {trouble}
+            {errorText}
           </p>
         )}
         <ul className="card-list">
           {(reactors ?? []).map((reactor) => (
-            <Person key={reactor.userId} reactor={reactor} />
+            <ReactorItem key={reactor.userId} reactor={reactor} />
           ))}
         </ul>
       </div>
@@ -80,8 +80,8 @@ export function ReactionSheet({ conversation, row, close }: ReactionSheetProps):
   );
 }
 
-function Person({ reactor }: { reactor: Reactor }): ReactNode {
-  const name = useName(reactor.userId) || words.someone;
+function ReactorItem({ reactor }: { reactor: Reactor }): ReactNode {
+  const name = useName(reactor.userId) || strings.someone;
   return (
     <li className="person" data-reactor={reactor.userId}>
       <FlagAvatar id={reactor.userId} name={name} size="small" />

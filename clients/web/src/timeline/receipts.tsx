@@ -7,17 +7,17 @@ import { Icon } from '../art/icons.tsx';
 import { Sheet } from '../chat/sheet.tsx';
 import { useName } from '../chat/use-title.ts';
 import { useTimes } from '../chat/use-times.tsx';
-import { reasonOf, sentenceOf } from '../text/reason-text.ts';
-import { words } from '../words/words.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/words.ts';
 
-interface FactsProps {
+interface ReceiptSummaryProps {
   readonly conversation: Conversation;
   readonly sequence: number;
   readonly who: () => void;
 }
 
 /** An item in the message's menu that opens the list of names and times. */
-export function ReceiptFacts({ conversation, sequence, who }: FactsProps): ReactNode {
+export function ReceiptSummary({ conversation, sequence, who }: ReceiptSummaryProps): ReactNode {
   const store = useMemo(() => conversation.receipts(sequence), [conversation, sequence]);
   const { of, delivered, read } = useStore(store);
   const { kind, peer } = useStore(conversation.info);
@@ -28,13 +28,13 @@ export function ReceiptFacts({ conversation, sequence, who }: FactsProps): React
     <button type="button" role="menuitem" className="facts" data-does="who" onClick={who}>
       <Icon name="info" />
       <span className="stack">
-        {words.whoHasIt}
+        {strings.whoHasIt}
         {kind === 'direct' ? (
-          <small>{words.stateLines[state]}</small>
+          <small>{strings.stateLines[state]}</small>
         ) : (
           <small>
-            {read > 0 ? <b>{words.readBy(read)}</b> : words.readByNobody}
-            {words.otherReceipts(Math.max(0, delivered - read), Math.max(0, of - delivered))}
+            {read > 0 ? <b>{strings.readBy(read)}</b> : strings.readByNobody}
+            {strings.otherReceipts(Math.max(0, delivered - read), Math.max(0, of - delivered))}
           </small>
         )}
       </span>
@@ -52,7 +52,7 @@ interface SheetProps {
 const WAITED_MS_MIN = 10_000;
 
 /** If the message was queued on the sender's device, returns the time at which it was written. Version 7 keys start with that timestamp. */
-function waitedSince({ key, timeMs }: MessageRow): number | undefined {
+function getQueuedTime({ key, timeMs }: MessageRow): number | undefined {
   const writtenMs =
     key[14] === '7' ? Number.parseInt(key.slice(0, 13).replace('-', ''), 16) : timeMs;
   return timeMs - writtenMs >= WAITED_MS_MIN ? writtenMs : undefined;
@@ -62,10 +62,11 @@ export function ReceiptSheet({ conversation, row, close }: SheetProps): ReactNod
   const me = useClient().me.get().userId;
   const times = useTimes();
   const sequence = row.sequence ?? 0;
-  const writtenMs = waitedSince(row);
-  const momentOf = (timeMs: number): string => `${times.dayOf(timeMs)}, ${times.timeOf(timeMs)}`;
+  const writtenMs = getQueuedTime(row);
+  const momentOf = (timeMs: number): string =>
+    `${times.formatDay(timeMs)}, ${times.formatTime(timeMs)}`;
   const [receipts, setReceipts] = useState<readonly Receipt[] | undefined>(undefined);
-  const [trouble, setTrouble] = useState<string | undefined>(undefined);
+  const [errorText, setErrorText] = useState<string | undefined>(undefined);
   useEffect(() => {
     let isGone = false;
     conversation
@@ -73,7 +74,7 @@ export function ReceiptSheet({ conversation, row, close }: SheetProps): ReactNod
       .who()
       .then(
         (all) => !isGone && setReceipts(all.filter(({ userId }) => userId !== me)),
-        (error: unknown) => !isGone && setTrouble(sentenceOf(reasonOf(error))),
+        (error: unknown) => !isGone && setErrorText(describeReason(getReason(error))),
       );
     return () => {
       isGone = true;
@@ -83,33 +84,33 @@ export function ReceiptSheet({ conversation, row, close }: SheetProps): ReactNod
   const has = (each: Receipt): boolean => isRead(each) || (each.deliveredThrough ?? 0) >= sequence;
   const all = receipts ?? [];
   return (
-    <Sheet title={words.whoHasIt} close={close}>
+    <Sheet title={strings.whoHasIt} close={close}>
       <div className="sheet-body" aria-busy={receipts === undefined}>
         <p className="muted">
           {writtenMs === undefined
-            ? words.sentAt(momentOf(row.timeMs))
-            : words.waitedUntil(momentOf(writtenMs), momentOf(row.timeMs))}
+            ? strings.sentAt(momentOf(row.timeMs))
+            : strings.waitedUntil(momentOf(writtenMs), momentOf(row.timeMs))}
         </p>
-        {trouble !== undefined && (
+        {errorText !== undefined && (
           <p className="error" role="alert">
-            {trouble}
+            {errorText}
           </p>
         )}
-        <People title={words.readTitle} receipts={all.filter(isRead)} />
-        <People
-          title={words.deliveredTitle}
+        <ReceiptList title={strings.readTitle} receipts={all.filter(isRead)} />
+        <ReceiptList
+          title={strings.deliveredTitle}
           receipts={all.filter((each) => has(each) && !isRead(each))}
         />
-        <People title={words.waitingTitle} receipts={all.filter((each) => !has(each))} />
+        <ReceiptList title={strings.waitingTitle} receipts={all.filter((each) => !has(each))} />
         <p className="note">
-          {words.ifLate} <code className="reference">{`${conversation.id}/${sequence}`}</code>
+          {strings.ifLate} <code className="reference">{`${conversation.id}/${sequence}`}</code>
         </p>
       </div>
     </Sheet>
   );
 }
 
-function People(props: {
+function ReceiptList(props: {
   readonly title: string;
   readonly receipts: readonly Receipt[];
 }): ReactNode {
@@ -121,15 +122,15 @@ function People(props: {
       </h3>
       <ul className="card-list">
         {props.receipts.map((receipt) => (
-          <Person key={receipt.userId} receipt={receipt} />
+          <ReceiptItem key={receipt.userId} receipt={receipt} />
         ))}
       </ul>
     </section>
   );
 }
 
-function Person({ receipt }: { receipt: Receipt }): ReactNode {
-  const name = useName(receipt.userId) || words.someone;
+function ReceiptItem({ receipt }: { receipt: Receipt }): ReactNode {
+  const name = useName(receipt.userId) || strings.someone;
   const times = useTimes();
   const atMs = receipt.readTimeMs ?? receipt.deliveredTimeMs;
   return (
@@ -140,7 +141,7 @@ function Person({ receipt }: { receipt: Receipt }): ReactNode {
           {name}
         </span>
       </span>
-      {atMs !== undefined && <span className="under">{times.shortOf(atMs)}</span>}
+      {atMs !== undefined && <span className="under">{times.formatShort(atMs)}</span>}
     </li>
   );
 }

@@ -1,10 +1,10 @@
 /** The actions available for a message, in menu order. */
 import type { Conversation, MessageRow } from '@parley/sdk';
 import type { IconName } from '../art/icons.tsx';
-import type { Offers } from '../chat/use-feature.ts';
-import { words } from '../words/words.ts';
-import { failureOf, isEditable } from './failure.ts';
-import { textOf } from './row-text.ts';
+import type { HasFeature } from '../chat/use-feature.ts';
+import { strings } from '../words/words.ts';
+import { getFailure, isEditable } from './failure.ts';
+import { getRowText } from './row-text.ts';
 
 export interface Action {
   readonly does:
@@ -28,46 +28,46 @@ export interface ActionContext {
   readonly edit: (key: string) => void;
   readonly reply: (key: string) => void;
   readonly isReadOnly: boolean;
-  readonly askDelete: () => void;
+  readonly confirmDelete: () => void;
   /** Prompts for the destination. */
   readonly forward: () => void;
   readonly copy: (text: string) => void;
-  readonly offers: Offers;
+  readonly offers: HasFeature;
   /** Prompts for the reason. */
   readonly report: () => void;
 }
 
-export function actionsOf(row: MessageRow, context: ActionContext): Action[] {
+export function getActions(row: MessageRow, context: ActionContext): Action[] {
   const copy: Action = {
     does: 'copy',
-    label: words.copyText,
+    label: strings.copyText,
     icon: 'copy',
-    run: () => context.copy(textOf(row)),
+    run: () => context.copy(getRowText(row)),
   };
   if (context.isReadOnly) return row.deleted ? [] : [copy];
-  const unsettled = unsettledActions(row);
+  const unsettled = getUnsettledActions(row);
   if (row.deleted) return unsettled;
   const isOnServer = row.sequence !== undefined;
   return [
     ...unsettled,
-    ...(isOnServer ? sharing(row, context) : []),
+    ...(isOnServer ? getShareActions(row, context) : []),
     copy,
-    ...keeping(row, context),
+    ...getModifyActions(row, context),
   ];
 }
 
 /** Returns the actions that create other messages from this one. */
-function sharing({ key }: MessageRow, context: ActionContext): Action[] {
+function getShareActions({ key }: MessageRow, context: ActionContext): Action[] {
   const reply: Action = {
     does: 'reply',
-    label: words.reply,
+    label: strings.reply,
     icon: 'reply',
     keys: 'R',
     run: () => context.reply(key),
   };
   const forward: Action = {
     does: 'forward',
-    label: words.forward,
+    label: strings.forward,
     icon: 'forward',
     run: context.forward,
   };
@@ -78,63 +78,63 @@ function sharing({ key }: MessageRow, context: ActionContext): Action[] {
 }
 
 /** Returns the actions that change the message itself. */
-function keeping(row: MessageRow, context: ActionContext): Action[] {
+function getModifyActions(row: MessageRow, context: ActionContext): Action[] {
   const { key } = row;
   const actions: Action[] = [];
   const { offers } = context;
   if (isEditable(row) && offers('edit')) {
     const run = (): void => context.edit(key);
-    actions.push({ does: 'edit', label: words.edit, icon: 'edit', keys: 'E', run });
+    actions.push({ does: 'edit', label: strings.edit, icon: 'edit', keys: 'E', run });
   }
   if (canPin(row, context.conversation) && offers('pins')) {
     const isPinned = context.conversation.info.get().pins.includes(row.sequence ?? 0);
     actions.push({
       does: 'pin',
-      label: isPinned ? words.unpinMessage : words.pinMessage,
+      label: isPinned ? strings.unpinMessage : strings.pinMessage,
       icon: 'pin',
       run: () => context.conversation.pin(key, !isPinned),
     });
   }
   if (!row.mine && row.sequence !== undefined)
-    actions.push({ does: 'report', label: words.report, icon: 'report', run: context.report });
-  if (waysToDelete(row, context).length > 0) {
-    const action = { does: 'delete', label: words.delete, icon: 'trash' } as const;
-    actions.push({ ...action, keys: words.deleteKey, run: context.askDelete });
+    actions.push({ does: 'report', label: strings.report, icon: 'report', run: context.report });
+  if (getDeleteScopes(row, context).length > 0) {
+    const action = { does: 'delete', label: strings.delete, icon: 'trash' } as const;
+    actions.push({ ...action, keys: strings.deleteKey, run: context.confirmDelete });
   }
   return actions;
 }
 
 /** Returns the actions for a pending or failed send, or for a failed change, including on a deleted row. */
-function unsettledActions(row: MessageRow): Action[] {
-  const failure = failureOf(row);
+function getUnsettledActions(row: MessageRow): Action[] {
+  const failure = getFailure(row);
   const ref = failure?.ref ?? row.pending;
   if (ref === undefined) return [];
   const isSend = ref === row.pending;
   const cancel: Action = {
     does: 'cancel',
-    label: isSend ? words.doNotSend : words.discard,
+    label: isSend ? strings.doNotSend : strings.discard,
     icon: 'close',
     run: () => ref.cancel(),
   };
   if (failure?.retryable !== true) return [cancel];
-  const label = isSend ? words.sendAgain : words.tryAgain;
+  const label = isSend ? strings.sendAgain : strings.tryAgain;
   return [{ does: 'retry', label, icon: 'send', run: () => ref.retry() }, cancel];
 }
 
 /** `me` hides the message for this user only. */
-export function waysToDelete(
+export function getDeleteScopes(
   row: MessageRow,
   { conversation, offers }: Pick<ActionContext, 'conversation' | 'offers'>,
 ): readonly ('me' | 'all')[] {
   if (row.sequence === undefined) return [];
   return [
     ...(offers('hide') ? (['me'] as const) : []),
-    ...(offers('delete') && mayDelete(row, conversation) ? (['all'] as const) : []),
+    ...(offers('delete') && canDelete(row, conversation) ? (['all'] as const) : []),
   ];
 }
 
 /** Users can delete their own messages. Group owners and admins can delete anyone's. */
-function mayDelete(row: MessageRow, conversation: Conversation): boolean {
+function canDelete(row: MessageRow, conversation: Conversation): boolean {
   return row.mine || (conversation.info.get().kind === 'group' && isAdmin(conversation));
 }
 

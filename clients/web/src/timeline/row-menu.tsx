@@ -6,21 +6,21 @@ import type { Conversation, MessageRow, Row } from '@parley/sdk';
 import { type ReactNode, type Ref, useImperativeHandle, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { Icon } from '../art/icons.tsx';
-import { moveInMenu, type Near, openBeside } from '../chat/menu.ts';
+import { handleMenuKey, type MenuAnchor, openMenuAt } from '../chat/menu.ts';
 import { ForwardSheet, ReportSheet } from '../chat/rare-screens.tsx';
-import { useOffers } from '../chat/use-feature.ts';
+import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { EmojiPopover, type EmojiPopoverHandle } from '../composer/emoji-popover.tsx';
 import { useCopy } from '../status/notices.tsx';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 import { DeleteSheet } from './delete-sheet.tsx';
-import { failureOf } from './failure.ts';
-import { hasMine, QuickReactions, ReactionSheet } from './reactions.tsx';
-import { ReceiptFacts, ReceiptSheet } from './receipts.tsx';
-import { type Action, actionsOf, waysToDelete } from './row-actions.ts';
+import { getFailure } from './failure.ts';
+import { hasReacted, QuickReactions, ReactionSheet } from './reactions.tsx';
+import { ReceiptSummary, ReceiptSheet } from './receipts.tsx';
+import { type Action, getActions, getDeleteScopes } from './row-actions.ts';
 
 export interface RowMenuHandle {
-  readonly open: (key: string, near: Near) => void;
+  readonly open: (key: string, near: MenuAnchor) => void;
 }
 
 interface RowMenuProps {
@@ -45,7 +45,7 @@ export function RowMenu(props: RowMenuProps): ReactNode {
       const menu = popover.current;
       if (menu === null) return;
       flushSync(() => setKey(next));
-      if (menu.querySelector('button') !== null) openBeside(menu, near);
+      if (menu.querySelector('button') !== null) openMenuAt(menu, near);
     },
   }));
   const node = (): HTMLElement | null =>
@@ -54,7 +54,7 @@ export function RowMenu(props: RowMenuProps): ReactNode {
     popover.current?.hidePopover();
     node()?.focus({ preventScroll: true });
   };
-  const react = (emoji: string): void => toggle(conversation, row, emoji);
+  const react = (emoji: string): void => toggleReaction(conversation, row, emoji);
   return (
     <>
       <div
@@ -62,8 +62,8 @@ export function RowMenu(props: RowMenuProps): ReactNode {
         popover="manual"
         ref={popover}
         role="menu"
-        aria-label={words.messageActions}
-        onKeyDown={(e) => moveInMenu(e, close)}
+        aria-label={strings.messageActions}
+        onKeyDown={(e) => handleMenuKey(e, close)}
       >
         {row !== undefined && (
           <Items
@@ -73,11 +73,11 @@ export function RowMenu(props: RowMenuProps): ReactNode {
             react={react}
             pickEmoji={() => picker.current?.open(node()?.querySelector('.bubble') ?? undefined)}
             show={setSheet}
-            askDelete={() => setSheet('delete')}
+            confirmDelete={() => setSheet('delete')}
           />
         )}
       </div>
-      <EmojiPopover ref={picker} choose={react} />
+      <EmojiPopover ref={picker} onSelect={react} />
       {sheet !== undefined && row !== undefined && (
         <RowSheet
           name={sheet}
@@ -100,12 +100,12 @@ interface RowSheetProps {
 }
 
 function RowSheet({ name, row, ...rest }: RowSheetProps): ReactNode {
-  const offers = useOffers();
+  const offers = useHasFeature();
   switch (name) {
     case 'delete':
       return (
         <DeleteSheet
-          ways={waysToDelete(row, { ...rest, offers })}
+          ways={getDeleteScopes(row, { ...rest, offers })}
           remove={(scope) => rest.conversation.remove(row.key, scope)}
           close={rest.close}
         />
@@ -121,14 +121,18 @@ function RowSheet({ name, row, ...rest }: RowSheetProps): ReactNode {
         <ReportSheet
           report={(text) => rest.conversation.report(row.key, text)}
           isSealed={rest.conversation.info.get().encrypted}
-          close={rest.close}
+          onClose={rest.close}
         />
       );
   }
 }
 
-function toggle(conversation: Conversation, row: MessageRow | undefined, emoji: string): void {
-  if (row !== undefined) conversation.react(row.key, emoji, !hasMine(row, emoji));
+function toggleReaction(
+  conversation: Conversation,
+  row: MessageRow | undefined,
+  emoji: string,
+): void {
+  if (row !== undefined) conversation.react(row.key, emoji, !hasReacted(row, emoji));
 }
 
 interface ItemsProps extends RowMenuProps {
@@ -137,15 +141,15 @@ interface ItemsProps extends RowMenuProps {
   readonly react: (emoji: string) => void;
   readonly pickEmoji: () => void;
   readonly show: (sheet: SheetName) => void;
-  readonly askDelete: () => void;
+  readonly confirmDelete: () => void;
 }
 
 function Items(props: ItemsProps): ReactNode {
   const { row, close } = props;
   const isReadOnly = useIsReadOnly();
   const copy = useCopy();
-  const offers = useOffers();
-  const actions = actionsOf(row, {
+  const offers = useHasFeature();
+  const actions = getActions(row, {
     ...props,
     offers,
     isReadOnly,
@@ -168,7 +172,7 @@ function Items(props: ItemsProps): ReactNode {
         <QuickReactions
           row={row}
           react={(emoji) => after(() => props.react(emoji))()}
-          more={after(props.pickEmoji)}
+          onMore={after(props.pickEmoji)}
         />
       )}
       {actions.filter(({ does }) => does !== 'delete').map(item)}
@@ -180,11 +184,11 @@ function Items(props: ItemsProps): ReactNode {
           onClick={after(() => props.show('reactions'))}
         >
           <Icon name="smile" />
-          {words.whoReacted}
+          {strings.whoReacted}
         </button>
       )}
       {isOnServer && row.mine && offers('receipts') && (
-        <ReceiptFacts
+        <ReceiptSummary
           key={row.sequence}
           conversation={props.conversation}
           sequence={row.sequence ?? 0}
@@ -213,7 +217,7 @@ function MenuItem({ action, run }: { action: Action; run: () => void }): ReactNo
 }
 
 function FailureNote({ row }: { row: MessageRow }): ReactNode {
-  const failure = failureOf(row);
+  const failure = getFailure(row);
   if (failure === undefined) return null;
   return <p className="error menu-note">{failure.text}</p>;
 }

@@ -16,21 +16,21 @@ interface Anchor {
 
 export class Scroller {
   readonly #box: HTMLElement;
-  readonly #moved: () => void;
+  readonly #onMove: () => void;
   #anchor: Anchor | undefined;
-  #written = Number.NaN;
+  #lastSetTop = Number.NaN;
 
   constructor(box: HTMLElement, moved: () => void) {
     this.#box = box;
-    this.#moved = moved;
+    this.#onMove = moved;
   }
 
   start(): void {
-    this.#box.addEventListener('scroll', this.#scrolled, { passive: true });
+    this.#box.addEventListener('scroll', this.#onScroll, { passive: true });
   }
 
   stop(): void {
-    this.#box.removeEventListener('scroll', this.#scrolled);
+    this.#box.removeEventListener('scroll', this.#onScroll);
   }
 
   /** scrollTop is 0 at the end and negative above it. */
@@ -46,74 +46,74 @@ export class Scroller {
     return this.fromEnd < FOLLOW_PX;
   }
 
-  toEnd(): void {
+  scrollToEnd(): void {
     this.#anchor = undefined;
-    this.#write(0);
+    this.#setScrollTop(0);
   }
 
   /** Scrolls a row to a fraction of the box's height, where 0 is the top and 1 is the bottom. */
-  toRow(key: string, fraction: number): boolean {
-    const row = this.row(key);
+  scrollToRow(key: string, fraction: number): boolean {
+    const row = this.findRow(key);
     if (row === undefined) return false;
     const top = (this.#box.clientHeight - row.offsetHeight) * fraction;
-    this.#shift(this.#topOf(row) - top);
-    this.save();
+    this.#scrollBy(this.#getTop(row) - top);
+    this.saveAnchor();
     return true;
   }
 
   /** Scrolls the minimum distance needed to show a row fully. */
   reveal(row: HTMLElement): void {
-    const top = this.#topOf(row);
+    const top = this.#getTop(row);
     const below = top + row.offsetHeight - this.#box.clientHeight;
-    if (top < 0) this.#shift(top);
-    else if (below > 0) this.#shift(Math.min(below, top));
-    this.save();
+    if (top < 0) this.#scrollBy(top);
+    else if (below > 0) this.#scrollBy(Math.min(below, top));
+    this.saveAnchor();
   }
 
-  /** Records the first visible row as the anchor that `hold` keeps in place. */
-  save(): void {
-    this.#anchor = this.#firstInView();
+  /** Records the first visible row as the anchor that `restoreAnchor` keeps in place. */
+  saveAnchor(): void {
+    this.#anchor = this.#findFirstVisible();
   }
 
   /** Restores the anchor's position after rows change. Does not write scrollTop if the anchor has not moved. */
-  hold(): void {
+  restoreAnchor(): void {
     if (this.#anchor === undefined) return;
-    const row = this.row(this.#anchor.key);
-    if (row === undefined) return this.save();
-    const moved = this.#topOf(row) - this.#anchor.top;
-    if (Math.abs(moved) >= 1) this.#shift(moved);
+    const row = this.findRow(this.#anchor.key);
+    if (row === undefined) return this.saveAnchor();
+    const moved = this.#getTop(row) - this.#anchor.top;
+    if (Math.abs(moved) >= 1) this.#scrollBy(moved);
   }
 
-  row(key: string): HTMLElement | undefined {
+  findRow(key: string): HTMLElement | undefined {
     return this.#box.querySelector<HTMLElement>(`[data-key="${CSS.escape(key)}"]`) ?? undefined;
   }
 
-  #shift(px: number): void {
-    this.#write(this.#box.scrollTop + px);
+  #scrollBy(px: number): void {
+    this.#setScrollTop(this.#box.scrollTop + px);
   }
 
-  #write(top: number): void {
+  #setScrollTop(top: number): void {
     this.#box.scrollTop = top;
-    this.#written = this.#box.scrollTop;
+    this.#lastSetTop = this.#box.scrollTop;
   }
 
-  readonly #scrolled = (): void => {
+  readonly #onScroll = (): void => {
     // Our own write also fires a scroll event. Only the user's scrolling sets the anchor.
-    const isOwn = this.#box.scrollTop === this.#written;
-    this.#written = Number.NaN;
-    if (!isOwn) this.save();
-    this.#moved();
+    const isOwn = this.#box.scrollTop === this.#lastSetTop;
+    this.#lastSetTop = Number.NaN;
+    if (!isOwn) this.saveAnchor();
+    this.#onMove();
   };
 
-  #firstInView(): Anchor | undefined {
+  #findFirstVisible(): Anchor | undefined {
     for (const row of this.#box.querySelectorAll<HTMLElement>('[data-key]')) {
-      const top = this.#topOf(row);
+      const top = this.#getTop(row);
       if (top + row.offsetHeight > 0) return { key: row.dataset['key'] ?? '', top };
     }
     return undefined;
   }
 
-  #topOf(row: HTMLElement): number {
+  #getTop(row: HTMLElement): number {
     return row.getBoundingClientRect().top - this.#box.getBoundingClientRect().top;
   }
 }

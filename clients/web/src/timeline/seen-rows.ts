@@ -7,36 +7,37 @@ const SEEN_MS = 500;
 
 export class SeenRows {
   /** When each visible row came into view, by sequence, earliest first. */
-  readonly #since = new Map<number, number>();
+  readonly #visibleSince = new Map<number, number>();
   /** Rows that came into view before this time have been reported. */
-  #toldMs = Number.NEGATIVE_INFINITY;
+  #reportedMs = Number.NEGATIVE_INFINITY;
 
-  entered(sequence: number, nowMs: number): void {
-    if (!this.#since.has(sequence)) this.#since.set(sequence, nowMs);
+  onEnter(sequence: number, nowMs: number): void {
+    if (!this.#visibleSince.has(sequence)) this.#visibleSince.set(sequence, nowMs);
   }
 
-  left(sequence: number): void {
-    this.#since.delete(sequence);
+  onLeave(sequence: number): void {
+    this.#visibleSince.delete(sequence);
   }
 
   /** Restarts the timing of visible rows when the window regains focus. */
   restart(nowMs: number): void {
-    for (const sequence of this.#since.keys()) this.#since.set(sequence, nowMs);
-    this.#toldMs = Number.NEGATIVE_INFINITY;
+    for (const sequence of this.#visibleSince.keys()) this.#visibleSince.set(sequence, nowMs);
+    this.#reportedMs = Number.NEGATIVE_INFINITY;
   }
 
   /** Returns when the next row will count as read, or undefined if all visible rows have been reported. */
-  nextMs(): number | undefined {
-    for (const since of this.#since.values()) if (since > this.#toldMs) return since + SEEN_MS;
+  nextDueMs(): number | undefined {
+    for (const since of this.#visibleSince.values())
+      if (since > this.#reportedMs) return since + SEEN_MS;
     return undefined;
   }
 
   /** Returns the highest row that now counts as read, or 0 if there is none, and marks those rows as reported. */
   readThrough(nowMs: number): number {
-    this.#toldMs = nowMs - SEEN_MS;
+    this.#reportedMs = nowMs - SEEN_MS;
     let through = 0;
-    for (const [sequence, since] of this.#since)
-      if (since <= this.#toldMs) through = Math.max(through, sequence);
+    for (const [sequence, since] of this.#visibleSince)
+      if (since <= this.#reportedMs) through = Math.max(through, sequence);
     return through;
   }
 }

@@ -6,17 +6,17 @@ import { Icon } from '../art/icons.tsx';
 import { useDistinctName } from '../chat/namesakes.tsx';
 import { ReaderNames } from '../encryption/reader-names.tsx';
 import { useEncryptionSheet } from '../encryption/use-encryption-sheet.ts';
-import { words } from '../words/words.ts';
-import type { PlaceInFeed } from './message-row.tsx';
-import { NAMES_MAX as NAMED_MAX, serviceText, usersOf } from './service-text.ts';
+import { strings } from '../words/words.ts';
+import type { FeedItemProps } from './message-row.tsx';
+import { NAMES_MAX as NAMED_MAX, formatServiceRow, getNamedUsers } from './service-text.ts';
 
-interface ServiceProps extends PlaceInFeed {
+interface ServiceProps extends FeedItemProps {
   readonly row: ServiceRow;
 }
 
 export const ServiceArticle = memo(function ServiceArticle(props: ServiceProps): ReactNode {
   const { row } = props;
-  const text = serviceText(row, useNames(usersOf(row)));
+  const text = formatServiceRow(row, useNames(getNamedUsers(row)));
   const { changed = [], added = [] } = row.secured ?? {};
   return (
     <article
@@ -32,37 +32,37 @@ export const ServiceArticle = memo(function ServiceArticle(props: ServiceProps):
       <bdi>{text}</bdi>
       {added.length > NAMED_MAX && (
         <ReaderNames
-          summary={words.showAllReaders}
+          summary={strings.showAllReaders}
           userIds={added}
           tabIndex={props.isActive ? 0 : -1}
         />
       )}
-      {changed.length > 0 && <WhatToDo changed={changed} isActive={props.isActive} />}
+      {changed.length > 0 && <KeyChangeAdvice changed={changed} isActive={props.isActive} />}
     </article>
   );
 });
 
-interface WhatToDoProps {
+interface KeyChangeAdviceProps {
   readonly changed: readonly string[];
   readonly isActive: boolean;
 }
 
 /** A change to the user's own safety number results from their own action. */
-function WhatToDo({ changed, isActive }: WhatToDoProps): ReactNode {
+function KeyChangeAdvice({ changed, isActive }: KeyChangeAdviceProps): ReactNode {
   const me = useClient().me.get().userId;
   const show = useEncryptionSheet();
   const [other] = changed.filter((id) => id !== me);
-  if (other === undefined) return <p>{words.ownSafetyChanged}</p>;
+  if (other === undefined) return <p>{strings.ownSafetyChanged}</p>;
   return (
     <>
-      <p>{words.whySafetyChanged}</p>
+      <p>{strings.whySafetyChanged}</p>
       <button
         type="button"
         className="button pill"
         tabIndex={isActive ? 0 : -1}
         onClick={() => show({ safetyOf: other })}
       >
-        {words.compareSafety}
+        {strings.compareSafety}
       </button>
     </>
   );
@@ -79,7 +79,7 @@ function useNames(ids: readonly string[]): (id: string) => string {
     const id = distinct[i];
     // eslint-disable-next-line react-hooks/rules-of-hooks -- NAMES_MAX calls on every render
     const name = useDistinctName(id);
-    if (id !== undefined) names.set(id, id === me ? words.you : name);
+    if (id !== undefined) names.set(id, id === me ? strings.you : name);
   }
-  return (id) => names.get(id) || words.someoneInText;
+  return (id) => names.get(id) || strings.someoneInText;
 }

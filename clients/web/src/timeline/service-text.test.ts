@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { ServiceRow } from '@parley/sdk';
 import { before, describe, it } from 'mocha';
-import { serviceText, usersOf } from './service-text.ts';
-import { loadChatWords } from '../words/words.ts';
+import { formatServiceRow, getNamedUsers } from './service-text.ts';
+import { loadChatStrings } from '../words/words.ts';
 
 const name = (id: string): string => id.toUpperCase();
 const row = (more: Partial<ServiceRow>): ServiceRow => ({
@@ -14,20 +14,20 @@ const row = (more: Partial<ServiceRow>): ServiceRow => ({
 });
 
 describe('service rows', () => {
-  before(loadChatWords);
+  before(loadChatStrings);
 
   it('show who created a group and its name', () => {
     const made = row({ created: { name: 'Crew', by: 'a', users: ['a', 'b'] } });
-    assert.equal(serviceText(made, name), 'A created the group “Crew”');
+    assert.equal(formatServiceRow(made, name), 'A created the group “Crew”');
     assert.match(
-      serviceText(made, () => 'you'),
+      formatServiceRow(made, () => 'you'),
       /^You created/,
     );
   });
 
   it('describe additions, removals, departures and role changes', () => {
     const text = (member: ServiceRow['member']): string =>
-      serviceText(row(member === undefined ? {} : { member }), name);
+      formatServiceRow(row(member === undefined ? {} : { member }), name);
     assert.equal(text({ change: 'added', userIds: ['b', 'c'], by: 'a' }), 'A added B and C');
     assert.equal(text({ userIds: ['b'], by: 'a' }), 'A added B');
     assert.equal(text({ change: 'removed', userIds: ['b'], by: 'a' }), 'A removed B');
@@ -40,14 +40,14 @@ describe('service rows', () => {
   it('address the current user in the second person', () => {
     const you = (): string => 'you';
     const role = row({ member: { change: 'role', userIds: ['a'], role: 'admin' } });
-    assert.equal(serviceText(role, you), 'You are now an admin');
+    assert.equal(formatServiceRow(role, you), 'You are now an admin');
     const removed = row({ member: { change: 'removed', userIds: ['a'] } });
-    assert.equal(serviceText(removed, you), 'You were removed');
+    assert.equal(formatServiceRow(removed, you), 'You were removed');
   });
 
   it('name the members that a commit added, alongside its other notices', () => {
     const text = (secured: NonNullable<ServiceRow['secured']>): string =>
-      serviceText(row({ secured }), name);
+      formatServiceRow(row({ secured }), name);
     assert.equal(text({ added: ['c'] }), 'C can read new messages');
     assert.equal(
       text({ began: true, added: ['b', 'c'] }),
@@ -57,19 +57,20 @@ describe('service rows', () => {
       text({ changed: ['b'], added: ['c'] }),
       /safety number changed\. C can read new messages$/,
     );
-    assert.deepEqual(usersOf(row({ secured: { changed: ['b'], added: ['c'] } })), ['b', 'c']);
+    assert.deepEqual(getNamedUsers(row({ secured: { changed: ['b'], added: ['c'] } })), ['b', 'c']);
   });
 
   it('truncate a long list of users', () => {
     const member = { change: 'added' as const, userIds: ['b', 'c', 'd', 'e', 'f', 'g'], by: 'a' };
-    assert.equal(serviceText(row({ member }), name), 'A added B, C, D, E and 2 more');
-    assert.equal(usersOf(row({ member })).length, 7);
+    assert.equal(formatServiceRow(row({ member }), name), 'A added B, C, D, E and 2 more');
+    assert.equal(getNamedUsers(row({ member })).length, 7);
   });
 
   it('show the new name for a rename, and what changed for other updates', () => {
     const renamed = row({ update: { fields: ['name'], name: 'Crew 48' } });
-    assert.match(serviceText(renamed, name), /Crew 48/);
-    const changed = (...fields: string[]): string => serviceText(row({ update: { fields } }), name);
+    assert.match(formatServiceRow(renamed, name), /Crew 48/);
+    const changed = (...fields: string[]): string =>
+      formatServiceRow(row({ update: { fields } }), name);
     assert.equal(changed('closed'), 'This chat was closed');
     assert.equal(changed('description'), 'The group description was updated');
     assert.equal(changed('pictureMediaId'), 'The group photo was updated');
@@ -79,7 +80,7 @@ describe('service rows', () => {
 
   it('show where encryption starts and whose safety number changed', () => {
     const secured = (told: ServiceRow['secured'], nameOf = name): string =>
-      serviceText(row(told === undefined ? {} : { secured: told }), nameOf);
+      formatServiceRow(row(told === undefined ? {} : { secured: told }), nameOf);
     assert.match(secured({ began: true }), /^Messages from here on are end-to-end encrypted$/);
     assert.equal(secured({ changed: ['a'] }), 'A’s safety number changed');
     assert.equal(secured({ changed: ['a', 'b'] }), 'A and B’s safety numbers changed');
@@ -87,6 +88,6 @@ describe('service rows', () => {
       secured({ changed: ['a'] }, () => 'you'),
       'Your safety number changed',
     );
-    assert.deepEqual(usersOf(row({ secured: { changed: ['a'] } })), ['a']);
+    assert.deepEqual(getNamedUsers(row({ secured: { changed: ['a'] } })), ['a']);
   });
 });

@@ -1,12 +1,12 @@
 /** Pure functions that build the sentences for service rows. The caller supplies the names. */
 import type { MemberChange, ServiceRow } from '@parley/sdk';
-import { words } from '../words/words.ts';
+import { strings } from '../words/words.ts';
 
-export function serviceText(row: ServiceRow, nameOf: (userId: string) => string): string {
-  return capitalize(sentence(row, nameOf));
+export function formatServiceRow(row: ServiceRow, nameOf: (userId: string) => string): string {
+  return capitalize(buildSentence(row, nameOf));
 }
 
-export function usersOf(row: ServiceRow): string[] {
+export function getNamedUsers(row: ServiceRow): string[] {
   const named = [
     row.created?.by,
     row.member?.by,
@@ -18,26 +18,26 @@ export function usersOf(row: ServiceRow): string[] {
   return named.filter((id) => id !== undefined);
 }
 
-function sentence(row: ServiceRow, nameOf: (userId: string) => string): string {
-  if (row.created !== undefined) return words.made(nameOf(row.created.by), row.created.name);
-  if (row.member !== undefined) return memberText(row.member, nameOf);
-  if (row.encryptedBy !== undefined) return words.turnedOnEncryption(nameOf(row.encryptedBy));
-  if (row.secured !== undefined) return securedText(row.secured, nameOf);
-  if (row.update?.name !== undefined) return words.renamed(row.update.name);
+function buildSentence(row: ServiceRow, nameOf: (userId: string) => string): string {
+  if (row.created !== undefined) return strings.made(nameOf(row.created.by), row.created.name);
+  if (row.member !== undefined) return formatMemberChange(row.member, nameOf);
+  if (row.encryptedBy !== undefined) return strings.turnedOnEncryption(nameOf(row.encryptedBy));
+  if (row.secured !== undefined) return formatSecured(row.secured, nameOf);
+  if (row.update?.name !== undefined) return strings.renamed(row.update.name);
   const [field = '', ...further] = row.update?.fields ?? [];
-  return words.groupChanged(further.length === 0 ? field : '');
+  return strings.groupChanged(further.length === 0 ? field : '');
 }
 
-function securedText(
+function formatSecured(
   { began, changed = [], added = [] }: NonNullable<ServiceRow['secured']>,
   nameOf: (userId: string) => string,
 ): string {
   const sentences = [
-    ...(changed.length > 0 ? [words.safetyChanged(cut(changed.map(nameOf)))] : []),
+    ...(changed.length > 0 ? [strings.safetyChanged(truncateNames(changed.map(nameOf)))] : []),
     ...(changed.length === 0 && (began === true || added.length === 0)
-      ? [words.securedFromHere]
+      ? [strings.securedFromHere]
       : []),
-    ...(added.length > 0 ? [words.readersAdded(cut(added.map(nameOf)))] : []),
+    ...(added.length > 0 ? [strings.readersAdded(truncateNames(added.map(nameOf)))] : []),
   ];
   return sentences.map(capitalize).join('. ');
 }
@@ -49,24 +49,24 @@ function capitalize(text: string): string {
 /** The maximum number of users named in a sentence. The rest are shown as a count. */
 export const NAMES_MAX = 4;
 
-function cut(names: readonly string[]): readonly string[] {
+function truncateNames(names: readonly string[]): readonly string[] {
   const rest = names.length - NAMES_MAX;
-  return rest > 0 ? [...names.slice(0, NAMES_MAX), words.more(rest)] : names;
+  return rest > 0 ? [...names.slice(0, NAMES_MAX), strings.more(rest)] : names;
 }
 
-function memberText(change: MemberChange, nameOf: (userId: string) => string): string {
-  const who = cut((change.userIds ?? []).map(nameOf));
+function formatMemberChange(change: MemberChange, nameOf: (userId: string) => string): string {
+  const who = truncateNames((change.userIds ?? []).map(nameOf));
   const by = change.by === undefined ? '' : nameOf(change.by);
   switch (change.change ?? 'added') {
     case 'added':
-      return words.added(by, who);
+      return strings.added(by, who);
     case 'joined':
-      return words.joined(who);
+      return strings.joined(who);
     case 'left':
-      return words.left(who);
+      return strings.left(who);
     case 'removed':
-      return words.removed(by, who);
+      return strings.removed(by, who);
     case 'role':
-      return words.roleGiven(who, change.role ?? 'member');
+      return strings.roleGiven(who, change.role ?? 'member');
   }
 }

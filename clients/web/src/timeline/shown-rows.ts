@@ -3,11 +3,11 @@
  * loading and trimming elsewhere do not shift it.
  */
 
-export const SHOWN_MAX = 120;
+export const RENDERED_MAX = 120;
 const START_COUNT = 60;
 const STEP = 30;
 
-export interface Shown {
+export interface RenderRange {
   /** The first rendered row. */
   readonly from: string | undefined;
   /** The last rendered row. If undefined, the range follows the end and new rows appear immediately. */
@@ -24,49 +24,49 @@ interface Slice {
   readonly to: number;
 }
 
-export const AT_END: Shown = { from: undefined, to: undefined };
+export const AT_END: RenderRange = { from: undefined, to: undefined };
 
-export function sliceOf(rows: readonly Keyed[], shown: Shown): Slice {
+export function toSlice(rows: readonly Keyed[], shown: RenderRange): Slice {
   const last = shown.to === undefined ? -1 : rows.findIndex((row) => row.key === shown.to);
   const to = last === -1 ? rows.length : last + 1;
   const first = shown.from === undefined ? -1 : rows.findIndex((row) => row.key === shown.from);
   // At the end of the timeline, the oldest rows are dropped as new ones arrive.
-  const oldest = shown.to === undefined ? to - SHOWN_MAX : 0;
+  const oldest = shown.to === undefined ? to - RENDERED_MAX : 0;
   const from = first === -1 ? to - START_COUNT : Math.max(first, oldest);
   return { from: Math.min(Math.max(0, from), to), to };
 }
 
 /** Pins the end of the rendered range when the user scrolls away from the end of the timeline. */
-export function pin(rows: readonly Keyed[], shown: Shown): Shown {
-  const { from, to } = sliceOf(rows, shown);
+export function pinEnd(rows: readonly Keyed[], shown: RenderRange): RenderRange {
+  const { from, to } = toSlice(rows, shown);
   return { from: rows[from]?.key, to: rows[to - 1]?.key };
 }
 
 /** Resumes following the end once the user has scrolled back to it and there are no more rows below. */
-export function follow(rows: readonly Keyed[], shown: Shown): Shown {
-  return { from: rows[sliceOf(rows, shown).from]?.key, to: undefined };
+export function followEnd(rows: readonly Keyed[], shown: RenderRange): RenderRange {
+  return { from: rows[toSlice(rows, shown).from]?.key, to: undefined };
 }
 
-/** Adds rows at the top. Rows beyond SHOWN_MAX are dropped from the bottom. */
-export function growOlder(rows: readonly Keyed[], shown: Shown): Shown {
-  const slice = sliceOf(rows, shown);
+/** Adds rows at the top. Rows beyond RENDERED_MAX are dropped from the bottom. */
+export function growOlder(rows: readonly Keyed[], shown: RenderRange): RenderRange {
+  const slice = toSlice(rows, shown);
   const from = Math.max(0, slice.from - STEP);
-  if (slice.to - from > SHOWN_MAX) return span(rows, from, from + SHOWN_MAX);
+  if (slice.to - from > RENDERED_MAX) return toRange(rows, from, from + RENDERED_MAX);
   return { from: rows[from]?.key, to: shown.to && rows[slice.to - 1]?.key };
 }
 
-export function growNewer(rows: readonly Keyed[], shown: Shown): Shown {
-  const slice = sliceOf(rows, shown);
+export function growNewer(rows: readonly Keyed[], shown: RenderRange): RenderRange {
+  const slice = toSlice(rows, shown);
   const to = Math.min(rows.length, slice.to + STEP);
-  return span(rows, Math.max(slice.from, to - SHOWN_MAX), to);
+  return toRange(rows, Math.max(slice.from, to - RENDERED_MAX), to);
 }
 
-function span(rows: readonly Keyed[], from: number, to: number): Shown {
+function toRange(rows: readonly Keyed[], from: number, to: number): RenderRange {
   return { from: rows[from]?.key, to: rows[to - 1]?.key };
 }
 
 /** Selects the rows around a given row. Used when the unread divider is far above the end. */
-export function around(rows: readonly Keyed[], key: string): Shown {
+export function centerOn(rows: readonly Keyed[], key: string): RenderRange {
   const at = rows.findIndex((row) => row.key === key);
   if (at === -1 || at >= rows.length - START_COUNT) {
     return {

@@ -13,30 +13,30 @@ import {
   useRef,
   useState,
 } from 'react';
-import { Namesakes } from '../chat/namesakes.tsx';
-import type { Near } from '../chat/menu.ts';
-import { useNamedMessage } from '../chat/route.ts';
+import { DuplicateNamesProvider } from '../chat/namesakes.tsx';
+import type { MenuAnchor } from '../chat/menu.ts';
+import { useLinkedMessage } from '../chat/route.ts';
 import { useLongPress } from '../chat/use-long-press.ts';
 import { openConversation } from '../chat/route.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { useTimes } from '../chat/use-times.tsx';
-import { nameOf } from '../keys/keys.ts';
+import { getKeyName } from '../keys/keys.ts';
 import { ErrorBoundary } from '../status/error-boundary.tsx';
-import { dayKeyOf } from '../text/times.ts';
-import { words } from '../words/words.ts';
+import { getDayKey } from '../text/times.ts';
+import { strings } from '../words/words.ts';
 import { BrokenRow } from './broken-row.tsx';
-import { JumpButton, OlderEdge, Typing } from './edges.tsx';
-import { type Item, itemsOf } from './items.ts';
-import { DayMark, HoleMark, NewMark, UnsentMark } from './marks.tsx';
+import { JumpButton, OlderEdge, TypingIndicator } from './edges.tsx';
+import { type Item, buildItems } from './items.ts';
+import { DayDivider, HolePlaceholder, UnreadDivider, UnsentDivider } from './marks.tsx';
 import { MessageArticle, type RowActions } from './message-row.tsx';
 import { Pins } from './pins.tsx';
 import { withoutRedundantReaders } from './reader-notices.ts';
 import { RowMenu, type RowMenuHandle } from './row-menu.tsx';
 import { ServiceArticle } from './service-row.tsx';
-import { SpeakerHues } from './speaker-hues.ts';
-import { type Reading, useReading } from './use-reading.ts';
-import { useReadMarks } from './use-read-marks.ts';
-import { useUnsentMark } from './use-unsent-mark.ts';
+import { SenderHues } from './speaker-hues.ts';
+import { type Viewport, useViewport } from './use-reading.ts';
+import { useReadMarkers } from './use-read-marks.ts';
+import { useUnsentIndicator } from './use-unsent-mark.ts';
 import { WaitingArticle } from './waiting-row.tsx';
 
 interface TimelineViewProps {
@@ -47,7 +47,7 @@ interface TimelineViewProps {
   readonly reply: (key: string) => void;
   /** The number of this user's sends. Each send scrolls to the end. */
   readonly sends: number;
-  readonly leave: () => void;
+  readonly onLeave: () => void;
 }
 
 export function TimelineView(props: TimelineViewProps): ReactNode {
@@ -58,33 +58,34 @@ export function TimelineView(props: TimelineViewProps): ReactNode {
   const { width } = useTimes();
   const box = useRef<HTMLDivElement>(null);
   const menu = useRef<RowMenuHandle>(null);
-  const reading = useReading(timeline, state, box);
+  const reading = useViewport(timeline, state, box);
   const shown = useMemo(
     () => state.rows.slice(reading.from, reading.to),
     [state.rows, reading.from, reading.to],
   );
   const items = useItems(shown, state, props.sends);
-  const newCount = useNewCount(conversation, state.newFrom);
-  useReadMarks(conversation, box, shown);
-  useSends(shown, props.sends, reading.toEnd);
+  const newCount = useUnreadCount(conversation, state.newFrom);
+  useReadMarkers(conversation, box, shown);
+  useScrollOnSend(shown, props.sends, reading.scrollToEnd);
 
   const { actions, setActive, active } = useRowActions(props, { box, menu, reading });
   const activeKey = shown.some((row) => row.key === active) ? active : shown.at(-1)?.key;
   const onKeyDown = (e: KeyboardEvent<HTMLDivElement>): void => {
     const row = e.target as HTMLElement;
     if (row.dataset['key'] === undefined) return;
-    if (onRowKey(nameOf(e), row, { ...props, ...actions, reading, isReadOnly })) e.preventDefault();
+    if (onRowKey(getKeyName(e), row, { ...props, ...actions, reading, isReadOnly }))
+      e.preventDefault();
   };
 
   return (
     <div className="timeline">
-      <Pins conversation={conversation} show={reading.toSequence} />
+      <Pins conversation={conversation} show={reading.jumpToSequence} />
       <div className="scroll" ref={box} tabIndex={-1}>
         <div
           className="column"
           style={{ '--time-width': width } as CSSProperties}
           role={shown.length > 0 ? 'feed' : undefined}
-          aria-label={shown.length > 0 ? words.messagesWith(props.title) : undefined}
+          aria-label={shown.length > 0 ? strings.messagesWith(props.title) : undefined}
           aria-busy={shown.length > 0 ? state.loading !== undefined : undefined}
           onKeyDown={onKeyDown}
           onFocus={(e) => setActive(e.target.closest<HTMLElement>('[data-key]')?.dataset['key'])}
@@ -100,17 +101,17 @@ export function TimelineView(props: TimelineViewProps): ReactNode {
             items={items}
             rows={shown}
             activeKey={activeKey}
-            {...itemPropsOf(info)}
+            {...getItemProps(info)}
             setSize={state.head}
             actions={actions}
             timeline={timeline}
             newCount={newCount}
           />
-          {reading.isFollowing && <Typing conversation={conversation} />}
+          {reading.isFollowing && <TypingIndicator conversation={conversation} />}
         </div>
       </div>
       {!reading.isFollowing && shown.length > 0 && (
-        <JumpButton toEnd={reading.toEnd} below={info.unread} />
+        <JumpButton scrollToEnd={reading.scrollToEnd} below={info.unread} />
       )}
       <RowMenu
         ref={menu}
@@ -130,15 +131,15 @@ function useTimelineState(timeline: Timeline): TimelineState {
 }
 
 /** Returns the unread count at the time the unread divider was drawn. */
-function useNewCount({ info }: Conversation, newFrom: number | undefined): number {
+function useUnreadCount({ info }: Conversation, newFrom: number | undefined): number {
   // oxlint-disable-next-line react-hooks/exhaustive-deps -- read again only with another line
   return useMemo(() => info.get().unread, [info, newFrom]);
 }
 
-interface Parts {
+interface RowActionsContext {
   readonly box: RefObject<HTMLDivElement | null>;
   readonly menu: RefObject<RowMenuHandle | null>;
-  readonly reading: Reading;
+  readonly reading: Viewport;
 }
 
 interface ActiveRow {
@@ -148,26 +149,26 @@ interface ActiveRow {
   readonly setActive: (key: string | undefined) => void;
 }
 
-function useRowActions({ conversation }: TimelineViewProps, parts: Parts): ActiveRow {
-  const { box, menu } = parts;
+function useRowActions({ conversation }: TimelineViewProps, context: RowActionsContext): ActiveRow {
+  const { box, menu } = context;
   const client = useClient();
-  const { toSequence } = parts.reading;
-  useNamedMessage(conversation.id, toSequence);
+  const { jumpToSequence } = context.reading;
+  useLinkedMessage(conversation.id, jumpToSequence);
   const [active, setActive] = useState<string | undefined>(undefined);
   const actions = useMemo(
     () => ({
-      openMenu: (key: string, near: Near) => {
+      openMenu: (key: string, near: MenuAnchor) => {
         setActive(key);
         menu.current?.open(key, near);
       },
-      write: (userId: string) => openConversation(client.direct(userId).id),
-      toQuoted: toSequence,
+      openDirect: (userId: string) => openConversation(client.direct(userId).id),
+      jumpToQuoted: jumpToSequence,
       react: (key: string, emoji: string, isOn: boolean) => {
         conversation.react(key, emoji, isOn);
       },
       press: (sequence: number, buttonId: string) => conversation.bots.press(sequence, buttonId),
     }),
-    [client, conversation, menu, toSequence],
+    [client, conversation, menu, jumpToSequence],
   );
   const press = useCallback(
     (bubble: HTMLElement) => {
@@ -185,24 +186,24 @@ function useItems(shown: readonly Row[], state: TimelineState, sends: number): I
   const newFrom = sends > 0 ? undefined : state.newFrom;
   const isLive = useStore(useClient().connection).phase === 'live';
   const decided = useRef(new Map<string, { after: string; first: boolean }>());
-  const unsent = useUnsentMark(state.rows, isLive);
+  const unsent = useUnsentIndicator(state.rows, isLive);
   // Day boundaries change at midnight and with the time zone.
   const times = useTimes();
   return useMemo(
     () =>
-      itemsOf(shown, {
+      buildItems(shown, {
         newFrom,
         unsent,
-        dayKeyOf,
+        getDayKey,
         decided: decided.current,
       }),
-    // oxlint-disable-next-line react-hooks/exhaustive-deps -- dayKeyOf reads the zone that times stand for
+    // oxlint-disable-next-line react-hooks/exhaustive-deps -- getDayKey reads the zone that times stand for
     [shown, newFrom, unsent, times],
   );
 }
 
 /** Scrolls to the end after each of this user's sends. Sets the `echo` performance mark once the row is rendered. */
-function useSends(shown: readonly Row[], sends: number, toEnd: () => void): void {
+function useScrollOnSend(shown: readonly Row[], sends: number, toEnd: () => void): void {
   useEffect(() => {
     if (sends > 0) toEnd();
   }, [sends, toEnd]);
@@ -215,7 +216,7 @@ function useSends(shown: readonly Row[], sends: number, toEnd: () => void): void
   }, [shown, sends]);
 }
 
-function itemPropsOf(info: Info): Pick<ItemProps, 'isGroup' | 'plaintextThrough'> {
+function getItemProps(info: Info): Pick<ItemProps, 'isGroup' | 'plaintextThrough'> {
   return { isGroup: info.kind === 'group', plaintextThrough: info.plaintextThrough ?? 0 };
 }
 
@@ -227,13 +228,13 @@ interface ItemsProps extends Omit<ItemProps, 'item' | 'isActive' | 'hue' | 'quot
 
 function Items({ items, rows, activeKey, setSize, ...rest }: ItemsProps): ReactNode {
   const { isGroup } = rest;
-  const colours = useRef(new SpeakerHues());
+  const colours = useRef(new SenderHues());
   const hues = useMemo(() => {
     if (!isGroup) return undefined;
-    return { own: colours.current.of(rows), quoted: colours.current.ofQuoted(rows) };
+    return { own: colours.current.assign(rows), quoted: colours.current.assignQuoted(rows) };
   }, [rows, isGroup]);
   return (
-    <Namesakes rows={rows}>
+    <DuplicateNamesProvider rows={rows}>
       {items.map((item) => {
         const isActive = item.key === activeKey;
         return (
@@ -249,7 +250,7 @@ function Items({ items, rows, activeKey, setSize, ...rest }: ItemsProps): ReactN
           />
         );
       })}
-    </Namesakes>
+    </DuplicateNamesProvider>
   );
 }
 
@@ -270,11 +271,11 @@ function ItemView(props: ItemProps): ReactNode {
   const { item } = props;
   switch (item.is) {
     case 'day':
-      return <DayMark timeMs={item.timeMs} />;
+      return <DayDivider timeMs={item.timeMs} />;
     case 'new':
-      return <NewMark count={props.newCount} />;
+      return <UnreadDivider count={props.newCount} />;
     case 'unsent':
-      return <UnsentMark count={item.count} />;
+      return <UnsentDivider count={item.count} />;
     case 'row':
       return (
         <ErrorBoundary
@@ -307,7 +308,7 @@ function RowView(props: ItemProps & { item: Extract<Item, { is: 'row' }> }): Rea
     case 'service':
       return <ServiceArticle row={row} {...place} />;
     case 'hole':
-      return <HoleMark row={row} timeline={props.timeline} {...place} />;
+      return <HolePlaceholder row={row} timeline={props.timeline} {...place} />;
     case 'waiting':
       return <WaitingArticle row={row} isGroup={props.isGroup} {...place} />;
   }
@@ -316,10 +317,10 @@ function RowView(props: ItemProps & { item: Extract<Item, { is: 'row' }> }): Rea
 interface RowKeyContext {
   readonly conversation: Conversation;
   readonly edit: (key: string) => void;
-  readonly leave: () => void;
+  readonly onLeave: () => void;
   readonly reply: (key: string) => void;
-  readonly openMenu: (key: string, near: Near) => void;
-  readonly reading: Reading;
+  readonly openMenu: (key: string, near: MenuAnchor) => void;
+  readonly reading: Viewport;
   readonly isReadOnly: boolean;
 }
 
@@ -330,7 +331,7 @@ function onRowKey(name: string, row: HTMLElement, context: RowKeyContext): boole
   const at = rows.indexOf(row);
   const go = (to: HTMLElement | undefined): boolean => {
     to?.focus({ preventScroll: true });
-    if (to !== undefined) context.reading.toRow(to);
+    if (to !== undefined) context.reading.scrollToRow(to);
     return true;
   };
   switch (name) {
@@ -343,7 +344,7 @@ function onRowKey(name: string, row: HTMLElement, context: RowKeyContext): boole
     case 'Home':
       return go(rows[0]);
     case 'End':
-      context.reading.toEnd();
+      context.reading.scrollToEnd();
       return go(rows.at(-1));
     case 'Enter':
     case 'ContextMenu':
@@ -362,7 +363,7 @@ function onRowKey(name: string, row: HTMLElement, context: RowKeyContext): boole
       row.ownerDocument.querySelector<HTMLElement>('.menu [data-does="delete"]')?.click();
       return true;
     case 'Escape':
-      context.leave();
+      context.onLeave();
       return true;
     default:
       return false;

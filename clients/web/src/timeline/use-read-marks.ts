@@ -5,7 +5,7 @@ import { SeenRows } from './seen-rows.ts';
 
 const HALF = 0.5;
 
-export function useReadMarks(
+export function useReadMarkers(
   conversation: Conversation,
   box: RefObject<HTMLElement | null>,
   /** Changes when rows are added to or removed from the DOM. */
@@ -18,15 +18,15 @@ export function useReadMarks(
     const seen = new SeenRows();
     let timer: number | undefined;
     const wait = (): void => {
-      const atMs = seen.nextMs();
+      const atMs = seen.nextDueMs();
       if (timer !== undefined || atMs === undefined) return;
       timer = window.setTimeout(mark, Math.max(0, atMs - performance.now()));
     };
     const mark = (): void => {
       timer = undefined;
       // Do not mark anything as read while the user is not viewing the page. `again` restarts the timing afterwards.
-      if (!isLookedAt()) return;
-      readTo(conversation, seen.readThrough(performance.now()));
+      if (!isPageActive()) return;
+      markReadThrough(conversation, seen.readThrough(performance.now()));
       wait();
     };
     const again = (): void => {
@@ -36,9 +36,9 @@ export function useReadMarks(
     const observer = new IntersectionObserver(
       (entries) => {
         for (const entry of entries) {
-          const sequence = sequenceOf(entry.target);
-          if (isHalfSeen(entry, root)) seen.entered(sequence, performance.now());
-          else seen.left(sequence);
+          const sequence = getSequence(entry.target);
+          if (isHalfVisible(entry, root)) seen.onEnter(sequence, performance.now());
+          else seen.onLeave(sequence);
         }
         wait();
       },
@@ -63,22 +63,22 @@ export function useReadMarks(
 }
 
 /** Viewing a conversation that was manually marked as unread marks it as read, even if it has no new messages. */
-function readTo(conversation: Conversation, sequence: number): void {
+function markReadThrough(conversation: Conversation, sequence: number): void {
   const { readThrough, markedUnread } = conversation.info.get();
   if (sequence > readThrough || (sequence > 0 && markedUnread)) conversation.markRead(sequence);
 }
 
-function isLookedAt(): boolean {
+function isPageActive(): boolean {
   return document.hasFocus() && document.visibilityState === 'visible';
 }
 
 /** A row taller than the view counts once it fills half of the view. */
-function isHalfSeen(entry: IntersectionObserverEntry, root: HTMLElement): boolean {
+function isHalfVisible(entry: IntersectionObserverEntry, root: HTMLElement): boolean {
   return (
     entry.intersectionRatio >= HALF || entry.intersectionRect.height >= root.clientHeight * HALF
   );
 }
 
-function sequenceOf(row: Element): number {
+function getSequence(row: Element): number {
   return row instanceof HTMLElement ? Number(row.dataset['sequence'] ?? 0) : 0;
 }

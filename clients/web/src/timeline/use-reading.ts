@@ -4,27 +4,27 @@
  */
 import type { Row, Timeline, TimelineState } from '@parley/sdk';
 import { type RefObject, useCallback, useEffect, useLayoutEffect, useRef, useState } from 'react';
-import { isUnreadLine } from './items.ts';
+import { startsUnread } from './items.ts';
 import { Scroller } from './scroller.ts';
 import {
   AT_END,
-  around,
-  follow,
+  centerOn,
+  followEnd,
   growNewer,
   growOlder,
-  pin,
-  type Shown,
-  sliceOf,
+  pinEnd,
+  type RenderRange,
+  toSlice,
 } from './shown-rows.ts';
 
-export interface Reading {
+export interface Viewport {
   readonly from: number;
   readonly to: number;
   readonly isFollowing: boolean;
-  readonly toEnd: () => void;
-  readonly toRow: (row: HTMLElement) => void;
+  readonly scrollToEnd: () => void;
+  readonly scrollToRow: (row: HTMLElement) => void;
   /** Jumps to the message with this sequence, wherever it is, and briefly highlights it. */
-  readonly toSequence: (sequence: number) => void;
+  readonly jumpToSequence: (sequence: number) => void;
   readonly grow: (edge: 'older' | 'newer') => void;
 }
 
@@ -33,25 +33,31 @@ export interface Reading {
  * from the top of the box.
  */
 const NEW_LINE_AT = 0.2;
-const ASKED_AT = 0.35;
+const JUMP_TARGET_AT = 0.35;
 /** How long the jump target stays highlighted. */
-const ASKED_MS = 1_600;
+const HIGHLIGHT_MS = 1_600;
 
-export function useReading(
+export function useViewport(
   timeline: Timeline,
   state: TimelineState,
   box: RefObject<HTMLElement | null>,
-): Reading {
-  const [shown, setShown] = useState<Shown>(AT_END);
+): Viewport {
+  const [shown, setShown] = useState<RenderRange>(AT_END);
   const scroller = useRef<Scroller | undefined>(undefined);
-  const now = useRef<Now>({ state, shown, isPlaced: false, wantsEnd: false, asked: undefined });
+  const now = useRef<ViewportState>({
+    state,
+    shown,
+    isPlaced: false,
+    wantsEnd: false,
+    asked: undefined,
+  });
   now.current.state = state;
   now.current.shown = shown;
 
   const grow = useCallback(
     (edge: 'older' | 'newer') => {
       const { state, shown } = now.current;
-      const { from, to } = sliceOf(state.rows, shown);
+      const { from, to } = toSlice(state.rows, shown);
       // Loaded rows are rendered immediately. A failed load waits for Retry.
       const mayLoad = state.failed === undefined && state.loading === undefined;
       if (edge === 'older') {
@@ -67,13 +73,13 @@ export function useReading(
     const pane = scroller.current;
     if (pane === undefined || !now.current.isPlaced) return;
     const { state, shown } = now.current;
-    const { to } = sliceOf(state.rows, shown);
+    const { to } = toSlice(state.rows, shown);
     const isWhole = to === state.rows.length && state.atEnd;
-    if (!pane.isFollowing && shown.to === undefined) setShown(pin(state.rows, shown));
+    if (!pane.isFollowing && shown.to === undefined) setShown(pinEnd(state.rows, shown));
     // At the end of a window that stops short of the latest row, load the next rows.
     else if (pane.isFollowing && shown.to === undefined && !state.atEnd) grow('newer');
     else if (pane.isFollowing && shown.to !== undefined) {
-      if (isWhole) setShown(follow(state.rows, shown));
+      if (isWhole) setShown(followEnd(state.rows, shown));
       else grow('newer');
     }
     if (pane.fromStart < (box.current?.clientHeight ?? 0)) grow('older');
@@ -81,18 +87,18 @@ export function useReading(
 
   useScroller(box, scroller, moved);
 
-  const { from, to } = sliceOf(state.rows, shown);
+  const { from, to } = toSlice(state.rows, shown);
   useLayoutEffect(() => {
     const pane = scroller.current;
     if (pane === undefined || state.rows.length === 0) return;
     // While the initial position is still loading, the rendered rows belong to a different part of the timeline.
     if (!now.current.isPlaced && state.loading === 'jump') return;
-    if (!now.current.isPlaced) return place(pane, now.current, setShown);
-    if (now.current.asked !== undefined) return showAsked(pane, now.current, setShown);
+    if (!now.current.isPlaced) return setInitialPosition(pane, now.current, setShown);
+    if (now.current.asked !== undefined) return showJumpTarget(pane, now.current, setShown);
     if (now.current.wantsEnd) {
       now.current.wantsEnd = to < state.rows.length || !state.atEnd;
-      pane.toEnd();
-    } else if (shown.to !== undefined) pane.hold();
+      pane.scrollToEnd();
+    } else if (shown.to !== undefined) pane.restoreAnchor();
   });
   const isPinned = shown.to !== undefined;
   useEffect(() => timeline.follow(!isPinned), [timeline, isPinned]);
@@ -100,31 +106,31 @@ export function useReading(
   // retryable.
   useEffect(moved, [moved, from, to, state.rows.length, state.failed]);
 
-  const toEnd = useCallback(() => {
+  const scrollToEnd = useCallback(() => {
     const { state, shown } = now.current;
     now.current.wantsEnd = true;
     timeline.follow(true);
-    setShown(state.atEnd ? follow(state.rows, shown) : AT_END);
-    scroller.current?.toEnd();
+    setShown(state.atEnd ? followEnd(state.rows, shown) : AT_END);
+    scroller.current?.scrollToEnd();
   }, [timeline]);
-  const toRow = useCallback((row: HTMLElement) => scroller.current?.reveal(row), []);
+  const scrollToRow = useCallback((row: HTMLElement) => scroller.current?.reveal(row), []);
 
-  const toSequence = useToSequence(timeline, now, setShown);
+  const jumpToSequence = useJumpToSequence(timeline, now, setShown);
 
   const isFollowing = shown.to === undefined && state.atEnd;
-  return { from, to, isFollowing, toEnd, toRow, toSequence, grow };
+  return { from, to, isFollowing, scrollToEnd, scrollToRow, jumpToSequence, grow };
 }
 
-function useToSequence(
+function useJumpToSequence(
   timeline: Timeline,
-  now: RefObject<Now>,
-  setShown: (change: (shown: Shown) => Shown) => void,
+  now: RefObject<ViewportState>,
+  setShown: (change: (shown: RenderRange) => RenderRange) => void,
 ): (sequence: number) => void {
   return useCallback(
     (sequence) => {
       now.current.asked = sequence;
       const { rows } = now.current.state;
-      if (rowAt(rows, sequence) === undefined) void timeline.moveTo({ sequence });
+      if (findRow(rows, sequence) === undefined) void timeline.moveTo({ sequence });
       // Force a render, because the positioning effect looks for the target after each render.
       else setShown((shown) => ({ ...shown }));
     },
@@ -132,32 +138,36 @@ function useToSequence(
   );
 }
 
-interface Now {
+interface ViewportState {
   state: TimelineState;
-  shown: Shown;
+  shown: RenderRange;
   isPlaced: boolean;
   wantsEnd: boolean;
   /** The sequence of the message to jump to. */
   asked: number | undefined;
 }
 
-function rowAt(rows: readonly Row[], sequence: number): Row | undefined {
+function findRow(rows: readonly Row[], sequence: number): Row | undefined {
   return rows.find((row) => row.is !== 'hole' && row.sequence === sequence);
 }
 
 /** Runs until the rows around the target are loaded and rendered. */
-function showAsked(pane: Scroller, now: Now, setShown: (shown: Shown) => void): void {
+function showJumpTarget(
+  pane: Scroller,
+  now: ViewportState,
+  setShown: (shown: RenderRange) => void,
+): void {
   const { rows, loading } = now.state;
   if (loading === 'jump') return;
-  const row = rowAt(rows, now.asked ?? 0);
-  const node = row === undefined ? undefined : pane.row(row.key);
-  if (row !== undefined && node === undefined) return setShown(around(rows, row.key));
+  const row = findRow(rows, now.asked ?? 0);
+  const node = row === undefined ? undefined : pane.findRow(row.key);
+  if (row !== undefined && node === undefined) return setShown(centerOn(rows, row.key));
   now.asked = undefined;
   if (row === undefined || node === undefined) return;
-  pane.toRow(row.key, ASKED_AT);
-  if (!pane.isFollowing) setShown(pin(rows, now.shown));
+  pane.scrollToRow(row.key, JUMP_TARGET_AT);
+  if (!pane.isFollowing) setShown(pinEnd(rows, now.shown));
   node.focus({ preventScroll: true });
-  node.animate({ backgroundColor: ['var(--selected)', 'transparent'] }, ASKED_MS);
+  node.animate({ backgroundColor: ['var(--selected)', 'transparent'] }, HIGHLIGHT_MS);
 }
 
 function useScroller(
@@ -181,7 +191,7 @@ export function hasOlder(state: TimelineState): boolean {
   return top.sequence !== undefined && top.sequence > Math.max(1, state.first);
 }
 
-interface Placing {
+interface PlacementState {
   readonly state: TimelineState;
   isPlaced: boolean;
 }
@@ -190,19 +200,23 @@ interface Placing {
  * Opens the timeline at the unread divider if the divider is above the viewport, and otherwise at the end. Runs until
  * the rows are available.
  */
-function place(pane: Scroller, now: Placing, setShown: (shown: Shown) => void): void {
+function setInitialPosition(
+  pane: Scroller,
+  now: PlacementState,
+  setShown: (shown: RenderRange) => void,
+): void {
   const { rows, newFrom, atEnd } = now.state;
   const line = rows.find(
-    (row) => newFrom !== undefined && row.is !== 'hole' && isUnreadLine(row, newFrom),
+    (row) => newFrom !== undefined && row.is !== 'hole' && startsUnread(row, newFrom),
   );
   now.isPlaced = true;
   if (line === undefined) return;
-  const shown = around(rows, line.key);
-  const isInPage = pane.row(line.key) !== undefined;
+  const shown = centerOn(rows, line.key);
+  const isInPage = pane.findRow(line.key) !== undefined;
   if (!isInPage) {
     now.isPlaced = false;
     return setShown(shown);
   }
-  pane.toRow(line.key, NEW_LINE_AT);
-  if (!pane.isFollowing || !atEnd) setShown(pin(rows, shown));
+  pane.scrollToRow(line.key, NEW_LINE_AT);
+  if (!pane.isFollowing || !atEnd) setShown(pinEnd(rows, shown));
 }

@@ -1,13 +1,13 @@
 /** The unsent indicator. It appears once a message has been pending for 1.5 s, or immediately while offline. */
 import type { Row } from '@parley/sdk';
 import { useCallback, useEffect, useMemo, useState, useSyncExternalStore } from 'react';
-import { isWaiting, pendingStatesOf } from './items.ts';
+import { isSending, getPendingStates } from './items.ts';
 
 const AFTER_MS = 1_500;
 
 /** Returns the number of the user's pending rows, or 0 while the indicator should be hidden. */
-export function useUnsentMark(rows: readonly Row[], isLive: boolean): number {
-  const count = useWaiting(rows);
+export function useUnsentIndicator(rows: readonly Row[], isLive: boolean): number {
+  const count = usePendingCount(rows);
   const [isLate, setLate] = useState(false);
   const hasPending = count > 0;
   useEffect(() => {
@@ -19,8 +19,8 @@ export function useUnsentMark(rows: readonly Row[], isLive: boolean): number {
   return isLate || !isLive ? count : 0;
 }
 
-function useWaiting(rows: readonly Row[]): number {
-  const states = useMemo(() => pendingStatesOf(rows), [rows]);
+function usePendingCount(rows: readonly Row[]): number {
+  const states = useMemo(() => getPendingStates(rows), [rows]);
   const subscribe = useCallback(
     (fn: () => void) => {
       const stops = states.map((state) => state.subscribe(fn));
@@ -32,6 +32,6 @@ function useWaiting(rows: readonly Row[]): number {
   );
   return useSyncExternalStore(
     subscribe,
-    () => states.filter((state) => isWaiting(state.get())).length,
+    () => states.filter((state) => isSending(state.get())).length,
   );
 }

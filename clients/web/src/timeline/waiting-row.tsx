@@ -3,18 +3,18 @@ import type { WaitingRow } from '@parley/sdk';
 import { memo, type ReactNode } from 'react';
 import { useDistinctName } from '../chat/namesakes.tsx';
 import { useTimes } from '../chat/use-times.tsx';
-import { words } from '../words/words.ts';
-import type { PlaceInFeed } from './message-row.tsx';
+import { strings } from '../words/words.ts';
+import type { FeedItemProps } from './message-row.tsx';
 
-interface WaitingProps extends PlaceInFeed {
+interface WaitingProps extends FeedItemProps {
   readonly row: WaitingRow;
   readonly isGroup: boolean;
 }
 
 export const WaitingArticle = memo(function WaitingArticle(props: WaitingProps): ReactNode {
   const { row } = props;
-  const name = useDistinctName(row.sender) || words.someone;
-  const time = useTimes().timeOf(row.timeMs);
+  const name = useDistinctName(row.sender) || strings.someone;
+  const time = useTimes().formatTime(row.timeMs);
   const side = row.mine ? 'mine' : props.isGroup ? 'theirs in-group' : 'theirs';
   return (
     <article
@@ -22,13 +22,13 @@ export const WaitingArticle = memo(function WaitingArticle(props: WaitingProps):
       data-key={row.key}
       data-sequence={row.sequence}
       tabIndex={props.isActive ? 0 : -1}
-      aria-label={[row.mine ? words.youName : name, words.waitingForMessage, time].join(', ')}
+      aria-label={[row.mine ? strings.youName : name, strings.waitingForMessage, time].join(', ')}
       aria-posinset={row.sequence}
       aria-setsize={props.setSize}
     >
       <div className="bubble">
         <div className="flow" dir="auto">
-          <span className="text gone">{words.waitingForMessage}</span>
+          <span className="text gone">{strings.waitingForMessage}</span>
           <span className="meta" dir="ltr">
             <span className="at">{time}</span>
           </span>

@@ -1,7 +1,7 @@
 /** German strings for the admin console. */
 import type { enAdmin } from './en-admin.ts';
 
-const many = (count: number, one: string, more: string): string =>
+const pluralize = (count: number, one: string, more: string): string =>
   `${count.toLocaleString('de')} ${count === 1 ? one : more}`;
 
 export const deAdmin: typeof enAdmin = {
@@ -44,8 +44,8 @@ export const deAdmin: typeof enAdmin = {
   runsSince: 'Läuft seit',
   peopleCount: (total, disabled) =>
     disabled === 0
-      ? many(total, 'Konto', 'Konten')
-      : `${many(total, 'Konto', 'Konten')}, ${disabled} gesperrt`,
+      ? pluralize(total, 'Konto', 'Konten')
+      : `${pluralize(total, 'Konto', 'Konten')}, ${disabled} gesperrt`,
   connections: 'Aktive Verbindungen',
   accounts: 'Personen',
   disk: 'Speicherplatz',
@@ -99,8 +99,8 @@ export const deAdmin: typeof enAdmin = {
 
   findGroup: 'Gruppenname',
   noGroups: 'Keine Gruppen.',
-  members: (count) => many(count, 'Mitglied', 'Mitglieder'),
-  messagesIn: (count) => many(count, 'Nachricht', 'Nachrichten'),
+  members: (count) => pluralize(count, 'Mitglied', 'Mitglieder'),
+  messagesIn: (count) => pluralize(count, 'Nachricht', 'Nachrichten'),
   closed: 'geschlossen',
   encrypted: 'verschlüsselt',
   unnamed: 'Unbenannt',
@@ -138,7 +138,7 @@ export const deAdmin: typeof enAdmin = {
   noBots: 'Keine Bots.',
   addBot: 'Bot hinzufügen',
   botName: 'Benutzername des Bots',
-  tokensOf: (count) => many(count, 'Token', 'Token'),
+  tokensOf: (count) => pluralize(count, 'Token', 'Token'),
   newToken: 'Neues Token',
   tokenOnce: 'Token (wird nur einmal angezeigt)',
   removeBot: 'Entfernen',
@@ -196,7 +196,7 @@ export const deAdmin: typeof enAdmin = {
   nodes: 'Knoten',
   oneNode: 'Das ist der einzige Knoten.',
   node: (node) => `Knoten ${node}`,
-  leads: (count) => `Leader für ${many(count, 'Shard', 'Shards')}`,
+  leads: (count) => `Leader für ${pluralize(count, 'Shard', 'Shards')}`,
   behind: (count) => `${count.toLocaleString('de')} Einträge im Rückstand`,
   standings: {
     serves: 'in Betrieb',

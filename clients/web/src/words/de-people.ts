@@ -1,7 +1,7 @@
 /** German strings for users and groups. */
-import type { enPeople } from './en-people.ts';
+import type { enUsers } from './en-people.ts';
 
-export const dePeople: typeof enPeople = {
+export const deUsers: typeof enUsers = {
   peopleTitle: 'Personen',
   messagesTitle: 'Nachrichten',
   moreMessages: 'Weitere Nachrichten',

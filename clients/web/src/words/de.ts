@@ -1,26 +1,28 @@
 /** All German UI strings. */
 import { deAccount } from './de-account.ts';
 import { deEncryption } from './de-encryption.ts';
-import { dePeople } from './de-people.ts';
+import { deUsers } from './de-people.ts';
 import { dePrivacy } from './de-privacy.ts';
 import { deSettings } from './de-settings.ts';
-import type { Words } from './words.ts';
+import type { Strings } from './words.ts';
 
-const many = (count: number, one: string, more: string): string =>
+const pluralize = (count: number, one: string, more: string): string =>
   `${count} ${count === 1 ? one : more}`;
-const list = (names: readonly string[]): string =>
+const formatList = (names: readonly string[]): string =>
   names.length < 2 ? (names[0] ?? '') : `${names.slice(0, -1).join(', ')} und ${names.at(-1)}`;
 /** Lists names as grammatical objects, where "du" takes a different form. */
-const whom = (names: readonly string[]): string =>
-  list(names.map((name) => (name === 'du' ? 'dich' : name)));
-const verb = (who: readonly string[], forms: { du: string; one: string; more: string }): string =>
-  who.length > 1 ? forms.more : who[0] === 'du' ? forms.du : forms.one;
-const has = (by: string): string => (by === 'du' ? 'hast' : 'hat');
+const formatObjectList = (names: readonly string[]): string =>
+  formatList(names.map((name) => (name === 'du' ? 'dich' : name)));
+const conjugate = (
+  who: readonly string[],
+  forms: { du: string; one: string; more: string },
+): string => (who.length > 1 ? forms.more : who[0] === 'du' ? forms.du : forms.one);
+const conjugateHaben = (by: string): string => (by === 'du' ? 'hast' : 'hat');
 
-export const de: Words = {
+export const de: Strings = {
   ...deAccount,
   ...deEncryption,
-  ...dePeople,
+  ...deUsers,
   ...dePrivacy,
   ...deSettings,
   leaveOut: (name) => `${name} entfernen`,
@@ -30,11 +32,11 @@ export const de: Words = {
   waitingForMessage: 'Warten auf diese Nachricht',
   securedFromHere: 'Nachrichten ab hier sind Ende-zu-Ende-verschlüsselt',
   readersAdded: (who) =>
-    `${list(who)} ${who.length > 1 ? 'können' : 'kann'} neue Nachrichten lesen`,
+    `${formatList(who)} ${who.length > 1 ? 'können' : 'kann'} neue Nachrichten lesen`,
   showAllReaders: 'Alle Namen anzeigen',
   safetyChanged: (who) => {
     if (who.length === 1 && who[0] === 'du') return 'deine Sicherheitsnummer hat sich geändert';
-    const others = list(who.map((name) => (name === 'du' ? 'dir' : name)));
+    const others = formatList(who.map((name) => (name === 'du' ? 'dir' : name)));
     return who.length > 1
       ? `die Sicherheitsnummern von ${others} haben sich geändert`
       : `die Sicherheitsnummer von ${others} hat sich geändert`;
@@ -192,7 +194,7 @@ export const de: Words = {
   vanishingMessage: 'Verschwindende Nachricht',
   plaintextMessage: 'nicht Ende-zu-Ende-verschlüsselt',
   vanishes: 'verschwindet automatisch',
-  people: (count) => many(count, 'Person', 'Personen'),
+  people: (count) => pluralize(count, 'Person', 'Personen'),
   online: (count) => `${count} online`,
   notOnServer: 'noch nicht synchronisiert',
   typing: (count) => (count > 1 ? `${count} Personen schreiben…` : 'schreibt…'),
@@ -205,10 +207,11 @@ export const de: Words = {
   deviceInTheWay: (name) =>
     `Um ihn zu verschlüsseln, warte, bis ${name} Parley auf allen Geräten geöffnet hat.`,
   newMessages: (count) =>
-    count > 0 ? many(count, 'neue Nachricht', 'neue Nachrichten') : 'Neue Nachrichten',
+    count > 0 ? pluralize(count, 'neue Nachricht', 'neue Nachrichten') : 'Neue Nachrichten',
   notSentYet: (count) => (count === 1 ? 'Noch nicht gesendet' : `${count} noch nicht gesendet`),
-  notLoaded: (count) => many(count, 'Nachricht nicht geladen', 'Nachrichten nicht geladen'),
-  showEarlier: (count) => `${many(count, 'frühere Nachricht', 'frühere Nachrichten')} anzeigen`,
+  notLoaded: (count) => pluralize(count, 'Nachricht nicht geladen', 'Nachrichten nicht geladen'),
+  showEarlier: (count) =>
+    `${pluralize(count, 'frühere Nachricht', 'frühere Nachrichten')} anzeigen`,
   loading: 'Wird geladen…',
   olderFailed: 'Ältere Nachrichten konnten nicht geladen werden.',
   toNewest: (below) => `${below > 0 ? `${below} weiter unten. ` : ''}Zur neuesten Nachricht`,
@@ -220,8 +223,8 @@ export const de: Words = {
 
   made: (by, name) =>
     name === ''
-      ? `${by} ${has(by)} diese Gruppe erstellt`
-      : `${by} ${has(by)} die Gruppe „${name}“ erstellt`,
+      ? `${by} ${conjugateHaben(by)} diese Gruppe erstellt`
+      : `${by} ${conjugateHaben(by)} die Gruppe „${name}“ erstellt`,
   renamed: (name) => `Die Gruppe heißt jetzt „${name}“`,
   groupChanged: (field) => {
     if (field === 'description') return 'Die Gruppenbeschreibung wurde geändert';
@@ -232,18 +235,18 @@ export const de: Words = {
   more: (count) => `${count} weitere`,
   added: (by, who) =>
     by === ''
-      ? `${list(who)} ${verb(who, { du: 'wurdest', one: 'wurde', more: 'wurden' })} hinzugefügt`
-      : `${by} ${has(by)} ${whom(who)} hinzugefügt`,
+      ? `${formatList(who)} ${conjugate(who, { du: 'wurdest', one: 'wurde', more: 'wurden' })} hinzugefügt`
+      : `${by} ${conjugateHaben(by)} ${formatObjectList(who)} hinzugefügt`,
   joined: (who) =>
-    `${list(who)} ${verb(who, { du: 'bist', one: 'ist', more: 'sind' })} beigetreten`,
+    `${formatList(who)} ${conjugate(who, { du: 'bist', one: 'ist', more: 'sind' })} beigetreten`,
   left: (who) =>
-    `${list(who)} ${verb(who, { du: 'hast', one: 'hat', more: 'haben' })} die Gruppe verlassen`,
+    `${formatList(who)} ${conjugate(who, { du: 'hast', one: 'hat', more: 'haben' })} die Gruppe verlassen`,
   removed: (by, who) =>
     by === ''
-      ? `${list(who)} ${verb(who, { du: 'wurdest', one: 'wurde', more: 'wurden' })} entfernt`
-      : `${by} ${has(by)} ${whom(who)} entfernt`,
+      ? `${formatList(who)} ${conjugate(who, { du: 'wurdest', one: 'wurde', more: 'wurden' })} entfernt`
+      : `${by} ${conjugateHaben(by)} ${formatObjectList(who)} entfernt`,
   roleGiven: (who, role) =>
-    `${list(who)} ${verb(who, { du: 'hast', one: 'hat', more: 'haben' })} jetzt die Rolle ${de.roles[role]}`,
+    `${formatList(who)} ${conjugate(who, { du: 'hast', one: 'hat', more: 'haben' })} jetzt die Rolle ${de.roles[role]}`,
 
   messageActions: 'Nachrichtenaktionen',
   react: 'Reagieren',
@@ -380,7 +383,7 @@ export const de: Words = {
   offline: (waiting) =>
     waiting === 0
       ? 'Offline'
-      : `Offline. ${many(waiting, 'Nachricht wird', 'Nachrichten werden')} gesendet, sobald du online bist.`,
+      : `Offline. ${pluralize(waiting, 'Nachricht wird', 'Nachrichten werden')} gesendet, sobald du online bist.`,
   blocked: 'Offline: Die Live-Verbindung wird blockiert.',
   webSocketsStopped: 'Möglicherweise blockiert ein Proxy oder eine Firewall WebSockets.',
   notConnected: 'Nicht verbunden.',

@@ -1,6 +1,6 @@
 /** English strings for the admin console. */
 
-const many = (count: number, one: string, more: string): string =>
+const pluralize = (count: number, one: string, more: string): string =>
   `${count.toLocaleString()} ${count === 1 ? one : more}`;
 
 export const enAdmin = {
@@ -44,8 +44,8 @@ export const enAdmin = {
   runsSince: 'Running since',
   peopleCount: (total: number, disabled: number) =>
     disabled === 0
-      ? many(total, 'account', 'accounts')
-      : `${many(total, 'account', 'accounts')}, ${disabled} disabled`,
+      ? pluralize(total, 'account', 'accounts')
+      : `${pluralize(total, 'account', 'accounts')}, ${disabled} disabled`,
   connections: 'Active connections',
   accounts: 'People',
   disk: 'Disk',
@@ -102,8 +102,8 @@ export const enAdmin = {
   // Groups
   findGroup: 'Group name',
   noGroups: 'No groups.',
-  members: (count: number) => many(count, 'member', 'members'),
-  messagesIn: (count: number) => many(count, 'message', 'messages'),
+  members: (count: number) => pluralize(count, 'member', 'members'),
+  messagesIn: (count: number) => pluralize(count, 'message', 'messages'),
   closed: 'closed',
   encrypted: 'encrypted',
   unnamed: 'Unnamed',
@@ -144,7 +144,7 @@ export const enAdmin = {
   noBots: 'No bots.',
   addBot: 'Add a bot',
   botName: 'Bot username',
-  tokensOf: (count: number) => many(count, 'token', 'tokens'),
+  tokensOf: (count: number) => pluralize(count, 'token', 'tokens'),
   newToken: 'New token',
   tokenOnce: 'Token (shown only once)',
   removeBot: 'Remove',
@@ -204,7 +204,7 @@ export const enAdmin = {
   nodes: 'Nodes',
   oneNode: 'This is the only node.',
   node: (node: number) => `Node ${node}`,
-  leads: (count: number) => `leads ${many(count, 'shard', 'shards')}`,
+  leads: (count: number) => `leads ${pluralize(count, 'shard', 'shards')}`,
   behind: (count: number) => `${count.toLocaleString()} entries behind`,
   standings: { serves: 'online', away: 'unreachable', drained: 'drained', notReady: 'not ready' },
   standstillMore:

@@ -2,16 +2,16 @@
 
 type Role = 'owner' | 'admin' | 'member' | 'guest';
 
-const many = (count: number, one: string, more: string): string =>
+const pluralize = (count: number, one: string, more: string): string =>
   `${count} ${count === 1 ? one : more}`;
-const list = (names: readonly string[]): string =>
+const formatList = (names: readonly string[]): string =>
   names.length < 2 ? (names[0] ?? '') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 /** "You" takes the plural verb form. */
-const verb = (who: readonly string[], one: string, more: string): string =>
+const conjugate = (who: readonly string[], one: string, more: string): string =>
   who.length > 1 || who[0] === 'you' ? more : one;
 
 /** Builds a possessive such as "Ana and Bo’s", or "your" for the current user. */
-const whose = (names: readonly string[]): string => {
+const formatPossessive = (names: readonly string[]): string => {
   const [only = ''] = names;
   if (names.length === 1) return only === 'you' ? 'your' : `${only}’s`;
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1)}’s`;
@@ -24,10 +24,10 @@ export const enChat = {
   encrypted: 'End-to-end encrypted',
   waitingForMessage: 'Waiting for this message',
   securedFromHere: 'Messages from here on are end-to-end encrypted',
-  readersAdded: (who: readonly string[]) => `${list(who)} can read new messages`,
+  readersAdded: (who: readonly string[]) => `${formatList(who)} can read new messages`,
   showAllReaders: 'Show all names',
   safetyChanged: (who: readonly string[]) =>
-    `${whose(who)} safety number${who.length > 1 ? 's' : ''} changed`,
+    `${formatPossessive(who)} safety number${who.length > 1 ? 's' : ''} changed`,
   whySafetyChanged:
     'This happens when someone resets encryption, for example after losing all their devices. If you didn’t expect it, compare safety numbers.',
   ownSafetyChanged: 'Your contacts are notified.',
@@ -179,7 +179,7 @@ export const enChat = {
   vanishingMessage: 'Disappearing message',
   plaintextMessage: 'not end-to-end encrypted',
   vanishes: 'set to disappear',
-  people: (count: number) => many(count, 'person', 'people'),
+  people: (count: number) => pluralize(count, 'person', 'people'),
   online: (count: number) => `${count} online`,
   notOnServer: 'not synced yet',
   typing: (count: number) => (count > 1 ? `${count} people are typing…` : 'typing…'),
@@ -191,10 +191,10 @@ export const enChat = {
   deviceInTheWay: (name: string) =>
     `To encrypt it, wait until ${name} has opened Parley on all their devices.`,
   newMessages: (count: number) =>
-    count > 0 ? many(count, 'new message', 'new messages') : 'New messages',
+    count > 0 ? pluralize(count, 'new message', 'new messages') : 'New messages',
   notSentYet: (count: number) => (count === 1 ? 'Not sent yet' : `${count} not sent yet`),
-  notLoaded: (count: number) => many(count, 'message not loaded', 'messages not loaded'),
-  showEarlier: (count: number) => `Show ${many(count, 'earlier message', 'earlier messages')}`,
+  notLoaded: (count: number) => pluralize(count, 'message not loaded', 'messages not loaded'),
+  showEarlier: (count: number) => `Show ${pluralize(count, 'earlier message', 'earlier messages')}`,
   loading: 'Loading…',
   olderFailed: 'Couldn’t load older messages.',
   toNewest: (below: number) => `${below > 0 ? `${below} below. ` : ''}Jump to latest message`,
@@ -217,13 +217,17 @@ export const enChat = {
   },
   more: (count: number) => `${count} more`,
   added: (by: string, who: readonly string[]) =>
-    by === '' ? `${list(who)} ${verb(who, 'was', 'were')} added` : `${by} added ${list(who)}`,
-  joined: (who: readonly string[]) => `${list(who)} joined`,
-  left: (who: readonly string[]) => `${list(who)} left`,
+    by === ''
+      ? `${formatList(who)} ${conjugate(who, 'was', 'were')} added`
+      : `${by} added ${formatList(who)}`,
+  joined: (who: readonly string[]) => `${formatList(who)} joined`,
+  left: (who: readonly string[]) => `${formatList(who)} left`,
   removed: (by: string, who: readonly string[]) =>
-    by === '' ? `${list(who)} ${verb(who, 'was', 'were')} removed` : `${by} removed ${list(who)}`,
+    by === ''
+      ? `${formatList(who)} ${conjugate(who, 'was', 'were')} removed`
+      : `${by} removed ${formatList(who)}`,
   roleGiven: (who: readonly string[], role: Role) =>
-    `${list(who)} ${verb(who, 'is', 'are')} now ${/^[aeiou]/.test(role) ? 'an' : 'a'} ${role}`,
+    `${formatList(who)} ${conjugate(who, 'is', 'are')} now ${/^[aeiou]/.test(role) ? 'an' : 'a'} ${role}`,
 
   // Messages
   messageActions: 'Message actions',
@@ -347,7 +351,7 @@ export const enChat = {
   offline: (waiting: number) =>
     waiting === 0
       ? 'Offline'
-      : `Offline. ${many(waiting, 'message', 'messages')} will send when you reconnect.`,
+      : `Offline. ${pluralize(waiting, 'message', 'messages')} will send when you reconnect.`,
   blocked: 'Offline: the live connection is blocked.',
   webSocketsStopped: 'A proxy or firewall may be blocking WebSockets.',
   notConnected: 'Not connected.',

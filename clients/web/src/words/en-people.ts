@@ -1,6 +1,6 @@
 /** English strings for users and groups. */
 
-export const enPeople = {
+export const enUsers = {
   peopleTitle: 'People',
   messagesTitle: 'Messages',
   moreMessages: 'More messages',

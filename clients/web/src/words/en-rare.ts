@@ -1,14 +1,14 @@
 /** English strings for rarely opened screens. */
 import { enAccount } from './en-account.ts';
 import { enEncryption } from './en-encryption.ts';
-import { enPeople } from './en-people.ts';
+import { enUsers } from './en-people.ts';
 import { enPrivacy } from './en-privacy.ts';
 import { enSettings } from './en-settings.ts';
 
 export const enRare = {
   ...enAccount,
   ...enEncryption,
-  ...enPeople,
+  ...enUsers,
   ...enPrivacy,
   ...enSettings,
 };

@@ -8,22 +8,22 @@ import { enAdmin } from './en-admin.ts';
 import { en as base } from './en.ts';
 import { enChat } from './en-chat.ts';
 import { enRare } from './en-rare.ts';
-import { languageFor, localeFor } from './words.ts';
+import { resolveLanguage, resolveLocale } from './words.ts';
 
 const en = { ...base, ...enChat, ...enRare };
 const SOURCES = fileURLToPath(new URL('..', import.meta.url));
 
 describe('languages', () => {
   it('use the chosen language, then the reader’s first supported language, then English', () => {
-    assert.equal(languageFor(undefined, ['fr-FR', 'de-AT', 'en-GB']), 'de');
-    assert.equal(languageFor(undefined, ['fr-FR']), 'en');
-    assert.equal(languageFor('en', ['de-DE']), 'en');
+    assert.equal(resolveLanguage(undefined, ['fr-FR', 'de-AT', 'en-GB']), 'de');
+    assert.equal(resolveLanguage(undefined, ['fr-FR']), 'en');
+    assert.equal(resolveLanguage('en', ['de-DE']), 'en');
   });
 
   it('format times for the reader’s region, or for the chosen language if the reader does not list it', () => {
-    assert.equal(localeFor(undefined, ['en-GB']), undefined);
-    assert.equal(localeFor('en', ['de-DE', 'en-GB']), 'en-GB');
-    assert.equal(localeFor('de', ['en-US']), 'de');
+    assert.equal(resolveLocale(undefined, ['en-GB']), undefined);
+    assert.equal(resolveLocale('en', ['de-DE', 'en-GB']), 'en-GB');
+    assert.equal(resolveLocale('de', ['en-US']), 'de');
   });
 
   it('have no unused strings', () => {

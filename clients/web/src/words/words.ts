@@ -6,12 +6,12 @@ import { en } from './en.ts';
 import type { enChat } from './en-chat.ts';
 import type { enRare } from './en-rare.ts';
 
-export type Words = typeof en & typeof enChat & typeof enRare;
+export type Strings = typeof en & typeof enChat & typeof enRare;
 
 interface Language {
   /** The language's native name, so that its speakers can find it. */
   readonly name: string;
-  readonly load: () => Promise<Partial<Words>>;
+  readonly load: () => Promise<Partial<Strings>>;
 }
 
 export const LANGUAGES: Readonly<Record<string, Language>> = {
@@ -23,10 +23,10 @@ const KEY = 'parley.language';
 const OTHERWISE = 'en';
 
 /** The active strings. The language is fixed from the first render until the page reloads. */
-export const words = { ...en } as Words;
+export const strings = { ...en } as Strings;
 
 /** Returns the language chosen on this device, or undefined to use the browser's language. */
-export function chosenLanguage(): string | undefined {
+export function getChosenLanguage(): string | undefined {
   const kept = localStorage.getItem(KEY);
   return kept !== null && kept in LANGUAGES ? kept : undefined;
 }
@@ -39,41 +39,41 @@ export function chooseLanguage(language: string | undefined): void {
 }
 
 /** Call this before rendering anything. */
-export async function loadWords(): Promise<void> {
-  const language = languageFor(chosenLanguage(), navigator.languages);
+export async function loadStrings(): Promise<void> {
+  const language = resolveLanguage(getChosenLanguage(), navigator.languages);
   document.documentElement.lang = language;
-  Object.assign(words, await LANGUAGES[language]?.load());
+  Object.assign(strings, await LANGUAGES[language]?.load());
 }
 
 /** Loads the strings that are not needed on the sign-in page, without overwriting existing translations. */
-export async function loadChatWords(): Promise<void> {
+export async function loadChatStrings(): Promise<void> {
   const { enChat: more } = await import('./en-chat.ts');
-  Object.assign(words, { ...more, ...words });
+  Object.assign(strings, { ...more, ...strings });
 }
 
 /** Loads the strings for rarely used screens. They are loaded on demand, together with those screens. */
-export async function loadRareWords(): Promise<void> {
+export async function loadRareStrings(): Promise<void> {
   const { enRare: more } = await import('./en-rare.ts');
-  Object.assign(words, { ...more, ...words });
+  Object.assign(strings, { ...more, ...strings });
 }
 
 /** Returns the chosen language, falling back to the first supported language in the user's preferences. */
-export function languageFor(chosen: string | undefined, preferred: readonly string[]): string {
-  return chosen ?? preferred.map(baseOf).find((base) => base in LANGUAGES) ?? OTHERWISE;
+export function resolveLanguage(chosen: string | undefined, preferred: readonly string[]): string {
+  return chosen ?? preferred.map(getBaseLanguage).find((base) => base in LANGUAGES) ?? OTHERWISE;
 }
 
 /**
  * Returns the locale for formatting times and dates in the user's region, or undefined for the browser's default. A
  * language that is not among the browser's preferences uses its own default locale.
  */
-export function localeFor(
+export function resolveLocale(
   chosen: string | undefined,
   preferred: readonly string[],
 ): string | undefined {
   if (chosen === undefined) return undefined;
-  return preferred.find((each) => baseOf(each) === chosen) ?? chosen;
+  return preferred.find((each) => getBaseLanguage(each) === chosen) ?? chosen;
 }
 
-function baseOf(locale: string): string {
+function getBaseLanguage(locale: string): string {
   return locale.toLowerCase().split('-')[0] ?? '';
 }

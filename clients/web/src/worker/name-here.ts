@@ -5,7 +5,7 @@
 interface Conversation {
   readonly resource: { readonly name?: string; readonly peerUserId?: string };
 }
-interface Person {
+interface User {
   readonly displayName?: string;
   readonly username?: string;
 }
@@ -14,12 +14,12 @@ interface Person {
 const CACHE = /^parley-usr_\w+\.cache$/;
 
 /** Returns undefined if the conversation is not known on this device. */
-export async function nameHere(conversationId: string): Promise<string | undefined> {
+export async function findLocalName(conversationId: string): Promise<string | undefined> {
   for (const { name = '' } of await indexedDB.databases()) {
     if (!CACHE.test(name)) continue;
-    const opened = await answered(indexedDB.open(name));
+    const opened = await toPromise(indexedDB.open(name));
     try {
-      const found = await nameIn(opened, conversationId);
+      const found = await readName(opened, conversationId);
       if (found !== undefined) return found;
     } finally {
       opened.close();
@@ -28,17 +28,17 @@ export async function nameHere(conversationId: string): Promise<string | undefin
   return undefined;
 }
 
-async function nameIn(cache: IDBDatabase, id: string): Promise<string | undefined> {
+async function readName(cache: IDBDatabase, id: string): Promise<string | undefined> {
   const read = cache.transaction(['conversations', 'users'], 'readonly');
   const get = <T>(table: string, key: string): Promise<T | undefined> =>
-    answered(read.objectStore(table).get([key]) as IDBRequest<T | undefined>);
+    toPromise(read.objectStore(table).get([key]) as IDBRequest<T | undefined>);
   const { name, peerUserId } = (await get<Conversation>('conversations', id))?.resource ?? {};
   if (peerUserId === undefined) return name || undefined;
-  const { displayName, username } = (await get<Person>('users', peerUserId)) ?? {};
+  const { displayName, username } = (await get<User>('users', peerUserId)) ?? {};
   return displayName || username || undefined;
 }
 
-function answered<T>(request: IDBRequest<T>): Promise<T> {
+function toPromise<T>(request: IDBRequest<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     request.onsuccess = () => resolve(request.result);
     request.onerror = () => reject(request.error ?? new Error('the device’s data cannot be read'));

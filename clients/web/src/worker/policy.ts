@@ -15,11 +15,11 @@ const rules: Policy = {
     return path;
   },
 };
-const held: { policy?: Policy } = {};
+const cached: { policy?: Policy } = {};
 
 /** Returns a worker URL in the form that the browser accepts. */
-export function workerUrl(path: string): string {
+export function toWorkerUrl(path: string): string {
   const { trustedTypes } = globalThis as { readonly trustedTypes?: TrustedTypes };
-  held.policy ??= trustedTypes?.createPolicy('parley', rules) ?? rules;
-  return held.policy.createScriptURL(path);
+  cached.policy ??= trustedTypes?.createPolicy('parley', rules) ?? rules;
+  return cached.policy.createScriptURL(path);
 }

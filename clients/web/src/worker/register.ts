@@ -1,11 +1,11 @@
 /** Registers the service worker where browsers support it: over TLS and on localhost. */
-import { workerUrl } from './policy.ts';
+import { toWorkerUrl } from './policy.ts';
 
 export function startServiceWorker(): void {
   if (!('serviceWorker' in navigator)) return;
   const start = (): void => {
     // Failure is harmless: only offline startup depends on the service worker.
-    navigator.serviceWorker.register(workerUrl('/service-worker.js')).catch(() => undefined);
+    navigator.serviceWorker.register(toWorkerUrl('/service-worker.js')).catch(() => undefined);
   };
   // The service worker's downloads must not delay the first paint.
   if (document.readyState === 'complete') start();

@@ -2,23 +2,23 @@
  * Caches the client's own files so that it can open offline. Messages are stored in the SDK's store. Pages are fetched
  * from the network when it is available. The build injects the file names.
  */
-import { nameHere } from './name-here.ts';
+import { findLocalName } from './name-here.ts';
 
-interface Waiting {
+interface ExtendableEvent {
   waitUntil(work: Promise<unknown>): void;
 }
-interface Fetching extends Waiting {
+interface FetchEvent extends ExtendableEvent {
   readonly request: Request;
   respondWith(response: Promise<Response>): void;
 }
-interface Clicked extends Waiting {
+interface NotificationEvent extends ExtendableEvent {
   readonly notification: Notification;
 }
-interface Pushed extends Waiting {
+interface PushEvent extends ExtendableEvent {
   readonly data: { json(): unknown } | null;
 }
 /** The push payload that the server sends (docs/administer/push.md). */
-interface News {
+interface PushPayload {
   readonly kind?: 'message' | 'read' | 'notice' | 'test';
   readonly conversationId?: string;
   readonly notificationId?: string;
@@ -29,14 +29,14 @@ interface News {
   /** Set for an encrypted conversation if this device is allowed to show its name. */
   readonly sealed?: 1;
 }
-interface OpenPage {
-  focus(): Promise<OpenPage>;
+interface WindowClient {
+  focus(): Promise<WindowClient>;
   postMessage(message: unknown): void;
 }
 /** The service worker globals, which the DOM types do not include. */
-interface Worker {
+interface WorkerScope {
   readonly clients: {
-    matchAll(query: { type: 'window' }): Promise<readonly OpenPage[]>;
+    matchAll(query: { type: 'window' }): Promise<readonly WindowClient[]>;
     openWindow(url: string): Promise<unknown>;
   };
   readonly navigator: {
@@ -50,48 +50,50 @@ interface Worker {
     ): Promise<void>;
     getNotifications(filter: { readonly tag: string }): Promise<readonly Notification[]>;
   };
-  addEventListener(name: 'install' | 'activate', fn: (e: Waiting) => void): void;
-  addEventListener(name: 'push', fn: (e: Pushed) => void): void;
-  addEventListener(name: 'fetch', fn: (e: Fetching) => void): void;
-  addEventListener(name: 'notificationclick', fn: (e: Clicked) => void): void;
+  addEventListener(name: 'install' | 'activate', fn: (e: ExtendableEvent) => void): void;
+  addEventListener(name: 'push', fn: (e: PushEvent) => void): void;
+  addEventListener(name: 'fetch', fn: (e: FetchEvent) => void): void;
+  addEventListener(name: 'notificationclick', fn: (e: NotificationEvent) => void): void;
 }
 
-const worker = globalThis as unknown as Worker;
+const worker = globalThis as unknown as WorkerScope;
 const FILES: readonly string[] = ['__FILES__'];
 const CACHE = 'parley';
 /** If a page request takes longer than this, the network is treated as unavailable. */
 const PAGE_MS_MAX = 5_000;
 
-worker.addEventListener('install', (e) => e.waitUntil(keepFiles()));
-worker.addEventListener('activate', (e) => e.waitUntil(dropOthers()));
+worker.addEventListener('install', (e) => e.waitUntil(precacheFiles()));
+worker.addEventListener('activate', (e) => e.waitUntil(pruneCache()));
 worker.addEventListener('fetch', (e) => {
   const { pathname, origin } = new URL(e.request.url);
   if (e.request.method !== 'GET' || origin !== location.origin) return;
   // Paths under /v1/ are the server's own pages.
   if (pathname.startsWith('/v1/')) return;
-  if (e.request.mode === 'navigate') e.respondWith(page(e.request));
-  else if (FILES.includes(pathname)) e.respondWith(file(e.request));
+  if (e.request.mode === 'navigate') e.respondWith(fetchPage(e.request));
+  else if (FILES.includes(pathname)) e.respondWith(fetchAsset(e.request));
 });
-worker.addEventListener('push', (e) => e.waitUntil(tell((e.data?.json() ?? {}) as News)));
+worker.addEventListener('push', (e) =>
+  e.waitUntil(handlePush((e.data?.json() ?? {}) as PushPayload)),
+);
 worker.addEventListener('notificationclick', (e) => {
   e.notification.close();
-  e.waitUntil(open(String(e.notification.data ?? '')));
+  e.waitUntil(openConversation(String(e.notification.data ?? '')));
 });
 
 /** Shows one notification per conversation. The next message replaces it, and reading the conversation elsewhere dismisses it. */
-async function tell(news: News): Promise<void> {
-  const { kind, conversationId, notificationId, title, body, badge, quiet } = news;
+async function handlePush(payload: PushPayload): Promise<void> {
+  const { kind, conversationId, notificationId, title, body, badge, quiet } = payload;
   const tag = conversationId ?? notificationId ?? 'parley';
   if (badge !== undefined) await worker.navigator.setAppBadge?.(badge).catch(() => undefined);
   if (kind === 'read') {
     for (const shown of await worker.registration.getNotifications({ tag })) shown.close();
     return;
   }
-  const isNamedHere = news.sealed === 1 && conversationId !== undefined;
+  const isNamedHere = payload.sealed === 1 && conversationId !== undefined;
   // Show the notification even if device storage cannot be read.
-  const name = isNamedHere ? await nameHere(conversationId).catch(() => undefined) : title;
+  const name = isNamedHere ? await findLocalName(conversationId).catch(() => undefined) : title;
   await worker.registration.showNotification(name ?? 'Parley', {
-    body: body ?? (title === undefined ? newMessage() : ''),
+    body: body ?? (title === undefined ? getNewMessageText() : ''),
     tag,
     icon: '/icon-192.png',
     data: conversationId ?? '',
@@ -102,11 +104,11 @@ async function tell(news: News): Promise<void> {
 }
 
 /** The client's string tables are too large for a worker that starts for each notification. */
-function newMessage(): string {
+function getNewMessageText(): string {
   return worker.navigator.language.startsWith('de') ? 'Neue Nachricht' : 'New message';
 }
 
-async function keepFiles(): Promise<void> {
+async function precacheFiles(): Promise<void> {
   const cache = await caches.open(CACHE);
   // Files with a hash in their name never change, so only the page needs to be fetched again.
   const held = new Set((await cache.keys()).map(({ url }) => new URL(url).pathname));
@@ -114,13 +116,13 @@ async function keepFiles(): Promise<void> {
 }
 
 /** Runs after all pages from earlier versions have been closed. */
-async function dropOthers(): Promise<void> {
+async function pruneCache(): Promise<void> {
   const cache = await caches.open(CACHE);
   for (const request of await cache.keys())
     if (!FILES.includes(new URL(request.url).pathname)) await cache.delete(request);
 }
 
-async function page(request: Request): Promise<Response> {
+async function fetchPage(request: Request): Promise<Response> {
   try {
     const answer = await fetch(request, { signal: AbortSignal.timeout(PAGE_MS_MAX) });
     // A 5xx may come from a proxy while the server is unavailable.
@@ -133,11 +135,11 @@ async function page(request: Request): Promise<Response> {
   }
 }
 
-async function file(request: Request): Promise<Response> {
+async function fetchAsset(request: Request): Promise<Response> {
   return (await caches.match(request)) ?? fetch(request);
 }
 
-async function open(conversationId: string): Promise<void> {
+async function openConversation(conversationId: string): Promise<void> {
   const [shown] = await worker.clients.matchAll({ type: 'window' });
   if (shown === undefined) {
     await worker.clients.openWindow(conversationId === '' ? '/' : `/#/c/${conversationId}`);
